@@ -251,14 +251,14 @@ describe('a session', () => {
   it('stops calling an abandoned strategy, and revokes its context', () => {
     const [log, parts] = [new Scripted('log'), new Scripted('parts')];
     const { poll, pending } = session(log, parts);
-    const told: string[] = [];
-    log.cx?.log.read(1 as Index, 2 as Index, 10, () => told.push('read'));
-    parts.cx?.append([], () => told.push('append'));
+    const reported: string[] = [];
+    log.cx?.log.read(1 as Index, 2 as Index, 10, () => reported.push('read'));
+    parts.cx?.append([], () => reported.push('append'));
     log.cost = costs(2);
     parts.cost = costs(1);
     poll();
     for (const done of pending) done(null);
-    expect(told).toEqual(['append']);
+    expect(reported).toEqual(['append']);
     expect(() => log.cx?.position).toThrow(expect.objectContaining({ code: 'CONTEXT_REVOKED' }));
     expect(parts.cx?.position).toEqual(cursor(1, 10));
     expect(parts.cx?.snapshots).toBeNull();

@@ -76,27 +76,27 @@ function driven(sim: Simulation, store: SnapshotStore): Place {
       get: (name, done) =>
         done(
           null,
-          sim.call((told) => store.get(name, told)),
+          sim.call((reported) => store.get(name, reported)),
         ),
       put: (parts, done) =>
         done(
           null,
-          sim.call((told) => store.put(parts, told)),
+          sim.call((reported) => store.put(parts, reported)),
         ),
       commit: (manifest, done) =>
         done(
           null,
-          sim.call((told) => store.commit(manifest, told)),
+          sim.call((reported) => store.commit(manifest, reported)),
         ),
       drop: (anchor, done) =>
         done(
           null,
-          sim.call((told) => store.drop(anchor, told)),
+          sim.call((reported) => store.drop(anchor, reported)),
         ),
       close: (done) =>
         done(
           null,
-          sim.call((told) => store.close(told)),
+          sim.call((reported) => store.close(reported)),
         ),
     },
   };
@@ -194,15 +194,15 @@ for (const [title, make] of Object.entries(PLACES)) {
 describe('progress', () => {
   it('never decreases, and ends at the total', async () => {
     const archive = await archiveOf(cut({ machine: items(3000) }));
-    const told: number[] = [];
+    const reported: number[] = [];
     let whole = 0;
     const progress = (done: number, all: number): void => {
-      told.push(done);
+      reported.push(done);
       whole = all;
     };
     const place = PLACES['in memory']?.() as Place;
     await restoreArchive(sourceOf(archive), { ...into(place.driven), hasher, progress });
-    expect(told).toEqual(told.toSorted((a, b) => a - b));
-    expect(told.at(-1)).toBe(whole);
+    expect(reported).toEqual(reported.toSorted((a, b) => a - b));
+    expect(reported.at(-1)).toBe(whole);
   });
 });

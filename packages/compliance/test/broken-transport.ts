@@ -33,7 +33,7 @@ export interface Bugs {
   /** Does not report the end of bonds. */
   readonly hidesEnds?: boolean;
   /** Refuses without a useful reason. */
-  readonly refusesDumbly?: boolean;
+  readonly refusesWithoutReason?: boolean;
   /** Describes itself as a store. */
   readonly liesAboutItself?: boolean;
 }
@@ -119,15 +119,15 @@ class Broken implements Transport {
         if (bugs.loses && count % 50 === 0) return;
         if (bugs.damages && bytes.length > 1000) bytes[500] = (bytes[500] ?? 0) ^ 1;
         const given = bugs.shares ? (sentBytes.get(String(bytes)) ?? bytes) : bytes;
-        const tell = (): void => events.message(wrap(bond), lane, given);
+        const report = (): void => events.message(wrap(bond), lane, given);
         if (bugs.swaps && held === null) {
-          held = tell;
+          held = report;
           return;
         }
-        tell();
+        report();
         held?.();
         held = null;
-        if (bugs.repeats) tell();
+        if (bugs.repeats) report();
       },
       writable: (bond, lane) => {
         if (!bugs.neverWritable) events.writable(wrap(bond), lane);
@@ -135,7 +135,8 @@ class Broken implements Transport {
       unbonded: (bond, reason) => {
         if (!bugs.hidesEnds) events.unbonded(wrap(bond), reason);
       },
-      refused: (refusal) => events.refused(bugs.refusesDumbly ? { ...refusal, detail: 'no' } : refusal),
+      refused: (refusal) =>
+        events.refused(bugs.refusesWithoutReason ? { ...refusal, detail: 'no' } : refusal),
     });
     return {
       get bonds() {

@@ -32,13 +32,13 @@ export interface Bugs {
   /** Finishes before it has all entries. */
   readonly doneEarly?: boolean;
   /** Never switches from the first peer that it chose. */
-  readonly loyal?: boolean;
+  readonly neverSwitchesPeer?: boolean;
   /** Fetches everything before it appends anything. */
-  readonly hoards?: boolean;
+  readonly buffersEverything?: boolean;
   /** Keeps working after it is closed. */
   readonly ignoresClose?: boolean;
   /** Uses randomness that is not injected. */
-  readonly ownChance?: boolean;
+  readonly ownRandomness?: boolean;
   /** Reports decreasing progress. */
   readonly countsBackwards?: boolean;
   /** Requests and accepts entries above the ceiling. */
@@ -48,9 +48,9 @@ export interface Bugs {
   /** Its provider throws on a request that it cannot serve. */
   readonly providerThrows?: boolean;
   /** Sends requests as often as it can. */
-  readonly pesters?: boolean;
+  readonly floodsPeers?: boolean;
   /** Fails with an arbitrary error instead of the reason it cannot sync. */
-  readonly failsAnyhow?: boolean;
+  readonly throwsPlainError?: boolean;
   /** Asks two peers at once and uses one reply. This is allowed. */
   readonly asksTwo?: boolean;
   /** Has a different name each time it is created. */
@@ -170,12 +170,12 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     const now = cx.clock.now();
     if (this.#asked !== null && now - this.#asked.at >= cx.timing.electionMs) {
       if (this.#bugs.asksOnce) return 'pending';
-      if (this.#bugs.failsAnyhow) return { failed: new Error('no answer') as SmaltiError };
+      if (this.#bugs.throwsPlainError) return { failed: new Error('no answer') as SmaltiError };
       this.#rest(this.#asked.peer, cx);
     }
     if (this.#asked === null) this.#ask(cx);
-    else if (this.#bugs.pesters) cx.sendTo(this.#asked.peer, this.#asked.question);
-    cx.wakeAfter(this.#bugs.pesters ? 2 : cx.timing.heartbeatMs);
+    else if (this.#bugs.floodsPeers) cx.sendTo(this.#asked.peer, this.#asked.question);
+    cx.wakeAfter(this.#bugs.floodsPeers ? 2 : cx.timing.heartbeatMs);
     return 'pending';
   }
 
@@ -198,7 +198,7 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
     this.#asked = null;
     this.#hoard.push(...entries);
     const end = this.#hoard.at(-1) as Entry;
-    if (this.#bugs.hoards && end.index < cx.position.index) return;
+    if (this.#bugs.buffersEverything && end.index < cx.position.index) return;
     const run = this.#hoard;
     this.#hoard = [];
     this.#believed += this.#bugs.believesAnyRun ? entries.length : 0;
@@ -255,11 +255,11 @@ class PlainSession implements SyncSession<AnyStateMachine, PlainMessage> {
   }
 
   #choose(cx: Context, now: number): PeerId | undefined {
-    if (this.#bugs.loyal && this.#faithful !== null) return this.#faithful;
+    if (this.#bugs.neverSwitchesPeer && this.#faithful !== null) return this.#faithful;
     const awake = cx.bonds.map(({ id }) => id).filter((id) => (this.#resting.get(id) ?? 0) <= now);
     const followers = awake.filter((id) => id !== cx.leader());
     const from = followers.length > 0 ? followers : awake;
-    const chance = this.#bugs.ownChance ? Math.random() : cx.random.next();
+    const chance = this.#bugs.ownRandomness ? Math.random() : cx.random.next();
     const chosen = from[Math.floor(chance * from.length)];
     this.#faithful = chosen ?? null;
     return chosen;

@@ -20,7 +20,7 @@ export interface ShelfCommand {
 
 /** The bugs that can be planted in the shelf machine. */
 export interface Bugs {
-  readonly ownChance?: boolean;
+  readonly ownRandomness?: boolean;
   readonly wallClock?: boolean;
   /** Counts in a variable that all machines of the process share. */
   readonly shared?: boolean;
@@ -36,7 +36,7 @@ export interface Bugs {
   readonly batchesStop?: boolean;
   readonly readsAnything?: boolean;
   /** Throws an error other than RejectCommand. */
-  readonly throwsAnyhow?: boolean;
+  readonly throwsOtherError?: boolean;
   /** Returns the live state as its snapshot. */
   readonly snapshotsMove?: boolean;
   /** Installs a snapshot without clearing the old state. */
@@ -127,7 +127,7 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
     if (op === 'take') return this.#take(shelf);
     this.#puts += 1;
     this.#shelves.set(shelf, bugs.keepsBytes ? bytes : Uint8Array.from(bytes));
-    if (bugs.ownChance) return String(Math.random() < 0.5);
+    if (bugs.ownRandomness) return String(Math.random() < 0.5);
     if (bugs.wallClock) return String(Math.floor(Date.now() / 86_400_000));
     return bugs.shared ? String(everywhere) : String(this.#puts);
   }
@@ -177,7 +177,7 @@ export class ShelfMachine implements SnapshotStateMachine<ShelfCommand, string, 
   #take(shelf: string): string {
     if (this.#bugs.changesOnReject) this.#puts += 1;
     if (!this.#shelves.delete(shelf)) {
-      if (this.#bugs.throwsAnyhow) throw new Error('nothing is there');
+      if (this.#bugs.throwsOtherError) throw new Error('nothing is there');
       throw new RejectCommand('EMPTY', `nothing is on ${shelf.length > 9 ? 'it' : shelf}`);
     }
     return 'taken';

@@ -85,7 +85,7 @@ abstract class Broken extends MemorySnapshotStore {
   }
 }
 
-class GivesDamaged extends Broken {
+class ReturnsDamaged extends Broken {
   override get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name);
     if (bytes === undefined) super.get(name, done);
@@ -93,14 +93,14 @@ class GivesDamaged extends Broken {
   }
 }
 
-class GivesItsOwn extends Broken {
+class ReturnsOwnBuffer extends Broken {
   override get(name: PartName, done: StoreCallback<Uint8Array | null>): void {
     const bytes = this.data.parts.get(name) ?? null;
     super.get(name, (error, copy) => done(error, copy === null ? null : bytes));
   }
 }
 
-class BelievesNames extends Broken {
+class TrustsNames extends Broken {
   override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
     for (const [name, bytes] of parts) this.data.parts.set(name, bytes);
     this.later(() => done(null));
@@ -115,7 +115,7 @@ class CommitsAnything extends Broken {
   }
 }
 
-class KeepsTheOldWord extends Broken {
+class KeepsOldManifest extends Broken {
   override commit(manifest: Manifest, done: StoreCallback): void {
     if (this.data.manifests.some(({ anchor }) => anchor.index === manifest.anchor.index))
       this.later(() => done(null));
@@ -148,14 +148,14 @@ class ForgetsRootless extends Broken {
   }
 }
 
-class TellsAtOnce extends Broken {
+class CallsBackSynchronously extends Broken {
   override put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
     super.put(parts, () => {});
     done(null);
   }
 }
 
-class TellsTooEarly extends Broken {
+class CallsBackTooEarly extends Broken {
   override commit(manifest: Manifest, done: StoreCallback): void {
     super.commit(manifest, () => {});
     this.later(() => done(null));
@@ -168,7 +168,7 @@ class UndoesDrops extends Broken {
   }
 }
 
-class GoesOnAfterClose extends Broken {
+class WorksAfterClose extends Broken {
   override close(done: StoreCallback): void {
     this.later(() => done(null));
   }
@@ -184,19 +184,19 @@ describe('the suite of snapshot stores', () => {
   it.each<
     [string, new (...given: ConstructorParameters<typeof MemorySnapshotStore>) => SnapshotStore, string]
   >([
-    ['gives damaged parts', GivesDamaged, 'damage'],
-    ['gives its own bytes away', GivesItsOwn, 'own-copies'],
-    ['believes any name', BelievesNames, 'put-misnamed'],
+    ['gives damaged parts', ReturnsDamaged, 'damage'],
+    ['gives its own bytes away', ReturnsOwnBuffer, 'own-copies'],
+    ['believes any name', TrustsNames, 'put-misnamed'],
     ['commits what is not whole', CommitsAnything, 'commit-whole'],
-    ['keeps the old word of a checkpoint', KeepsTheOldWord, 'commit'],
+    ['keeps the old word of a checkpoint', KeepsOldManifest, 'commit'],
     ['never collects', NeverCollects, 'drop'],
     ['does not mind leases', IgnoresLeases, 'lease'],
     ['does not mind that leases are released', IgnoresReleases, 'lease'],
     ['does not mind leases without a root', ForgetsRootless, 'lease-of-puts'],
-    ['calls back within the call', TellsAtOnce, 'put-get'],
-    ['tells of a commit before it lasts', TellsTooEarly, 'crash'],
+    ['calls back within the call', CallsBackSynchronously, 'put-get'],
+    ['tells of a commit before it lasts', CallsBackTooEarly, 'crash'],
     ['forgets to drop', UndoesDrops, 'drop'],
-    ['goes on after it was closed', GoesOnAfterClose, 'closed'],
+    ['goes on after it was closed', WorksAfterClose, 'closed'],
   ])('finds out a store that %s', async (_, store, id) => {
     const make: Make = (ports, data) =>
       new store({ ...ports, ...(data === undefined ? {} : { data }) }) as MemorySnapshotStore;

@@ -49,7 +49,7 @@ describe('the suite of state machines', () => {
   };
 
   it.each<[string, Bugs, string]>([
-    ['has chance of its own', { ownChance: true }, 'deterministic'],
+    ['has chance of its own', { ownRandomness: true }, 'deterministic'],
     ['looks at the wall clock', { wallClock: true }, 'deterministic'],
     ['shares something with its like', { shared: true }, 'isolated'],
     ['leaks the order in which things came', { leaksOrder: true }, 'snapshot-order'],
@@ -59,7 +59,7 @@ describe('the suite of state machines', () => {
     ['is changed by queries', { countsQueries: true }, 'queries-change-nothing'],
     ['does otherwise in batches', { batchesStop: true }, 'batches'],
     ['reads whatever comes as a command', { readsAnything: true }, 'codecs-garbage'],
-    ['throws what is no RejectCommand', { throwsAnyhow: true }, 'poison'],
+    ['throws what is no RejectCommand', { throwsOtherError: true }, 'poison'],
     ['has snapshots that move', { snapshotsMove: true }, 'snapshot-held'],
     ['installs over what is there', { installsOver: true }, 'snapshot-install'],
     ['forgets a part of its state', { forgetsCount: true }, 'snapshot-install'],

@@ -55,16 +55,16 @@ describe('the state sync suite', () => {
     ['dies of garbage', { diesOfGarbage: true }, 'lie-garbage', /sessions of \w+ failed/],
     ['never ends', { neverEnds: true }, 'gap', /./],
     ['says that it is done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but is not/],
-    ['stalls when its provider dies', { loyal: true }, 'provider-gone-50', /./],
-    ['fetches everything before it writes anything', { hoards: true }, 'bounded', /its bound is/],
+    ['stalls when its provider dies', { neverSwitchesPeer: true }, 'provider-gone-50', /./],
+    ['fetches everything before it writes anything', { buffersEverything: true }, 'bounded', /its bound is/],
     ['ignores its end', { ignoresClose: true }, 'ended-by-close', /observe its signal/],
-    ['has chance of its own', { ownChance: true }, 'deterministic', /differ/],
+    ['has chance of its own', { ownRandomness: true }, 'deterministic', /differ/],
     ['reports what goes back', { countsBackwards: true }, 'gap', /reports \d+ bytes after/],
     ['writes above the ceiling', { aboveCeiling: true }, 'ceiling', /asks for \d+, above/],
     ['reads whatever comes as a message', { readsAnything: true }, 'codec-garbage', /./],
     ['serves only who asks properly', { providerThrows: true }, 'pruned-everywhere', /threw on a message/],
-    ['pesters its peers', { pesters: true }, 'again-and-again', /requests were sent/],
-    ['fails and does not say why', { failsAnyhow: true }, 'deadline', /CANNOT_SYNC/],
+    ['pesters its peers', { floodsPeers: true }, 'again-and-again', /requests were sent/],
+    ['fails and does not say why', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
     ['is another one each time', { changesItsName: true }, 'identity', /name, signature and versions/],
   ])('finds out a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
@@ -83,7 +83,7 @@ describe('the state sync suite', () => {
   });
 
   it('fails in the same way in every run', async () => {
-    const run = (): Promise<string | null> => failure(plain({ loyal: true }), 'provider-gone-50');
+    const run = (): Promise<string | null> => failure(plain({ neverSwitchesPeer: true }), 'provider-gone-50');
     expect(await run()).toBe(await run());
   });
 });

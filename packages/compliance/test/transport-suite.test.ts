@@ -25,7 +25,7 @@ describe('the suite of transports', () => {
     ['speaks after it was closed', { speaksAfterClose: true }, 'close-group'],
     ['speaks within a call', { reenters: true }, 'close-group'],
     ['hides that bonds end', { hidesEnds: true }, 'close-group'],
-    ['refuses without saying what to do', { refusesDumbly: true }, 'bad-proof'],
+    ['refuses without saying what to do', { refusesWithoutReason: true }, 'bad-proof'],
     ['says that it is something else', { liesAboutItself: true }, 'descriptor'],
   ])('finds out a transport that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).not.toBeNull();

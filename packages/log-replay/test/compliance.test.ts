@@ -7,20 +7,20 @@ const factory: StateSyncFactory<LogReplayMessage> = {
   create: () => logReplay({ windowBytes: 64 * 1024, servedBytes: 64 * 1024 }),
   heldBytes: 256 * 1024,
   lies: {
-    'it has a million entries more': said('available', (message) => ({
+    'it has a million entries more': output('available', (message) => ({
       ...message,
       last: message.last + 1_000_000,
     })),
-    'it has nothing': said('available', (message) => ({ ...message, last: message.first - 1 })),
-    'another term comes before': said('run', (message) => ({ ...message, prevTerm: message.prevTerm + 1 })),
-    'an empty run': said('run', (message) => ({ ...message, frames: new Uint8Array(0) })),
-    'a run from elsewhere': said('run', (message) => ({ ...message, first: message.first + 1 })),
-    'a run cut off': said('run', (message) => ({ ...message, frames: message.frames.subarray(0, -5) })),
+    'it has nothing': output('available', (message) => ({ ...message, last: message.first - 1 })),
+    'another term comes before': output('run', (message) => ({ ...message, prevTerm: message.prevTerm + 1 })),
+    'an empty run': output('run', (message) => ({ ...message, frames: new Uint8Array(0) })),
+    'a run from elsewhere': output('run', (message) => ({ ...message, first: message.first + 1 })),
+    'a run cut off': output('run', (message) => ({ ...message, frames: message.frames.subarray(0, -5) })),
   },
 };
 
 /** Changes each message of one type, and leaves the others. */
-function said<T extends LogReplayMessage['type']>(
+function output<T extends LogReplayMessage['type']>(
   type: T,
   change: (message: Extract<LogReplayMessage, { type: T }>) => LogReplayMessage,
 ): Lie<LogReplayMessage> {

@@ -48,27 +48,27 @@ describe('a call that fails for lack of resources', () => {
   it('is retried until it succeeds, with a warning', () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     let free = false;
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     untilGranted<number>(
       (done) => done(free ? null : failure('EMFILE'), 7),
-      (error, value) => told.push([error, value]),
+      (error, value) => reported.push([error, value]),
     );
     vi.advanceTimersByTime(30_000);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     expect(warned.mock.calls.map(([text]) => String(text))).toEqual([
       expect.stringMatching(/EMFILE.*ulimit -n/),
     ]);
     free = true;
     vi.advanceTimersByTime(1_000);
-    expect(told).toEqual([[null, 7]]);
+    expect(reported).toEqual([[null, 7]]);
   });
 
   it('fails at once with any other error', () => {
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     untilGranted<number>(
       (done) => done(failure('EIO'), 0),
-      (error) => told.push(error),
+      (error) => reported.push(error),
     );
-    expect(told).toEqual([failure('EIO')]);
+    expect(reported).toEqual([failure('EIO')]);
   });
 });

@@ -66,12 +66,12 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
     ['ENOSPC', ['full', null]],
     // The write is retried as two calls.
     ['ENOMEM', [null, null]],
-  ])('tells of %s what a sync tells', async (code, told) => {
+  ])('tells of %s what a sync tells', async (code, reported) => {
     vi.mocked(fs.write).mockImplementationOnce((...given: unknown[]) => {
       const done = given.at(-1) as (error: Error) => void;
       setImmediate(done, Object.assign(new Error(code), { code }));
     });
-    expect([await batch(9), await batch(9)]).toEqual(told);
+    expect([await batch(9), await batch(9)]).toEqual(reported);
     expect(syncs()).toBe(code === 'EIO' ? 0 : 1);
   });
 

@@ -17,7 +17,7 @@ const [KEY, TOKEN] = ['the key of the machine tests', 'the-admin-token-of-the-ma
 const CONFIG = ['--config', join(import.meta.dirname, 'shop.config.ts')];
 const KEY_FILE = ['--key-file', join(home, 'key')];
 writeFileSync(join(home, 'key'), KEY, { mode: 0o600 });
-const PATIENT = { timeout: 30_000 };
+const LONG_TIMEOUT = { timeout: 30_000 };
 const addresses = await freeAddresses(4);
 
 const optionsOf = (name: string, listen = addresses[3] as string) => ({
@@ -107,7 +107,7 @@ describe('three members with a defined machine', { timeout: 90_000 }, () => {
     const behind = member(2).group.status().log.last;
     await vi.waitFor(() => {
       for (const at of [0, 1]) expect(member(at).group.status().log.first).toBeGreaterThan(behind + 1);
-    }, PATIENT);
+    }, LONG_TIMEOUT);
     members[2] = await openNew(2);
     expect(await member(2).queries.photos()).toBe(200);
     const { entries, bySource = {} } = member(2).group.status().sync?.totals ?? {};
@@ -119,7 +119,7 @@ describe('three members with a defined machine', { timeout: 90_000 }, () => {
       const [digest, ...others] = statuses.map(({ text }) => JSON.parse(text).digest);
       expect(digest.sha256).toHaveLength(64);
       expect(others).toEqual([digest, digest]);
-    }, PATIENT);
+    }, LONG_TIMEOUT);
   });
 
   it('serves status, metrics and the dashboard, and refuses the routes of the keyspace', async () => {
@@ -265,5 +265,5 @@ it('runs a hand-written machine without snapshots, whose second member catches u
   });
   expect([await again.query(), await joiner.query()]).toEqual([5, 5]);
   await joiner.leave({ force: true });
-  await vi.waitFor(() => expect(again.group.status().members).toHaveLength(1), PATIENT);
+  await vi.waitFor(() => expect(again.group.status().members).toHaveLength(1), LONG_TIMEOUT);
 });

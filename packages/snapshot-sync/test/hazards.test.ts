@@ -286,7 +286,7 @@ describe('memory', () => {
     expect(world.joiner.end).toEqual(DONE);
     expect(most).toBeGreaterThan(32 * KIB);
     expect(most).toBeLessThanOrEqual(MIB);
-    expect(world.joiner.mostPutting).toBeLessThanOrEqual(MIB);
+    expect(world.joiner.maxConcurrentPuts).toBeLessThanOrEqual(MIB);
   });
 
   it('H20: puts stay within the limit of the runtime, even if much was in flight when the disk slowed down', () => {
@@ -299,7 +299,7 @@ describe('memory', () => {
     world.run();
     expect(world.joiner.end).toEqual(DONE);
     // The test joiner enforces the same limits as a real host.
-    expect(world.joiner.mostPutting).toBeGreaterThan(8 * MIB);
+    expect(world.joiner.maxConcurrentPuts).toBeGreaterThan(8 * MIB);
   });
 
   it('H20: the data requested at once is bounded, however many peers there are', () => {

@@ -33,7 +33,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
   /** The additional latency of a put, in milliseconds. */
   putMs = 0;
   /** The peak number of chunk bytes that were received but not yet durable. */
-  mostPutting = 0;
+  maxConcurrentPuts = 0;
   /** Called at each put. */
   onPut = (): void => {};
   #putting = 0;
@@ -101,14 +101,14 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
     const within = this.#putting === 0 || this.#putting + bytes <= MAX_PUT_BYTES;
     invariant(within, 'a session has so much under way at most');
     this.#putting += bytes;
-    this.mostPutting = Math.max(this.mostPutting, this.#putting);
+    this.maxConcurrentPuts = Math.max(this.maxConcurrentPuts, this.#putting);
     this.onPut();
     const { store } = this;
-    const told: StoreCallback = (error) => {
+    const reported: StoreCallback = (error) => {
       this.#putting -= bytes;
       done(error);
     };
-    this.#bench.sim.schedule(this.putMs, 'put', () => store.put(parts, told));
+    this.#bench.sim.schedule(this.putMs, 'put', () => store.put(parts, reported));
   }
 
   protected override install(anchor: Anchor, done: StoreCallback): void {

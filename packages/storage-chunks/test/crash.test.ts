@@ -6,14 +6,14 @@ import { checkpoint, OWNER, SMALL, World } from './world.ts';
 const CHECKPOINTS = [checkpoint(1), checkpoint(2), checkpoint(3)];
 
 /** The operations that have completed. */
-interface Story {
+interface Completed {
   readonly committed: Set<number>;
   /** The checkpoints that have been dropped or are being dropped. */
   readonly dropped: Set<number>;
 }
 
 /** Runs every kind of operation on a store, one after another, and then calls `ended`. */
-function live(world: World, story: Story, ended: () => void): void {
+function live(world: World, story: Completed, ended: () => void): void {
   openChunks({ ...world.node.ports, owner: OWNER, options: SMALL }, (error, store) => {
     if (error !== null || store === null) throw error;
     const steps: ((next: (error: Error | null) => void) => void)[] = [];
@@ -51,7 +51,7 @@ function live(world: World, story: Story, ended: () => void): void {
 /** Runs the workload and crashes at the given stage of a disk operation. Returns false if there is no such operation. */
 function liveUntil(
   world: World,
-  story: Story,
+  story: Completed,
   operation: number,
   stage: DiskStage,
   crash: () => void,
@@ -71,7 +71,7 @@ function liveUntil(
   return crashed;
 }
 
-function expectSound(world: World, story: Story): void {
+function expectSound(world: World, story: Completed): void {
   const store = world.open();
   const found = store.manifests().map(({ anchor }) => Number(anchor.index));
   for (const index of story.committed) if (!story.dropped.has(index)) expect(found).toContain(index);
@@ -103,7 +103,7 @@ describe('a crash at any operation of the disk', () => {
       for (const stage of ['submitted', 'applied'] as const) {
         for (let operation = 1; ; operation++) {
           const world = new World();
-          const story: Story = { committed: new Set(), dropped: new Set() };
+          const story: Completed = { committed: new Set(), dropped: new Set() };
           const choice = choose(new SimRandom(`${operation} ${stage}`));
           const end = (): void => (choice === 'kill' ? world.node.kill() : world.node.crash(choice));
           if (!liveUntil(world, story, operation, stage, end)) break;
@@ -125,7 +125,7 @@ describe('a crash at any operation of the disk', () => {
     // A process may rely on any checkpoint that it has seen as committed, so that checkpoint must survive a later power loss.
     for (let operation = 1; ; operation++) {
       const world = new World();
-      const story: Story = { committed: new Set(), dropped: new Set() };
+      const story: Completed = { committed: new Set(), dropped: new Set() };
       if (!liveUntil(world, story, operation, 'applied', () => world.node.kill())) break;
       world.node.restart();
       const seen = world.open().manifests();

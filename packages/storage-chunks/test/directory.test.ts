@@ -201,19 +201,19 @@ describe('corruption', () => {
     store.lease(null, Number.POSITIVE_INFINITY);
     const { manifest, parts } = checkpoint(1);
     const [name, bytes] = [...parts].at(-3) as [PartName, Uint8Array];
-    const said: string[] = [];
+    const output: string[] = [];
     // Damage the part a little later each time, until the damage is detected after the commit has looked the part up.
-    while (said.length < 20 && !said.at(-1)?.includes('is damaged')) {
-      const steps = said.length;
+    while (output.length < 20 && !output.at(-1)?.includes('is damaged')) {
+      const steps = output.length;
       world.call((done) => store.put(parts, done));
       const pack = Buffer.from(node.disk.contents('pack-0000000001'));
       node.disk.corrupt('pack-0000000001', pack.lastIndexOf(bytes) + 9);
-      store.commit(manifest, (error) => said.push(error?.message ?? 'it is whole'));
+      store.commit(manifest, (error) => output.push(error?.message ?? 'it is whole'));
       for (let i = 0; i < steps; i++) sim.step();
       store.get(name, () => {});
-      sim.runUntilSync(() => said.length > steps, 1_000);
+      sim.runUntilSync(() => output.length > steps, 1_000);
     }
-    expect(said.at(-1)).toContain(`part ${name} is damaged`);
+    expect(output.at(-1)).toContain(`part ${name} is damaged`);
     expect(store.manifests()).toEqual([]);
   });
 
@@ -354,14 +354,14 @@ it.each(['before', 'after'])('reports a collector fault that occurs %s a listene
   const store = world.open();
   world.keep(store, checkpoint(1, 300));
   world.call((done) => store.drop(checkpoint(1, 300).manifest.anchor, done));
-  const told: string[] = [];
-  const listen = (): void => store.onFault?.(({ code }) => told.push(code));
+  const reported: string[] = [];
+  const listen = (): void => store.onFault?.(({ code }) => reported.push(code));
   if (when === 'after') listen();
   world.node.disk.fail({ kind: 'unlink' });
   world.collect();
   if (when === 'before') listen();
   world.collect();
-  expect(told).toEqual(['STORAGE_FAILED']);
+  expect(reported).toEqual(['STORAGE_FAILED']);
 });
 
 it('opens with a promise or with a callback', async () => {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { type Checkpoint, checkpoint, World } from './world.ts';
 
 /** Retries every operation that fails with a full disk, as a group does. */
-class Patient {
+class Retrier {
   readonly world = new World();
   readonly faults: string[] = [];
   store: SnapshotStore;
@@ -67,44 +67,44 @@ describe('a full disk', () => {
     let refused = 0;
     for (let after = 0; after < 12; after += often(3, 1)) {
       for (const how of ['kill', 'crash'] as const) {
-        const patient = new Patient();
-        const { world } = patient;
+        const retrier = new Retrier();
+        const { world } = retrier;
         const [first, second, third] = [checkpoint(1, 200), checkpoint(2, 200), checkpoint(3, 200)];
-        patient.keep(first);
+        retrier.keep(first);
         // Truncation happens only after a write has run out of space, so fail a write first.
         if (kind === 'truncate') world.node.disk.fail({ kind: 'write', code: 'full', after });
         world.node.disk.fail({ kind, code: 'full', after: kind === 'truncate' ? 0 : after, times: 2 });
-        patient.keep(second);
-        patient.change((store, done) => store.drop(first.manifest.anchor, done));
+        retrier.keep(second);
+        retrier.change((store, done) => store.drop(first.manifest.anchor, done));
         world.collect();
-        patient.keep(third);
-        refused += patient.refused;
+        retrier.keep(third);
+        refused += retrier.refused;
         for (let starts = 0; starts < 2; starts++) {
-          expect(patient.store.manifests()).toEqual([second.manifest, third.manifest]);
-          expect(world.missing(patient.store, second)).toEqual([]);
-          expect(world.missing(patient.store, third)).toEqual([]);
-          patient.reopen(how);
+          expect(retrier.store.manifests()).toEqual([second.manifest, third.manifest]);
+          expect(world.missing(retrier.store, second)).toEqual([]);
+          expect(world.missing(retrier.store, third)).toEqual([]);
+          retrier.reopen(how);
         }
-        expect(patient.faults).toEqual([]);
+        expect(retrier.faults).toEqual([]);
       }
     }
     expect(refused).toBeGreaterThan(0);
   });
 
   it('at the last step of a commit keeps its parts until the outcome is known', () => {
-    const patient = new Patient();
-    const { world } = patient;
+    const retrier = new Retrier();
+    const { world } = retrier;
     const next = checkpoint(1, 200);
-    const lease = patient.store.lease(null, Number.POSITIVE_INFINITY);
-    patient.change((store, done) => store.put(next.parts, done));
+    const lease = retrier.store.lease(null, Number.POSITIVE_INFINITY);
+    retrier.change((store, done) => store.put(next.parts, done));
     world.node.disk.fail({ kind: 'syncDirectory', code: 'full' });
-    expect(() => world.call((done) => patient.store.commit(next.manifest, done))).toThrow('no space');
-    expect(patient.store.manifests()).toEqual([]);
+    expect(() => world.call((done) => retrier.store.commit(next.manifest, done))).toThrow('no space');
+    expect(retrier.store.manifests()).toEqual([]);
     // The caller gives up and does not retry.
     lease.release();
     world.collect();
-    patient.reopen('kill');
-    expect(patient.store.manifests()).toEqual([next.manifest]);
-    expect(world.missing(patient.store, next)).toEqual([]);
+    retrier.reopen('kill');
+    expect(retrier.store.manifests()).toEqual([next.manifest]);
+    expect(world.missing(retrier.store, next)).toEqual([]);
   });
 });

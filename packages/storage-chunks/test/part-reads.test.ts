@@ -134,7 +134,7 @@ describe('parts that are requested in one turn', () => {
     world.collect();
     expect(world.node.disk.paths().filter((path) => path.startsWith('pack'))).toEqual([]);
     expect([held.length, found.length, closed]).toEqual([1, 0, 0]);
-    for (const tell of held) tell();
+    for (const report of held) report();
     world.sim.runSync(world.sim.now + 100);
     expect(found).toEqual([...parts.values()]);
     expect(closed).toBe(1);
@@ -143,11 +143,11 @@ describe('parts that are requested in one turn', () => {
   it('may be an empty list, as for a pack whose parts were all lost before they were copied', () => {
     const { sim, node } = new World();
     const files = new PackFiles(node.ports as never, new PartIndex());
-    const told: unknown[] = [];
-    run(files.read([]), (_, parts) => told.push(parts));
-    expect(told).toEqual([]);
+    const reported: unknown[] = [];
+    run(files.read([]), (_, parts) => reported.push(parts));
+    expect(reported).toEqual([]);
     sim.runSync(sim.now + 1);
-    expect(told).toEqual([[]]);
+    expect(reported).toEqual([[]]);
   });
 
   it('are read one by one where they cannot be read together', () => {

@@ -23,7 +23,7 @@ async function open(): Promise<SnapshotStore> {
   });
 }
 
-function told<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
+function reported<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {
   return new Promise((resolve, reject) => {
     submit((error, value) => (error === null ? resolve(value) : reject(error)));
   });
@@ -35,20 +35,20 @@ it('keeps checkpoints on a real disk', async () => {
   const all = [checkpoint(1, 1500), checkpoint(2, 1500)];
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   for (const { manifest, parts } of all) {
-    const puts = [...parts].map((part) => told((done) => store.put(new Map([part]), done)));
+    const puts = [...parts].map((part) => reported((done) => store.put(new Map([part]), done)));
     await Promise.all(puts);
-    await told((done) => store.commit(manifest, done));
+    await reported((done) => store.commit(manifest, done));
   }
   lease.release();
-  await told((done) => store.close(done));
+  await reported((done) => store.close(done));
   store = await open();
   expect(store.manifests()).toEqual(all.map(({ manifest }) => manifest));
   for (const { parts } of all) {
     for (const [name, bytes] of parts) {
-      const got = await told<Uint8Array | null>((done) => store.get(name, done));
+      const got = await reported<Uint8Array | null>((done) => store.get(name, done));
       expect(got !== null && Buffer.from(got).equals(bytes)).toBe(true);
     }
   }
-  await told((done) => store.close(done));
+  await reported((done) => store.close(done));
   expect(readdirSync(folder).filter((name) => name.startsWith('pack-')).length).toBeGreaterThan(2);
 });

@@ -41,13 +41,13 @@ function slowWorld() {
     return { most, all: spentMs - began };
   };
   const during = (submit: (done: StoreCallback) => void): { most: number; all: number } => {
-    let told = false;
+    let reported = false;
     submit((error) => {
       expect(error).toBe(null);
-      told = true;
+      reported = true;
     });
-    const spent = turns(() => told);
-    expect(told).toBe(true);
+    const spent = turns(() => reported);
+    expect(reported).toBe(true);
     return spent;
   };
   return { world, store, turns, during };

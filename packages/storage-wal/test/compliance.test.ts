@@ -65,7 +65,7 @@ function withoutSync(disk: Disk): Disk {
   return {
     location: disk.location,
     open: (path, mode, done) =>
-      disk.open(path, mode, (error, file) => done(error, error === null ? new Hasty(file) : file)),
+      disk.open(path, mode, (error, file) => done(error, error === null ? new UnsyncedFile(file) : file)),
     makeDirectory: (path, done) => disk.makeDirectory(path, done),
     list: (path, done) => disk.list(path, done),
     rename: (from, to, done) => disk.rename(from, to, done),
@@ -75,7 +75,7 @@ function withoutSync(disk: Disk): Disk {
   };
 }
 
-class Hasty implements DiskFile {
+class UnsyncedFile implements DiskFile {
   readonly #file: DiskFile;
 
   constructor(file: DiskFile) {

@@ -3,7 +3,7 @@ import { toGroupId } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { interruptOpening, openCopy } from './image.ts';
-import { configuration, entries, GROUP, hard, Told, VOTE, World } from './world.ts';
+import { CallbackResult, configuration, entries, GROUP, hard, VOTE, World } from './world.ts';
 
 function groupNumber(number: number): GroupId {
   return toGroupId(number.toString(16).padStart(64, '0'));
@@ -57,10 +57,10 @@ describe('a start', () => {
       if (left === null) break;
       const opened = openCopy(left, () => {});
       if ('error' in opened) throw opened.error;
-      const told = new Told<GroupLog>();
-      opened.store.openGroup(GROUP, told.done);
-      opened.sim.runUntilSync(() => told.settled, 600_000);
-      expect(told.value?.hardState, `stopped before operation ${stop}`).toEqual(hard(1, VOTE));
+      const reported = new CallbackResult<GroupLog>();
+      opened.store.openGroup(GROUP, reported.done);
+      opened.sim.runUntilSync(() => reported.settled, 600_000);
+      expect(reported.value?.hardState, `stopped before operation ${stop}`).toEqual(hard(1, VOTE));
     }
   });
 
@@ -77,10 +77,10 @@ describe('a start', () => {
         if (error === null) {
           open += 1;
           const close = file.close.bind(file);
-          file.close = (told) => {
+          file.close = (reported) => {
             close((fault) => {
               if (fault === null) open -= 1;
-              told(fault);
+              reported(fault);
             });
           };
         }
@@ -137,9 +137,9 @@ describe('a store', () => {
     for (let i = 1; i <= 10; i++) world.write(log, { entries: entries(i, i, 1, 700) });
     world.node.disk.corrupt('wal-0000000001.log', 3 * 512 + 100);
     world.node.disk.hangSyncs();
-    const told: string[] = [];
+    const reported: string[] = [];
     const note = (name: string) => (error: SmaltiError | null) => {
-      told.push(`${name} ${error?.code ?? 'done'}`);
+      reported.push(`${name} ${error?.code ?? 'done'}`);
     };
     log.write({ entries: entries(11, 11) }, note('first'));
     world.sim.runSync(world.sim.now + 10);
@@ -149,10 +149,10 @@ describe('a store', () => {
     );
     log.write({}, note('third'));
     world.sim.runSync(world.sim.now + 10);
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     world.node.disk.releaseSyncs();
-    world.sim.runUntilSync(() => told.length === 3, 1000);
-    expect(told).toEqual(['first done', 'second STORAGE_CORRUPT', 'third STORAGE_CORRUPT']);
+    world.sim.runUntilSync(() => reported.length === 3, 1000);
+    expect(reported).toEqual(['first done', 'second STORAGE_CORRUPT', 'third STORAGE_CORRUPT']);
   });
 
   it('that is closed during a space probe reports that it is closed, and no fault', () => {
@@ -161,7 +161,7 @@ describe('a store', () => {
     const log = world.openLog(store);
     const faults: SmaltiError[] = [];
     store.onFault((error) => faults.push(error));
-    const probed = new Told<void>();
+    const probed = new CallbackResult<void>();
     log.probe(100_000, probed.done);
     world.wait<void>((done) => store.close(done));
     world.sim.runUntilSync(() => probed.settled, 1000);

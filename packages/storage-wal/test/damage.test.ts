@@ -3,6 +3,7 @@ import type { Entry, GroupLog, HardState, SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { interruptOpening, type Opened, openCopy } from './image.ts';
 import {
+  CallbackResult,
   configuration,
   entries,
   GROUP,
@@ -10,7 +11,6 @@ import {
   OTHER_GROUP,
   OTHER_VOTE,
   show,
-  Told,
   VOTE,
   World,
 } from './world.ts';
@@ -79,12 +79,12 @@ interface Found {
 function look(opened: Opened): Found | SmaltiError {
   if ('error' in opened) return opened.error;
   const { store, sim } = opened;
-  const wait = <T>(submit: (done: Told<T>['done']) => void): T => {
-    const told = new Told<T>();
-    submit(told.done);
-    sim.runUntilSync(() => told.settled, 600_000);
-    if (told.error !== null) throw told.error;
-    return told.value as T;
+  const wait = <T>(submit: (done: CallbackResult<T>['done']) => void): T => {
+    const reported = new CallbackResult<T>();
+    submit(reported.done);
+    sim.runUntilSync(() => reported.settled, 600_000);
+    if (reported.error !== null) throw reported.error;
+    return reported.value as T;
   };
   const a = wait<GroupLog>((done) => store.openGroup(GROUP, done));
   const b = wait<GroupLog>((done) => store.openGroup(OTHER_GROUP, done));
@@ -261,11 +261,11 @@ describe('a damaged directory', () => {
     for (const slot of [0, length / 2]) {
       const opened = openCopy(world.node.disk, (copy) => copy.corrupt('hard-state', slot + 20));
       if ('error' in opened) throw opened.error;
-      const told = new Told<GroupLog>();
-      opened.store.openGroup(GROUP, told.done);
-      opened.sim.runUntilSync(() => told.settled, 600_000);
-      expect(told.value?.last).toEqual(log.last);
-      expect(told.value?.hardState).toEqual(hard(2, VOTE, 4));
+      const reported = new CallbackResult<GroupLog>();
+      opened.store.openGroup(GROUP, reported.done);
+      opened.sim.runUntilSync(() => reported.settled, 600_000);
+      expect(reported.value?.last).toEqual(log.last);
+      expect(reported.value?.hardState).toEqual(hard(2, VOTE, 4));
     }
   });
 

@@ -54,14 +54,14 @@ describe('a directory', () => {
     for (let index = 1; index < 60; index += 10)
       world.write(log, { entries: entries(index, index + 9, 1, 400), hardState: hard(1) });
     world.wait<void>((done) => store.close(done));
-    const told: [number, number][] = [];
-    const progress = (done: number, all: number): void => void told.push([done, all]);
+    const reported: [number, number][] = [];
+    const progress = (done: number, all: number): void => void reported.push([done, all]);
     world.wait<LogStore | null>((done) =>
       openWal({ ...world.node.ports, node: NODE, options: world.options, progress }, done),
     );
-    expect(told.length).toBeGreaterThan(2);
-    expect(told.map(([done]) => done)).toEqual(told.map(([done]) => done).toSorted((a, b) => a - b));
-    expect(told.at(-1)?.[0]).toBe(told[0]?.[1]);
+    expect(reported.length).toBeGreaterThan(2);
+    expect(reported.map(([done]) => done)).toEqual(reported.map(([done]) => done).toSorted((a, b) => a - b));
+    expect(reported.at(-1)?.[0]).toBe(reported[0]?.[1]);
     world.wait<void>((done) => world.node.ports.disk.unlink('identity', (error) => done(error as never)));
     await expect(owner()).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
   });
@@ -117,7 +117,7 @@ describe('a full disk', () => {
     let last = 2;
     let refused = null;
     while (refused === null) {
-      refused = world.waitTold<void>((done) =>
+      refused = world.awaitCallback<void>((done) =>
         log.write({ entries: entries(last + 1, last + 3, 1, 500) }, done),
       ).error;
       if (refused === null) last += 3;
@@ -155,7 +155,9 @@ describe('a full disk', () => {
       disk.capacity = disk.used + blocks * 4096;
       for (let term = 10 * blocks + 2; term < 10 * blocks + 8; term++) {
         const before = log.hardState;
-        const { error } = world.waitTold<void>((done) => log.write({ hardState: hard(term, VOTE) }, done));
+        const { error } = world.awaitCallback<void>((done) =>
+          log.write({ hardState: hard(term, VOTE) }, done),
+        );
         if (error !== null) expect([error.code, log.hardState]).toEqual(['STORAGE_FULL', before]);
         else expect(log.hardState.term).toBe(term);
         if (blocks === 0) expect(error?.code).toBe('STORAGE_FULL');
@@ -269,13 +271,13 @@ describe('a disk that fails', () => {
     const world = new World();
     const store = world.open();
     const log = world.openLog(store);
-    const told: string[] = [];
-    store.onFault((error) => told.push(`fault ${error.code}`));
+    const reported: string[] = [];
+    store.onFault((error) => reported.push(`fault ${error.code}`));
     world.sim.runSync(world.sim.now + 100);
     world.node.disk.fail({ kind });
-    log.write({ entries: entries(1, 2) }, (error) => told.push(`write ${error?.code}`));
+    log.write({ entries: entries(1, 2) }, (error) => reported.push(`write ${error?.code}`));
     world.sim.runSync(world.sim.now + 100);
-    expect(told).toEqual(['write STORAGE_FAILED', 'fault STORAGE_FAILED']);
+    expect(reported).toEqual(['write STORAGE_FAILED', 'fault STORAGE_FAILED']);
     expect(world.waitError<void>((done) => log.write({}, done)).code).toBe('STORAGE_FAILED');
     world.wait<void>((done) => store.close(done));
   });

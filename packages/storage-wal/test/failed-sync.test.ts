@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { entries, hard, OTHER_VOTE, show, Told, VOTE, World } from './world.ts';
+import { CallbackResult, entries, hard, OTHER_VOTE, show, VOTE, World } from './world.ts';
 
 /** Returns a world in which the sync of a batch failed. The batch is in the page cache, and no later sync will write it. */
 function afterFailedSync(): World {
@@ -7,10 +7,10 @@ function afterFailedSync(): World {
   const log = world.openLog(world.open());
   world.write(log, { entries: entries(1, 3), hardState: hard(1, VOTE) });
   world.node.disk.fail({ kind: 'sync' });
-  const told = world.waitTold<void>((done) =>
+  const reported = world.awaitCallback<void>((done) =>
     log.write({ entries: entries(4, 6), hardState: hard(2, OTHER_VOTE) }, done),
   );
-  expect(told.error?.code).toBe('STORAGE_FAILED');
+  expect(reported.error?.code).toBe('STORAGE_FAILED');
   return world;
 }
 
@@ -33,10 +33,10 @@ it('term and vote that a failed sync left in the page cache are kept too (H5)', 
   world.write(log, { hardState: hard(1, VOTE) });
   // The batch is synced first, and then the hard-state file.
   world.node.disk.fail({ kind: 'sync', path: 'hard-state' });
-  const told = new Told<void>();
-  log.write({ hardState: hard(2, OTHER_VOTE) }, told.done);
-  world.sim.runUntilSync(() => told.settled, 60_000);
-  expect(told.error?.code).toBe('STORAGE_FAILED');
+  const reported = new CallbackResult<void>();
+  log.write({ hardState: hard(2, OTHER_VOTE) }, reported.done);
+  world.sim.runUntilSync(() => reported.settled, 60_000);
+  expect(reported.error?.code).toBe('STORAGE_FAILED');
 
   const again = world.openLog(world.reopen('kill'));
   const promised = again.hardState;

@@ -1,7 +1,7 @@
 import type { LogStore, SmaltiError } from '@smalti/core';
 import { type CrashChoice, type SimDisk, Simulation } from '@smalti/simulator';
 import { openWal, type WalOptions } from '../src/index.ts';
-import { NODE, SMALL, Told } from './world.ts';
+import { CallbackResult, NODE, SMALL } from './world.ts';
 
 /** The result of opening a directory. */
 export type Opened = { readonly store: LogStore; readonly sim: Simulation } | { readonly error: SmaltiError };
@@ -15,9 +15,9 @@ export function openCopy(
   const { sim, copy } = copyOf(original);
   change(copy);
   while (sim.step());
-  const told = begin(sim, copy, options);
-  if (!sim.runUntilSync(() => told.settled, 600_000)) throw new Error('never told');
-  return told.error === null ? { store: told.value as LogStore, sim } : { error: told.error };
+  const reported = begin(sim, copy, options);
+  if (!sim.runUntilSync(() => reported.settled, 600_000)) throw new Error('never told');
+  return reported.error === null ? { store: reported.value as LogStore, sim } : { error: reported.error };
 }
 
 /**
@@ -33,8 +33,8 @@ export function interruptOpening(original: SimDisk, stop: number, choice: CrashC
     crashed = true;
     copy.crash(choice);
   });
-  const told = begin(sim, copy, SMALL);
-  while (!told.settled && !crashed && sim.step());
+  const reported = begin(sim, copy, SMALL);
+  while (!reported.settled && !crashed && sim.step());
   return crashed ? copy : null;
 }
 
@@ -43,9 +43,9 @@ function copyOf(original: SimDisk): { sim: Simulation; copy: SimDisk } {
   return { sim, copy: original.clone(sim) };
 }
 
-function begin(sim: Simulation, disk: SimDisk, options: WalOptions): Told<LogStore | null> {
+function begin(sim: Simulation, disk: SimDisk, options: WalOptions): CallbackResult<LogStore | null> {
   const { clock, scheduler, random, hasher } = sim.node('n1').ports;
-  const told = new Told<LogStore | null>();
-  openWal({ disk, clock, scheduler, random, hasher, node: NODE, options }, told.done);
-  return told;
+  const reported = new CallbackResult<LogStore | null>();
+  openWal({ disk, clock, scheduler, random, hasher, node: NODE, options }, reported.done);
+  return reported;
 }

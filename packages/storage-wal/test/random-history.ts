@@ -21,7 +21,7 @@ import {
   textOf,
 } from './model.ts';
 import { RandomChanges } from './random-changes.ts';
-import { Told, World } from './world.ts';
+import { CallbackResult, World } from './world.ts';
 
 /** The parameters of a random history. */
 export interface HistoryOptions {
@@ -31,7 +31,7 @@ export interface HistoryOptions {
   readonly maxBatchBytes?: number;
 }
 
-interface UnderWay {
+interface InFlight {
   readonly group: number;
   readonly change: Change;
   readonly after: Contents;
@@ -50,12 +50,12 @@ export class RandomHistory {
   /** The contents that the store has acknowledged as durable. */
   #durable: Contents;
   /** The changes submitted since then, in order. */
-  #underWay: UnderWay[] = [];
+  #underWay: InFlight[] = [];
   /** Contents that a partly failed write may have left on disk. They stay possible until a later write succeeds. */
   #ghosts = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
-  #refusing: UnderWay[] = [];
+  #refusing: InFlight[] = [];
   #closing = false;
   #wasFull = false;
   #problem: Error | null = null;
@@ -129,21 +129,21 @@ export class RandomHistory {
     const before = this.#now;
     const change = this.#changes.next(before[group] as Content);
     const after = before.with(group, changed(before[group] as Content, change));
-    const operation: UnderWay = { group, change, after };
+    const operation: InFlight = { group, change, after };
     this.#underWay.push(operation);
     this.#count(change.kind);
     const store = this.#store;
-    let told = false;
+    let reported = false;
     submit(log, change, (error) => {
-      if (told) this.#fail('told twice');
-      told = true;
+      if (reported) this.#fail('told twice');
+      reported = true;
       if (store !== this.#store) this.#fail('told after the end of its process');
       this.#settle(operation, error);
     });
     this.#compareGetters(group);
   }
 
-  #settle(operation: UnderWay, error: SmaltiError | null): void {
+  #settle(operation: InFlight, error: SmaltiError | null): void {
     if (error?.code === 'STORAGE_FULL') {
       this.#refused(operation);
       return;
@@ -157,7 +157,7 @@ export class RandomHistory {
   }
 
   /** Handles a refusal. The first one also refuses every later operation, and their callbacks must run in order. */
-  #refused(operation: UnderWay): void {
+  #refused(operation: InFlight): void {
     this.#count('refused');
     if (!this.#refusing.includes(operation)) {
       if (this.#underWay[0] !== operation) this.#fail('refused out of order');
@@ -181,9 +181,9 @@ export class RandomHistory {
       term = entry.term;
       if (log.termAt(entry.index) !== entry.term) this.#fail(`the term at ${entry.index}`);
     }
-    const said = `${shownBy(log, [])} ${log.last.index}:${log.last.term} ${log.terms.map((run) => `${run.first}:${run.term}`)}`;
+    const output = `${shownBy(log, [])} ${log.last.index}:${log.last.term} ${log.terms.map((run) => `${run.first}:${run.term}`)}`;
     const meant = `${textOf({ ...content, entries: [] })} ${last.index}:${last.term} ${runs}`;
-    if (said !== meant) this.#fail(`the getters say\n${said}\nand it should be\n${meant}`);
+    if (output !== meant) this.#fail(`the getters say\n${output}\nand it should be\n${meant}`);
     if (log.termAt((last.index + 1) as Index) !== undefined) this.#fail('a term behind the end');
     const configurations = content.entries.filter(({ kind }) => kind === EntryKind.configuration);
     const known = log.configurations.filter(({ index }) => index > content.base.index);
@@ -279,11 +279,11 @@ export class RandomHistory {
   }
 
   #close(): void {
-    const told = new Told<void>();
+    const reported = new CallbackResult<void>();
     const store = this.#store as LogStore;
     this.#closing = true;
-    store.close(told.done);
-    const idle = (): boolean => told.settled && this.#underWay.length === 0;
+    store.close(reported.done);
+    const idle = (): boolean => reported.settled && this.#underWay.length === 0;
     if (!this.#world.sim.runUntilSync(idle, 600_000)) this.#fail('close was never told');
     this.#count('close');
     this.#end(() => {
@@ -316,8 +316,8 @@ export class RandomHistory {
   #interruptedStart(): void {
     const { node, sim } = this.#world;
     node.restart();
-    const told = new Told<LogStore | null>();
-    this.#world.opening()(told.done);
+    const reported = new CallbackResult<LogStore | null>();
+    this.#world.opening()(reported.done);
     const at = node.disk.operations + this.#random.below(30);
     let stopped = false;
     const end = node.disk.onOperation((operation) => {
@@ -325,9 +325,9 @@ export class RandomHistory {
       stopped = true;
       this.#stop();
     });
-    while (!stopped && !told.settled && sim.step());
+    while (!stopped && !reported.settled && sim.step());
     end();
-    if (told.error !== null) this.#fail(`${told.error.code}: ${told.error.message}`);
+    if (reported.error !== null) this.#fail(`${reported.error.code}: ${reported.error.message}`);
     this.#check();
     this.#count('interrupted start');
     if (!stopped) this.#stop();

@@ -60,7 +60,7 @@ export function hard(term: number, vote: MemberKey | null = null, commit = 0, do
 export { cursor, NO_HARD_STATE };
 
 /** Records the result of a callback. */
-export class Told<T> {
+export class CallbackResult<T> {
   error: SmaltiError | null = null;
   value: T | undefined;
   settled = false;
@@ -87,22 +87,22 @@ export class World {
 
   /** Runs the simulation until the callback is called, and returns its result. */
   wait<T>(submit: (done: StoreCallback<T>) => void): T {
-    const told = this.waitTold(submit);
-    if (told.error !== null) throw told.error;
-    return told.value as T;
+    const reported = this.awaitCallback(submit);
+    if (reported.error !== null) throw reported.error;
+    return reported.value as T;
   }
 
-  waitTold<T>(submit: (done: StoreCallback<T>) => void): Told<T> {
-    const told = new Told<T>();
-    submit(told.done);
-    if (!this.sim.runUntilSync(() => told.settled, 600_000)) throw new Error('never told');
-    return told;
+  awaitCallback<T>(submit: (done: StoreCallback<T>) => void): CallbackResult<T> {
+    const reported = new CallbackResult<T>();
+    submit(reported.done);
+    if (!this.sim.runUntilSync(() => reported.settled, 600_000)) throw new Error('never told');
+    return reported;
   }
 
   waitError<T>(submit: (done: StoreCallback<T>) => void): SmaltiError {
-    const told = this.waitTold(submit);
-    if (told.error === null) throw new Error('no error');
-    return told.error;
+    const reported = this.awaitCallback(submit);
+    if (reported.error === null) throw new Error('no error');
+    return reported.error;
   }
 
   opening(node = NODE): (done: StoreCallback<LogStore | null>) => void {

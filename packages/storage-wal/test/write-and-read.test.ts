@@ -172,12 +172,12 @@ describe('a log', () => {
     const log = world.openLog(store);
     world.write(quiet, { entries: entries(1, 8, 1, 100) });
     let [last, most] = [0, 0];
-    const underWay = new Set<number>();
+    const inFlight = new Set<number>();
     world.node.disk.onOperation(({ kind, path, sequence }, stage) => {
       if (kind !== 'write' || !path.endsWith('.log')) return;
-      if (stage === 'submitted') underWay.add(sequence);
-      else underWay.delete(sequence);
-      most = Math.max(most, underWay.size);
+      if (stage === 'submitted') inFlight.add(sequence);
+      else inFlight.delete(sequence);
+      most = Math.max(most, inFlight.size);
     });
     const write = (): void => {
       last += 1;

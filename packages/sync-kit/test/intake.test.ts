@@ -6,13 +6,13 @@ import { takeAnswer } from '../src/entries/intake.ts';
 import { a, b, identity } from './identities.ts';
 import { SETTINGS } from './settings.ts';
 
-interface Parts {
+interface Deps {
   readonly warn: (text: string, fields: { readonly reason: string }) => void;
   readonly verify?: (frames: Uint8Array) => unknown;
 }
 
 /** A session that has 50 of 100 entries. */
-function contextOf({ warn, verify }: Parts): SessionContext {
+function contextOf({ warn, verify }: Deps): SessionContext {
   return {
     clock: { now: () => 0 },
     random: { next: () => 0.5 },

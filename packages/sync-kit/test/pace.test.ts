@@ -19,12 +19,12 @@ describe('Pace', () => {
   });
 
   it('holds the rate over any interval, apart from one burst and one spend', () => {
-    const helpings = fc.array(fc.record({ amount: fc.integer({ min: 1, max: 5_000 }), idle: fc.nat(300) }), {
+    const batches = fc.array(fc.record({ amount: fc.integer({ min: 1, max: 5_000 }), idle: fc.nat(300) }), {
       minLength: 1,
       maxLength: 60,
     });
     fc.assert(
-      fc.property(helpings, fc.integer({ min: 100, max: 100_000 }), (all, perSecond) => {
+      fc.property(batches, fc.integer({ min: 100, max: 100_000 }), (all, perSecond) => {
         const pace = new Pace(20);
         let now = 5_000;
         const began = now;

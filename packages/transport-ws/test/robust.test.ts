@@ -176,9 +176,9 @@ describe('a stranger', () => {
   });
 
   test('is counted once for each connection, though it uses one port towards two addresses', () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     const limits = { ...DEFAULT_WS_LIMITS, maxStrangersPerAddress: 2 };
-    const admission = new Admission(nodeClock, limits, (code) => told.push(code));
+    const admission = new Admission(nodeClock, limits, (code) => reported.push(code));
     const come = (localAddress: string): Socket => {
       const ends = { remoteAddress: '10.0.0.9', remotePort: 5000, localAddress, localPort: 9001 };
       return Object.assign(new EventEmitter(), ends, { destroy: () => {} }) as unknown as Socket;
@@ -191,7 +191,7 @@ describe('a stranger', () => {
     expect(admission.size).toBe(0);
     const reset = Object.assign(new EventEmitter(), { destroy: () => {} }) as unknown as Socket;
     expect(admission.admit(reset)).toBe(false);
-    expect([admission.size, told]).toEqual([0, []]);
+    expect([admission.size, reported]).toEqual([0, []]);
   });
 });
 

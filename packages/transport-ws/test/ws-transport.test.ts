@@ -94,10 +94,10 @@ describe('a WebSocket transport', () => {
     const plain = await Node.start('plain');
     plain.group.dial(a.address);
     await until('plain was refused', () => plain.refusals.length > 0);
-    const trustsNobody = await Node.start('c', { tls: FIRST });
-    trustsNobody.group.dial(a.address);
-    await until('it refused', () => trustsNobody.codes().includes('BAD_HANDSHAKE'));
-    expect(trustsNobody.refusals[0]?.detail).toMatch(/TLS/);
+    const trustsNoIssuer = await Node.start('c', { tls: FIRST });
+    trustsNoIssuer.group.dial(a.address);
+    await until('it refused', () => trustsNoIssuer.codes().includes('BAD_HANDSHAKE'));
+    expect(trustsNoIssuer.refusals[0]?.detail).toMatch(/TLS/);
     expect(a.peers).toEqual(['b']);
   });
 

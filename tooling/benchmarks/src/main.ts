@@ -40,7 +40,7 @@ function chosen({ only, compare, list }: BenchOptions): Row[] {
   );
 }
 
-function tellRows(rows: readonly Row[]): void {
+function printRows(rows: readonly Row[]): void {
   const width = Math.max(...rows.map(({ name }) => name.length));
   for (const { name, title, lines, contenders, apart = false } of rows) {
     print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${apart ? ' (only when it is named)' : ''}`);
@@ -49,7 +49,7 @@ function tellRows(rows: readonly Row[]): void {
 }
 
 /** Reports comparison systems that are not installed. That is not a failure. */
-function tellMissing(rows: readonly Row[]): void {
+function printMissing(rows: readonly Row[]): void {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
       missing(each).map(
@@ -69,7 +69,7 @@ async function run(options: BenchOptions): Promise<void> {
       `careful: ${SCRATCH} is in memory, so nothing waits for a disk; SMALTI_BENCH_DIR names another place`,
     );
   if (options.tiny) print('tiny: a hundredth of the keys and entries that are named, and hardly any time');
-  tellMissing(rows);
+  printMissing(rows);
   for (const row of rows) {
     const began = performance.now();
     const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
@@ -96,7 +96,7 @@ process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
 try {
   const options = readOptions(process.argv.slice(2), NAMES, APART);
-  if (options.list) tellRows(chosen(options));
+  if (options.list) printRows(chosen(options));
   else await run(options);
 } catch (error) {
   if (!(error instanceof NoRun)) throw error;

@@ -38,9 +38,9 @@ export function readOptions(
   rows: readonly string[],
   apart: readonly string[] = [],
 ): BenchOptions {
-  let said = '';
+  let output = '';
   const say = (text: string): void => {
-    said += text;
+    output += text;
   };
   const command = build(rows, apart)
     .exitOverride()
@@ -68,7 +68,7 @@ export function readOptions(
     return { only, compare, rounds, list, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new NoRun(error.exitCode === 0 ? 0 : 2, said);
+    throw new NoRun(error.exitCode === 0 ? 0 : 2, output);
   }
 }
 

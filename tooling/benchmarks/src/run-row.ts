@@ -20,8 +20,8 @@ export interface RowRun {
 }
 
 /** Several times longer than any turn takes. It bounds the delay that a hung system causes the others. */
-const PATIENCE_MS = 240_000;
-const PATIENCE_APART_MS = 1_800_000;
+const TURN_TIMEOUT_MS = 240_000;
+const SEPARATE_TURN_TIMEOUT_MS = 1_800_000;
 
 /** @throws Error if the turn fails or times out. */
 async function turn(
@@ -48,8 +48,8 @@ export async function runRow(
   row: Row,
   rounds: number,
   size: Size,
-  tell: (progress: string) => void,
-  patienceMs = row.apart ? PATIENCE_APART_MS : PATIENCE_MS,
+  report: (progress: string) => void,
+  patienceMs = row.apart ? SEPARATE_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
 ): Promise<RowRun> {
   const contenders = row.contenders.filter((contender) => missing(contender).length === 0);
   const given = new Map<string, ReadonlyMap<string, Measured>[]>(contenders.map(({ name }) => [name, []]));
@@ -59,7 +59,7 @@ export async function runRow(
   for (let round = 1; round <= rounds; round++) {
     for (const contender of contenders) {
       const { name } = contender;
-      tell(`${row.name}, round ${round} of ${rounds}: ${name}`);
+      report(`${row.name}, round ${round} of ${rounds}: ${name}`);
       try {
         given.get(name)?.push(await turn(contender, size, patienceMs));
       } catch (error) {

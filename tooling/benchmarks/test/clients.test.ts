@@ -44,12 +44,12 @@ async function ask(open: typeof RespClient.open | typeof EtcdClient.open, what: 
 }
 
 /** Starts a server that records everything a Redis client sends, and replies with these pieces. */
-async function redis(heard: string[], ...pieces: readonly string[]): Promise<number> {
+async function redis(received: string[], ...pieces: readonly string[]): Promise<number> {
   return listening(
     createServer((socket) => {
       socket.on('error', () => {});
       socket.once('data', (chunk) => {
-        heard.push(chunk.toString());
+        received.push(chunk.toString());
         for (const piece of pieces) socket.write(piece);
       });
     }),
@@ -57,9 +57,9 @@ async function redis(heard: string[], ...pieces: readonly string[]): Promise<num
 }
 
 test('commands of a pipeline name a key each, and are answered when all are', async () => {
-  const heard: string[] = [];
-  await ask(RespClient.open, task(await redis(heard, '+OK\r', '\n+OK\r\n')));
-  const [, first, second] = heard.join('').split('*3\r\n$3\r\nSET\r\n$16\r\n');
+  const received: string[] = [];
+  await ask(RespClient.open, task(await redis(received, '+OK\r', '\n+OK\r\n')));
+  const [, first, second] = received.join('').split('*3\r\n$3\r\nSET\r\n$16\r\n');
   expect(first).toMatch(/^key-000000000041\r\n\$48\r\n00000041[^\r]{40}\r\n$/);
   expect(second).toMatch(/^key-000000000042\r\n\$48\r\n00000042[^\r]{40}\r\n$/);
 });
@@ -80,7 +80,7 @@ test('a key that is not there is no answer that counts', async () => {
 });
 
 /** Starts an HTTP/2 server that is independent of the client's request encoding. */
-async function etcd(heard: string[], answer: (stream: ServerHttp2Stream) => void): Promise<number> {
+async function etcd(received: string[], answer: (stream: ServerHttp2Stream) => void): Promise<number> {
   const server = http2Server();
   server.on('stream', (stream, headers) => {
     const chunks: Buffer[] = [];
@@ -89,7 +89,7 @@ async function etcd(heard: string[], answer: (stream: ServerHttp2Stream) => void
       const message = Buffer.concat(chunks);
       expect(message.readUInt32BE(1)).toBe(message.length - 5);
       const names = [...message.toString('latin1').matchAll(/key-\d{12}/g)].map(([name]) => name);
-      heard.push(`${headers[':path']} ${headers['content-type']} ${names.join(',')}`);
+      received.push(`${headers[':path']} ${headers['content-type']} ${names.join(',')}`);
       answer(stream);
     });
   });
@@ -103,11 +103,11 @@ function content(stream: ServerHttp2Stream): void {
 }
 
 test('requests to etcd are a stream each, or one transaction', async () => {
-  const heard: string[] = [];
-  const port = await etcd(heard, content);
+  const received: string[] = [];
+  const port = await etcd(received, content);
   await ask(EtcdClient.open, task(port));
   await ask(EtcdClient.open, task(port, { together: true }));
-  expect(heard).toEqual([
+  expect(received).toEqual([
     '/etcdserverpb.KV/Put application/grpc key-000000000041',
     '/etcdserverpb.KV/Put application/grpc key-000000000042',
     '/etcdserverpb.KV/Txn application/grpc key-000000000041,key-000000000042',

@@ -8,8 +8,8 @@ const LOG = '{"level":30,"msg":"started"}\n';
 
 describe('a process that ended though nothing was done that ends it', () => {
   it('is reported with its reason, and as worse if it gave none', () => {
-    const said = `${LOG}smalti: STORAGE_FAILED the disk is gone\n`;
-    expect(unexpectedEnd('n1', { code: 1, signal: null }, said)).toBe(
+    const output = `${LOG}smalti: STORAGE_FAILED the disk is gone\n`;
+    expect(unexpectedEnd('n1', { code: 1, signal: null }, output)).toBe(
       'n1 ended with 1, and nothing was done that ends a node: smalti: STORAGE_FAILED the disk is gone',
     );
     expect(unexpectedEnd('n1', { code: null, signal: 'SIGABRT' }, LOG)).toContain(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { grownLive, type Live } from '../src/soak/live.ts';
-import { growth, leastOf, type Usage } from '../src/soak/usage.ts';
+import { growth, minimumOf, type Usage } from '../src/soak/usage.ts';
 
 const MIB = 1024 * 1024;
 const BEFORE: Usage = { memoryBytes: 200 * MIB, descriptors: 40, files: 10, fileBytes: 100 * MIB };
@@ -15,7 +15,7 @@ it('what a node has more of in the end is told, and what comes and goes is not',
 });
 
 it('of several looks the least counts, of each for itself', () => {
-  expect(leastOf([BEFORE, { ...BEFORE, memoryBytes: MIB, files: 11 }])).toEqual({
+  expect(minimumOf([BEFORE, { ...BEFORE, memoryBytes: MIB, files: 11 }])).toEqual({
     ...BEFORE,
     memoryBytes: MIB,
   });

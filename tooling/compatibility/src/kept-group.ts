@@ -10,7 +10,7 @@ export const TOKEN = 'token-of-the-operator';
 const MIB = 1024 * 1024;
 
 /** How long a start may take on a busy machine, in milliseconds. */
-export const PATIENCE_MS = 50_000;
+export const WAIT_TIMEOUT_MS = 50_000;
 
 /** Every setting of a configuration file in 0.1.0, except those that the test cluster passes as flags. */
 const CONFIGURATION = {
@@ -68,7 +68,7 @@ export async function startKeptGroup(release: Release, program: string): Promise
     writeFileSync(cluster.config, JSON.stringify(configurationOf(release)));
     for (const node of cluster.nodes) node.program = program;
     cluster.launch();
-    await cluster.ready(PATIENCE_MS);
+    await cluster.ready(WAIT_TIMEOUT_MS);
     return cluster;
   } catch (error) {
     await cluster[Symbol.asyncDispose]();

@@ -9,7 +9,7 @@ import {
 } from '@smalti/integration-tests/processes';
 import { readContent } from './content.ts';
 import { expectContent } from './expect-content.ts';
-import { factsIn, PATIENCE_MS } from './kept-group.ts';
+import { factsIn, WAIT_TIMEOUT_MS } from './kept-group.ts';
 import { keptFile, type Release, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
@@ -50,7 +50,7 @@ export class MixedGroup implements AsyncDisposable {
     if (node.alive) assert.deepEqual(await node.stop(), { code: 0, signal: null });
     node.program = program;
     node.launch([...this.#token, ...more]);
-    await node.ready(PATIENCE_MS);
+    await node.ready(WAIT_TIMEOUT_MS);
   }
 
   /** Starts a program on a running node's directory, with a stopped node's addresses, and returns its output. */

@@ -95,9 +95,9 @@ async function tryOldPlugins(
   mkdirSync(folder);
   installOldPlugins(release, folder, suites);
   copyFileSync(join(import.meta.dirname, 'old-plugins.ts'), join(folder, 'old-plugins.ts'));
-  const said = await machine.run(process.execPath, ['old-plugins.ts', ...args], machine.env, folder);
+  const output = await machine.run(process.execPath, ['old-plugins.ts', ...args], machine.env, folder);
   const whose = suites === 'new' ? "today's suites" : 'their own suites';
-  console.log(`plugins of ${release.version}, ${whose}:\n${said.replace(/^/gm, '  ')}`);
+  console.log(`plugins of ${release.version}, ${whose}:\n${output.replace(/^/gm, '  ')}`);
 }
 
 async function upgradeAndBack(release: Release, released: string): Promise<void> {

@@ -14,8 +14,8 @@ it.each(RELEASES)("plugins of $version run with today's core and host", (release
     installOldPlugins(release, scratch, 'old');
     const suites = join(scratch, 'old-plugins.ts');
     copyFileSync(join(import.meta.dirname, '..', 'src', 'old-plugins.ts'), suites);
-    const said = execFileSync(process.execPath, [suites, ...SHORT], { cwd: scratch, encoding: 'utf8' });
-    expect(said.match(/^\S+: [1-9]\d* cases hold$/gm)).toHaveLength(5);
+    const output = execFileSync(process.execPath, [suites, ...SHORT], { cwd: scratch, encoding: 'utf8' });
+    expect(output.match(/^\S+: [1-9]\d* cases hold$/gm)).toHaveLength(5);
   } finally {
     rmSync(scratch, { recursive: true });
   }

@@ -26,7 +26,7 @@ export interface ClusterOptions {
 export const QUICK = Object.freeze({ heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 });
 
 /** An election timeout of several seconds, for tests in which a busy machine must not cause an election. */
-export const PATIENT = Object.freeze({ electionMinMs: 3_000, electionMaxMs: 6_000 });
+export const SLOW_ELECTIONS = Object.freeze({ electionMinMs: 3_000, electionMaxMs: 6_000 });
 
 /** A cluster of real processes, each started with `smalti node`. Disposing of it leaves nothing behind. */
 export class Cluster implements AsyncDisposable {
@@ -98,8 +98,8 @@ export class Cluster implements AsyncDisposable {
   /** Resolves when the newest machine version is in force on every node. */
   async upgraded(): Promise<void> {
     await until('the newest version of the state machine is in force', async () => {
-      const said = await Promise.all(this.nodes.map((node) => node.status()));
-      return said.every(({ machineVersion: { inForce, newest } }) => inForce === newest);
+      const output = await Promise.all(this.nodes.map((node) => node.status()));
+      return output.every(({ machineVersion: { inForce, newest } }) => inForce === newest);
     });
   }
 
@@ -121,8 +121,8 @@ export class Cluster implements AsyncDisposable {
   /** Returns the node that reports itself as leader. If a deposed leader still does too, returns the newer one. */
   async leader(among: readonly ClusterNode[] = this.nodes): Promise<ClusterNode> {
     return until('one leads', async () => {
-      const said = await Promise.allSettled(among.map((node) => node.status('', 500)));
-      const leaders = said
+      const output = await Promise.allSettled(among.map((node) => node.status('', 500)));
+      const leaders = output
         .flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []))
         .filter(({ role, online }) => role === 'leader' && online)
         .sort((a, b) => b.term - a.term);
@@ -145,8 +145,8 @@ export class Cluster implements AsyncDisposable {
   /** Asks all nodes for their digest at a future index. Rejects if the digests differ. */
   async agreeAt(index: number): Promise<void> {
     const query = `?digest=${index}&timeout=20000`;
-    const said = await Promise.all(this.nodes.map((node) => node.status(query, 21_000)));
-    const digests = new Set(said.map(({ digest }) => `${digest?.index} ${digest?.sha256}`));
+    const output = await Promise.all(this.nodes.map((node) => node.status(query, 21_000)));
+    const digests = new Set(output.map(({ digest }) => `${digest?.index} ${digest?.sha256}`));
     if (digests.size !== 1) throw new Error(`replicas differ at ${index}: ${[...digests].join(', ')}`);
   }
 

@@ -4,11 +4,11 @@
  */
 import { createInterface } from 'node:readline';
 import { openSmalti } from 'smalti';
-import { FourCollections, hashOf, itemsOf, type Way } from '../src/four-collections.ts';
+import { FourCollections, hashOf, itemsOf, type WriteMode } from '../src/four-collections.ts';
 
 /** The calls that the process accepts. */
 export type MemberCall =
-  | { readonly do: 'add'; readonly count: number; readonly first: number; readonly way: Way }
+  | { readonly do: 'add'; readonly count: number; readonly first: number; readonly way: WriteMode }
   /** Takes two checkpoints, so that the log can be compacted. */
   | { readonly do: 'freeze' }
   /** Waits until this process has all acknowledged writes, and returns a hash of the collections' contents. */

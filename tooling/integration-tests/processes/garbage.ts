@@ -1,7 +1,7 @@
 import { connect, type Socket } from 'node:net';
 
 /** A server's reaction to a payload. */
-export interface Treated {
+export interface Reaction {
   /** The first bytes of its answer. */
   readonly answer: string;
   readonly closed: boolean;
@@ -99,7 +99,7 @@ export const TO_GROUP: Readonly<Record<string, Buffer | string>> = {
 };
 
 /** Sends the payload on a new connection, and waits until the connection closes or the deadline passes. */
-export function send(address: string, payload: Buffer | string, deadlineMs: number): Promise<Treated> {
+export function send(address: string, payload: Buffer | string, deadlineMs: number): Promise<Reaction> {
   return new Promise((resolve) => {
     const socket = open(address);
     let answer = '';

@@ -7,14 +7,14 @@ import { PROGRAM } from './program.ts';
 import { until } from './until.ts';
 
 /** The result of a CLI command. */
-export interface Said {
+export interface CommandResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
 }
 
 /** The fields of `smalti members --json` that tests use. */
-export interface MembersSaid {
+export interface MembersOutput {
   readonly id: string;
   readonly leader: string | null;
   readonly members: readonly {
@@ -47,7 +47,7 @@ export class Operator {
   }
 
   /** Runs a command against `nodes`, by default all running nodes. An empty list passes no node. Never rejects. */
-  run(words: readonly string[], nodes: readonly ClusterNode[] = this.#living): Promise<Said> {
+  run(words: readonly string[], nodes: readonly ClusterNode[] = this.#living): Promise<CommandResult> {
     const http = nodes.map((node) => node.http).join(',');
     const args = [this.#program, ...words, ...(nodes.length === 0 ? [] : ['--http', http])];
     const env = { ...process.env, SMALTI_TOKEN: TOKEN };
@@ -66,18 +66,18 @@ export class Operator {
     return out;
   }
 
-  async members(): Promise<MembersSaid> {
-    return JSON.parse(await this.does('members', '--json')) as MembersSaid;
+  async members(): Promise<MembersOutput> {
+    return JSON.parse(await this.does('members', '--json')) as MembersOutput;
   }
 
   /** Resolves when the first node queried reports exactly these roles, such as `n1 voter, n2 learner`. */
-  async sees(roles: string, patienceMs?: number): Promise<MembersSaid> {
+  async sees(roles: string, patienceMs?: number): Promise<MembersOutput> {
     let last = '';
-    const probe = async (): Promise<MembersSaid | false> => {
-      const said = await this.members();
-      last = said.members.map(({ id, role }) => `${id} ${role}`).join(', ');
+    const probe = async (): Promise<MembersOutput | false> => {
+      const output = await this.members();
+      last = output.members.map(({ id, role }) => `${id} ${role}`).join(', ');
       if (last !== roles) throw new Error(last);
-      return said;
+      return output;
     };
     return until(`members are ${roles}`, probe, patienceMs);
   }

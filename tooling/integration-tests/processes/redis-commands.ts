@@ -158,13 +158,13 @@ const flush = fc
 
 const command: fc.Arbitrary<Words> = fc.oneof(
   { weight: 60, arbitrary: ordinary },
-  { weight: 6, arbitrary: anything.map((each) => each.flat()).filter(isAlike) },
+  { weight: 6, arbitrary: anything.map((each) => each.flat()).filter(isComparable) },
   { weight: 1, arbitrary: flush },
   { weight: 1, arbitrary: call('client', fc.constantFrom(['no-evict', 'On'], ['no-evict', 'x'], ['foo'])) },
 );
 
 /** Server information and valid cursors differ between the servers, but errors for invalid arguments do not. */
-function isAlike([name, ...words]: Words): boolean {
+function isComparable([name, ...words]: Words): boolean {
   const tells = name === 'command' && (words.length === 0 || (words.length === 1 && words[0] === 'count'));
   return !tells && !(name === 'scan' && words[0] === '-5');
 }

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
 /** The default timeout for operations on real processes, in milliseconds. */
-export const PATIENCE_MS = 20_000;
+export const WAIT_TIMEOUT_MS = 20_000;
 const EVERY_MS = 25;
 
 /**
@@ -11,7 +11,7 @@ const EVERY_MS = 25;
 export async function until<T>(
   what: string,
   probe: () => Promise<T | false | null | undefined> | T | false | null | undefined,
-  patienceMs = PATIENCE_MS,
+  patienceMs = WAIT_TIMEOUT_MS,
 ): Promise<T> {
   const deadline = performance.now() + patienceMs;
   let last: unknown = 'nothing was seen';

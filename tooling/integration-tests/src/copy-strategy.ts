@@ -39,7 +39,7 @@ export interface Call {
 }
 
 /** Records all calls to a cluster's strategies, in order. */
-export class Diary {
+export class CallLog {
   readonly calls: Call[] = [];
   readonly providers = new Map<string, CopyProviderContext>();
   readonly sessions: CopySessionContext[] = [];
@@ -97,17 +97,17 @@ const codec: Codec<CopyMessage> = {
 
 /** Records the calls that it receives in the diary. */
 class Writer {
-  readonly #diary: Diary;
+  readonly #diary: CallLog;
   readonly #node: string;
   readonly #clock: { now(): number };
   readonly #owner: number;
 
-  constructor(diary: Diary, node: string, clock: { now(): number }) {
-    this.#diary = diary;
+  constructor(callLog: CallLog, node: string, clock: { now(): number }) {
+    this.#diary = callLog;
     this.#node = node;
     this.#clock = clock;
-    diary.owners += 1;
-    this.#owner = diary.owners;
+    callLog.owners += 1;
+    this.#owner = callLog.owners;
   }
 
   write(what: string, details?: unknown): void {
@@ -117,14 +117,14 @@ class Writer {
 }
 
 class CopyProvider implements SyncProvider<AnyStateMachine, CopyMessage> {
-  readonly #diary: Diary;
+  readonly #diary: CallLog;
   readonly #writer: Writer;
   #again: number;
 
-  constructor(diary: Diary, node: string, context: SyncContext<AnyStateMachine, CopyMessage>) {
-    this.#diary = diary;
-    this.#writer = new Writer(diary, node, context.clock);
-    this.#again = diary.again;
+  constructor(callLog: CallLog, node: string, context: SyncContext<AnyStateMachine, CopyMessage>) {
+    this.#diary = callLog;
+    this.#writer = new Writer(callLog, node, context.clock);
+    this.#again = callLog.again;
     this.#writer.write('createProvider', { leader: context.leader() });
   }
 
@@ -169,15 +169,15 @@ interface Beginning {
 
 /** Copies a few entries at a time, from each peer in turn. */
 class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
-  readonly #diary: Diary;
+  readonly #diary: CallLog;
   readonly #writer: Writer;
   #turn = 0;
   #askedAt = Number.NEGATIVE_INFINITY;
   #writing = 0;
 
-  constructor(diary: Diary, node: string, context: CopySessionContext, beginning: Beginning) {
-    this.#diary = diary;
-    this.#writer = new Writer(diary, node, context.clock);
+  constructor(callLog: CallLog, node: string, context: CopySessionContext, beginning: Beginning) {
+    this.#diary = callLog;
+    this.#writer = new Writer(callLog, node, context.clock);
     this.#writer.write('createSession', beginning);
   }
 

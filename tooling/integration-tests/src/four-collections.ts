@@ -2,13 +2,13 @@ import { createHash } from 'node:crypto';
 import type { Collections } from '@smalti/collections';
 
 /** A long timeout, in milliseconds, because many calls queue behind each other. */
-const PATIENCE = { timeoutMs: 120_000 };
+const LONG_TIMEOUT = { timeoutMs: 120_000 };
 const WEAK = { consistency: 'weak' } as const;
 /** The items written concurrently, with four calls each. This stays below a handle's limit. */
 const AT_ONCE = 200;
 
 /** How items are written: one call per item, or one call per collection. */
-export type Way = 'single calls' | 'one call';
+export type WriteMode = 'single calls' | 'one call';
 
 /** An item's representation in each collection. */
 export interface Item {
@@ -39,7 +39,7 @@ export class FourCollections {
     this.queue = collections.priorityQueue<string>('queue');
   }
 
-  async add(items: readonly Item[], way: Way = 'one call'): Promise<void> {
+  async add(items: readonly Item[], way: WriteMode = 'one call'): Promise<void> {
     if (way === 'one call') return await this.#addAll(items);
     for (let from = 0; from < items.length; from += AT_ONCE) {
       const some = items.slice(from, from + AT_ONCE);
@@ -51,17 +51,17 @@ export class FourCollections {
     await Promise.all([
       this.map.extend(
         items.map(({ key, value }) => [key, value]),
-        PATIENCE,
+        LONG_TIMEOUT,
       ),
       this.set.add(
         items.map(({ key }) => key),
-        PATIENCE,
+        LONG_TIMEOUT,
       ),
       this.vec.extend(
         items.map(({ value }) => value),
-        PATIENCE,
+        LONG_TIMEOUT,
       ),
-      this.queue.extend(items, PATIENCE),
+      this.queue.extend(items, LONG_TIMEOUT),
     ]);
   }
 

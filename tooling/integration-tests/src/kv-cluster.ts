@@ -13,7 +13,7 @@ export type KvMember = Member<KvCommand, KvQuery, KvResult, KvMachine>;
 /** The number of concurrent calls, which stays below a handle's limit. */
 const AT_ONCE = 1_000;
 /** A long write timeout, in milliseconds, because many writes queue behind each other. */
-const PATIENCE = { timeoutMs: 120_000 };
+const LONG_TIMEOUT = { timeoutMs: 120_000 };
 /** The nodes through which a reader can join. */
 const JOIN_AT: readonly string[] = ['n1', 'n2', 'n3'];
 
@@ -36,7 +36,7 @@ export interface KvClusterOptions
 }
 
 /** Returns the reference cluster's sync strategies, with the given snapshot sync options. */
-export function waysOfKv(options: SnapshotSyncOptions = {}): readonly AnyStateSync[] {
+export function kvStrategies(options: SnapshotSyncOptions = {}): readonly AnyStateSync[] {
   return [autoSync([logReplay(), snapshotSync(options)])];
 }
 
@@ -49,7 +49,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
 
   constructor(options: KvClusterOptions = {}) {
     const { checkpoints = { keepBytes: 0 }, snapshotSync: parts, ...rest } = options;
-    super({ size: 3, machine: () => new KvMachine(), sync: () => waysOfKv(parts), ...rest });
+    super({ size: 3, machine: () => new KvMachine(), sync: () => kvStrategies(parts), ...rest });
     this.#checkpoints = typeof checkpoints === 'function' ? checkpoints : () => checkpoints;
   }
 
@@ -98,8 +98,8 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     for (let from = 0; from < commands.length; from += AT_ONCE) {
       const calls = commands
         .slice(from, from + AT_ONCE)
-        .map((command) => by.group.execute(command, PATIENCE));
-      await this.sim.complete(Promise.all(calls), PATIENCE.timeoutMs);
+        .map((command) => by.group.execute(command, LONG_TIMEOUT));
+      await this.sim.complete(Promise.all(calls), LONG_TIMEOUT.timeoutMs);
     }
   }
 

@@ -18,9 +18,9 @@ export class PoisonTally extends TallyMachine {
   }
 
   override apply(word: string, context: Pick<ApplyContext, 'at' | 'version'>): number {
-    const said = super.apply(word, context);
+    const output = super.apply(word, context);
     if (word.startsWith(POISON) && !this.cured) throw new Error('cannot go on');
-    return said;
+    return output;
   }
 }
 

@@ -15,7 +15,7 @@ export interface PoisonRun {
 }
 
 /** The reported outcome of a word. Each word is sent once. */
-type Said = 'applied' | 'not-applied';
+type ReportedOutcome = 'applied' | 'not-applied';
 
 /**
  * Clients write, sometimes poison, while nodes crash and the network is partitioned. An operator skips commands that no
@@ -23,7 +23,7 @@ type Said = 'applied' | 'not-applied';
  */
 class Run {
   readonly cluster: PoisonCluster;
-  readonly #said = new Map<string, Said>();
+  readonly #said = new Map<string, ReportedOutcome>();
   /** The words that a linearizable read has returned. */
   readonly #seen = new Set<string>();
   readonly #refused = new Map<string, number>();
@@ -102,8 +102,8 @@ class Run {
     const troubles = [...counts].flatMap(([word, count]) =>
       count > 1 ? [`${word} counts ${count} times`] : [],
     );
-    for (const [word, said] of this.#said) {
-      if ((counts.get(word) ?? 0) !== (said === 'applied' ? 1 : 0)) troubles.push(`${word} was ${said}`);
+    for (const [word, output] of this.#said) {
+      if ((counts.get(word) ?? 0) !== (output === 'applied' ? 1 : 0)) troubles.push(`${word} was ${output}`);
     }
     for (const word of this.#seen) if (!counts.has(word)) troubles.push(`${word} was seen`);
     for (const { id, group, faults } of running) {

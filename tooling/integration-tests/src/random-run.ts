@@ -122,24 +122,24 @@ export async function randomRun(
     if (!member.sim.running) await cluster.boot(member.id);
     else member.sim.resume();
   }
-  const tell = (): string =>
+  const report = (): string =>
     `seed ${seed}, ${size} nodes, ${storage}\n${story.join('\n')}\n${cluster.show()}`;
   // Allow ten election timeouts for electing a leader and accepting a write.
   const before = clients.lastAt;
   const alive = await sim.runUntil(() => clients.lastAt > Math.max(before, sim.now - 50), 20_000);
-  expect(alive, `writes go on: ${tell()}`).toBe(true);
+  expect(alive, `writes go on: ${report()}`).toBe(true);
   clients.stop();
   await sim.complete(over, 30_000);
   await cluster.converge().catch((error: Error) => {
-    throw new Error(`${error.message}\n${tell()}`);
+    throw new Error(`${error.message}\n${report()}`);
   });
   sessions.stop();
-  expect(clients.check(), tell()).toEqual([]);
-  expect(sessions.problems, tell()).toEqual([]);
-  expect(tap.violations, tell()).toEqual([]);
-  for (const { id, faults } of cluster.members.values()) expect(faults, `${id}: ${tell()}`).toEqual([]);
+  expect(clients.check(), report()).toEqual([]);
+  expect(sessions.problems, report()).toEqual([]);
+  expect(tap.violations, report()).toEqual([]);
+  for (const { id, faults } of cluster.members.values()) expect(faults, `${id}: ${report()}`).toEqual([]);
   const [first, ...others] = cluster.running;
   expect(others).toHaveLength(size - 1);
-  for (const { machine } of others) expect(machine.entries, tell()).toEqual(first?.machine.entries);
+  for (const { machine } of others) expect(machine.entries, report()).toEqual(first?.machine.entries);
   return { clients, sessions, digest: sim.digest };
 }

@@ -39,7 +39,10 @@ export class TallyMachine implements SnapshotStateMachine<string, string, number
 
   createSnapshot(_version?: number): Snapshot {
     const words = [...this.counts].sort(([a], [b]) => (a < b ? -1 : 1));
-    const items = words.map(([word, said]) => ({ key: textCodec.encode(word), value: count.encode(said) }));
+    const items = words.map(([word, output]) => ({
+      key: textCodec.encode(word),
+      value: count.encode(output),
+    }));
     return new Items(items);
   }
 

@@ -81,14 +81,14 @@ export async function upgradeRun(seed: number, atOnce = false): Promise<UpgradeR
     } else if (kind === 2) cluster.isolate(id);
     else if (kind === 3) network.heal();
     await sim.runFor(random.between(50, 1_500));
-    troubles.push(...troublesOf(cluster));
+    troubles.push(...problemsOf(cluster));
   }
   network.heal();
   for (const id of cluster.ids) if (!cluster.upgraded.has(id)) await cluster.upgrade(id);
   await sim.runFor(20_000);
   for (let i = 0; i < 20; i++) cluster.running[i % 3]?.group.execute(word()).catch(() => {});
   await sim.runFor(20_000);
-  troubles.push(...troublesOf(cluster));
+  troubles.push(...problemsOf(cluster));
   const members = cluster.running;
   return {
     versions: cluster.versions,
@@ -98,7 +98,7 @@ export async function upgradeRun(seed: number, atOnce = false): Promise<UpgradeR
   };
 }
 
-function troublesOf(cluster: UpgradeCluster): string[] {
+function problemsOf(cluster: UpgradeCluster): string[] {
   return [...cluster.members.values()].flatMap(({ id, group, faults }) => {
     const { trouble, checkpoints } = group.status();
     const all = [...faults, trouble, checkpoints?.diverged ?? null];

@@ -38,8 +38,8 @@ export function checkHazards(document: SourceFile, files: readonly SourceFile[])
   const untested = hazards
     .filter(({ id }) => !names.has(id))
     .map(({ id, line }) => ({ path, line, message: `no test is named after ${id}` }));
-  const unsaid = [...names]
+  const unmentioned = [...names]
     .filter(([id]) => !hazards.some((each) => each.id === id))
     .map(([id, tests]) => ({ path, message: `${id} has no row, and tests in ${[...tests].join(', ')}` }));
-  return [...untested, ...unsaid];
+  return [...untested, ...unmentioned];
 }

@@ -65,8 +65,8 @@ export class Machine implements Disposable {
   must(command: string, args: readonly string[], env = this.env, cwd = this.place): string {
     const result = spawnSync(command, args, { ...BUFFER, cwd, env });
     if (result.status !== 0) {
-      const said = result.error?.message ?? `${result.stdout}${result.stderr}`;
-      throw new Error(`${command} ${args.join(' ')}: ${said.slice(-4_000)}`);
+      const output = result.error?.message ?? `${result.stdout}${result.stderr}`;
+      throw new Error(`${command} ${args.join(' ')}: ${output.slice(-4_000)}`);
     }
     return result.stdout.trim();
   }

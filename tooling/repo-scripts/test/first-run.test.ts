@@ -62,7 +62,7 @@ describe('without the tools', () => {
 });
 
 describe('the line that says what goes on', () => {
-  const said = (isTTY: boolean) => {
+  const output = (isTTY: boolean) => {
     const written: string[] = [];
     const write = (text: string | Uint8Array) => written.push(String(text)) > 0;
     const line = new StatusLine({ isTTY, columns: 10, write });
@@ -72,6 +72,6 @@ describe('the line that says what goes on', () => {
     return written;
   };
 
-  it('fits a terminal, and goes away', () => expect(said(true)).toEqual(['\r\x1b[Kbuilding ', '\r\x1b[K']));
-  it('is not there in a pipe', () => expect(said(false)).toEqual([]));
+  it('fits a terminal, and goes away', () => expect(output(true)).toEqual(['\r\x1b[Kbuilding ', '\r\x1b[K']));
+  it('is not there in a pipe', () => expect(output(false)).toEqual([]));
 });

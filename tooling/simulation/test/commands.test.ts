@@ -39,7 +39,7 @@ describe('sim', () => {
     writeFileSync(file, JSON.stringify(draw(4, { lengthMs: 3_000 })));
     const { code, text } = await run(sim, '--plan', file, '--trace');
     expect(code).toBe(0);
-    for (const told of [
+    for (const reported of [
       'leads term',
       'everything heals',
       'digest ',
@@ -47,7 +47,7 @@ describe('sim', () => {
       'times as fast',
       'nothing violated',
     ])
-      expect(text).toContain(told);
+      expect(text).toContain(reported);
   });
 
   it('tells of plans in their order, however many run at once', async () => {

@@ -39,7 +39,7 @@ it('of a catch-up it says all that can be wrong, and never the truth', () => {
     entries: new Uint8Array(),
     anchor: { at: at(15), root: 'a'.repeat(64) as never },
   });
-  const said = new Set(confusion.before(bytes).map((wrong) => Buffer.from(wrong).toString('hex')));
-  expect(said.size).toBe(9);
-  expect(said).not.toContain(Buffer.from(bytes).toString('hex'));
+  const output = new Set(confusion.before(bytes).map((wrong) => Buffer.from(wrong).toString('hex')));
+  expect(output.size).toBe(9);
+  expect(output).not.toContain(Buffer.from(bytes).toString('hex'));
 });

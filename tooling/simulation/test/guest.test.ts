@@ -4,7 +4,7 @@ import { Liar } from '../src/world/liar.ts';
 
 it('a guest waits until its answer comes, and nobody else hears of it', () => {
   const liar = new Liar();
-  const said: object[] = [];
+  const output: object[] = [];
   const asked: { readonly type: string }[] = [];
   const provider = { receive: (message: { readonly type: string }) => asked.push(message) > 0 };
   const context = {
@@ -12,7 +12,7 @@ it('a guest waits until its answer comes, and nobody else hears of it', () => {
     committed: { index: 5 },
     log: { base: { index: 3 } },
     wakeAfter: () => {},
-    sendTo: (_peer: string, message: object) => said.push(message) > 0,
+    sendTo: (_peer: string, message: object) => output.push(message) > 0,
   };
   liar.of({ ...logReplay(), createProvider: () => provider as never }).createProvider(context as never);
   liar.guest.ask();
@@ -22,5 +22,5 @@ it('a guest waits until its answer comes, and nobody else hears of it', () => {
   expect(liar.guest.hears({ type: 'run', nonce: 7 })).toBe(false);
   expect(liar.guest.hears({ type: 'run', nonce })).toBe(true);
   expect(liar.guest.waitsFor).toEqual([]);
-  expect(said).toEqual([]);
+  expect(output).toEqual([]);
 });

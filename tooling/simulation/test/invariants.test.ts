@@ -242,15 +242,15 @@ describe('checkpoints say what the log says', () => {
     ['what is right', 5, 3, null],
     ['another time', 4, 3, 'of 4 ms, and that entry is of 5 ms'],
     ['another version', 5, 2, 'by version 2, and 3 is in force'],
-  ])('looks at group time and version: %s', (_what, time, version, said) => {
+  ])('looks at group time and version: %s', (_what, time, version, output) => {
     const happens = (scene: Scene): void => {
       scene.append(brings(3), scene.truth.nodes, 5);
       const at = scene.append(empty, scene.truth.nodes, 5);
       scene.truth.checkpoints.headers.set(rootOf(3), { time, machine: { signature: '', version } } as never);
       scene.keeps('n2', at, rootOf(3));
     };
-    if (said === null) expect(after(checkpointsSayWhatTheLogSays, happens)).toBeNull();
-    else expect(after(checkpointsSayWhatTheLogSays, happens)).toContain(said);
+    if (output === null) expect(after(checkpointsSayWhatTheLogSays, happens)).toBeNull();
+    else expect(after(checkpointsSayWhatTheLogSays, happens)).toContain(output);
   });
 
   it('objects to a version that a member does not know', () => {
@@ -337,10 +337,10 @@ describe('group time never goes back', () => {
 });
 
 it('whoever changes the members goes by the clocks of those who were in force', () => {
-  const happens = (told: number) => (scene: Scene) => {
+  const happens = (reported: number) => (scene: Scene) => {
     scene.time = 1_000;
     scene.append(empty, ['n1'], 1_000);
-    const body = { type: 'heartbeat-reply', clock: told } as never;
+    const body = { type: 'heartbeat-reply', clock: reported } as never;
     scene.truth.sent({ from: 'n2', to: toPeerId('n1'), lane: 'control', body, bytes: 0, queued: 0 });
     // The third member leaves without having reported.
     const configuration = { voters: MEMBERS, outgoing: MEMBERS.slice(2), learners: [] };
@@ -390,13 +390,13 @@ describe('a state is what replay gives', () => {
     ['another way to it', [['k', '2.']], trail(2), 'no state after 2'],
   ] as [string, [string, string][], ReturnType<typeof trail>, string | null][])(
     'looks at what is restored: %s',
-    (_what, values, way, said) => {
+    (_what, values, way, output) => {
       const happens = (scene: Scene): void => {
         apply(scene, 'n1', 1, 2, 3);
         scene.truth.restored('n2', values, way);
       };
-      if (said === null) expect(after(stateIsReplayed, happens)).toBeNull();
-      else expect(after(stateIsReplayed, happens)).toContain(said);
+      if (output === null) expect(after(stateIsReplayed, happens)).toBeNull();
+      else expect(after(stateIsReplayed, happens)).toContain(output);
     },
   );
 

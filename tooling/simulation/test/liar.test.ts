@@ -13,10 +13,10 @@ function speaker(liar: Liar): (message: object) => readonly object[] {
   const strategy = liar.of({ createProvider: () => provider } as never);
   const made = strategy.createProvider(null as never);
   return (message) => {
-    const said: object[] = [];
-    const sendTo = (_peer: string, each: object): boolean => said.push(each) > 0;
+    const output: object[] = [];
+    const sendTo = (_peer: string, each: object): boolean => output.push(each) > 0;
     made.receive(message as never, 'n2' as never, { sendTo } as never);
-    return said;
+    return output;
   };
 }
 

@@ -5,7 +5,7 @@ import { hunt } from '../src/mutants/hunt.ts';
 import { mutated } from '../src/mutants/plant.ts';
 
 /** A few mutants of each kind, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
-const HANDFUL = {
+const SAMPLE_MUTANTS = {
   'votes-twice': 3,
   'ack-before-disk': 1,
   'divergent-suffix-kept': 2,
@@ -32,7 +32,7 @@ it('a bug whose place is gone is not planted in silence', () => {
 });
 
 describe('seeds find planted bugs', () => {
-  it.each(Object.entries(HANDFUL))('%s', { timeout: 180_000 }, async (id, first) => {
+  it.each(Object.entries(SAMPLE_MUTANTS))('%s', { timeout: 180_000 }, async (id, first) => {
     const mutant = MUTANTS.find((each) => each.id === id);
     if (mutant === undefined) throw new Error(`no mutant is called ${id}`);
     const { by } = await hunt(mutant, 60, first);

@@ -17,7 +17,7 @@ function poisoned(seed: number, poison: PoisonSettings): Promise<Outcome> {
   return runPlan({ ...plan, workloads, settings: { ...settings, poison } });
 }
 
-function told(outcome: Outcome): string {
+function reported(outcome: Outcome): string {
   return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
 }
 
@@ -26,7 +26,7 @@ describe('commands at which machines fail', () => {
 
   it.each(oneIn(3, SEEDS))('are skipped, and nothing is violated (seed %i)', async (seed) => {
     const outcome = await poisoned(seed, { nodes: ALL, mends: false });
-    expect(told(outcome)).toBe('');
+    expect(reported(outcome)).toBe('');
     counts.skipped += outcome.counts.skipped;
     counts.refused += outcome.counts.unskipped;
   });
@@ -35,7 +35,7 @@ describe('commands at which machines fail', () => {
     'are skipped or applied while nodes get what can apply them (seed %i)',
     async (seed) => {
       const outcome = await poisoned(seed, { nodes: ALL, mends: true });
-      expect(told(outcome)).toBe('');
+      expect(reported(outcome)).toBe('');
       counts.failures += outcome.counts.failures;
     },
   );
@@ -48,7 +48,7 @@ describe('commands at which machines fail', () => {
 
   it.each(oneIn(3, [1, 2, 3]))('are never skipped if one machine alone does (seed %i)', async (seed) => {
     const outcome = await poisoned(seed, { nodes: ['n2'], mends: seed === 2 });
-    expect(told(outcome)).toBe('');
+    expect(reported(outcome)).toBe('');
     expect(outcome.counts.skipped).toBe(0);
   });
 });

@@ -21,7 +21,7 @@ function load<T>(text: string): { readonly source: Source; readonly module: T } 
   return { source, module: createRequire(import.meta.url)(path) as T };
 }
 
-const said = ({ within, text }: Branch): string => `${within}: ${text}`;
+const output = ({ within, text }: Branch): string => `${within}: ${text}`;
 
 type Call = (value: number) => unknown;
 
@@ -61,7 +61,7 @@ describe('a branch', () => {
     const reach = new Reach([source]);
     module.f(2);
     reach.add(1, takeMarks());
-    expect(reportOf(reach, []).missed.map(({ branch }) => said(branch))).toEqual(missed);
+    expect(reportOf(reach, []).missed.map(({ branch }) => output(branch))).toEqual(missed);
   });
 });
 
@@ -114,7 +114,7 @@ describe('what seeds reach', () => {
     new module.Box().open(1);
     reach.add(1, takeMarks());
     const before = reportOf(reach, []);
-    expect(before.missed.map(({ branch }) => `${branch.line} ${said(branch)}`)).toEqual([
+    expect(before.missed.map(({ branch }) => `${branch.line} ${output(branch)}`)).toEqual([
       '4 #open: if (way === 0) { return way > 5 ? 1 : 2; }',
       '14 unused: function unused(): void { if (1 > 2) unused(); }',
     ]);

@@ -32,9 +32,9 @@ it.each([
     world.boot(node);
     const since = world.timeline.length;
     await busy.until(() => (node.live?.status().applied.index ?? 0) > 0);
-    const said = world.timeline.slice(since).map(({ what }) => what);
+    const output = world.timeline.slice(since).map(({ what }) => what);
     expect(world.truth.mirror('n2').base.index).toBeGreaterThan(0);
-    expect(said).toContainEqual(expect.stringContaining('n2 has the state of a checkpoint'));
-    expect(said).not.toContainEqual(expect.stringContaining('has no state'));
+    expect(output).toContainEqual(expect.stringContaining('n2 has the state of a checkpoint'));
+    expect(output).not.toContainEqual(expect.stringContaining('has no state'));
   },
 );

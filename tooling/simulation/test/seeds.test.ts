@@ -10,7 +10,7 @@ const SEEDS = often(9, 16);
 /** Short runs cover more situations per second. `pnpm sim` does the long ones. */
 const LENGTH_MS = often(12_000, 30_000);
 
-function told(outcome: Outcome): string {
+function reported(outcome: Outcome): string {
   return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
 }
 
@@ -19,7 +19,7 @@ describe('whatever goes wrong, nothing is violated', () => {
   for (let seed = 1; seed <= SEEDS; seed++) {
     it(`seed ${seed}`, async () => {
       const outcome = await runPlan(draw(seed, { lengthMs: LENGTH_MS }));
-      expect(told(outcome)).toBe('');
+      expect(reported(outcome)).toBe('');
       totals.add(outcome);
     });
   }
@@ -41,7 +41,7 @@ describe('each fault by itself', () => {
       const plan = draw(`only ${name}`, { lengthMs: 12_000 });
       const some = plansWith(name);
       const outcome = await runPlan({ ...plan, faults: some });
-      expect(told(outcome)).toBe('');
+      expect(reported(outcome)).toBe('');
       expect(outcome.counts.faults[name]).toBeGreaterThan(0);
     },
   );

@@ -35,8 +35,8 @@ it('leaves of the faults of a failure those without which it passes, and tells h
   expect(again.digest).toBe(outcome.digest);
 
   const lines = failureLines(outcome, 'abc1234').join('\n');
-  for (const told of ['seed 1 of commit abc1234', 'nobody ends twice', '--seed 1 --trace', 'is down']) {
-    expect(lines).toContain(told);
+  for (const reported of ['seed 1 of commit abc1234', 'nobody ends twice', '--seed 1 --trace', 'is down']) {
+    expect(lines).toContain(reported);
   }
 });
 

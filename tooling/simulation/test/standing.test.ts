@@ -7,7 +7,7 @@ import { nothingIsLeftOver } from '../src/invariants/nothing-is-left-over.ts';
 import { onlineIsComplete } from '../src/invariants/online-is-complete.ts';
 import { readyIsTrue } from '../src/invariants/ready-is-true.ts';
 import { statusIsTrue } from '../src/invariants/status-is-true.ts';
-import type { Sound, WatchMaker } from '../src/observe/watch.ts';
+import type { HealthySince, WatchMaker } from '../src/observe/watch.ts';
 import { MEMBERS, rootOf, Scene } from './scene.ts';
 
 /** Returns an invariant's verdict on events that follow a healthy history. */
@@ -23,7 +23,7 @@ function stands(
   node: string,
   forMs: number,
   says: Partial<GroupStatus>,
-  sound: Partial<Sound> = {},
+  sound: Partial<HealthySince> = {},
 ): void {
   const sync = { session: null, failure: null, totals: {} };
   const log = { first: 1, last: scene.now.last, bytes: 0 };
@@ -44,13 +44,13 @@ describe('joint configurations are left in time', () => {
     ['one that has had no time yet', 800, MEMBERS.slice(1), {}, null],
     ['one that has left it', 4_000, [], {}, null],
     ['one whose disk is full', 4_000, MEMBERS.slice(1), { ofNode: () => Number.POSITIVE_INFINITY }, null],
-  ] as const)('looks at %s', (_what, forMs, outgoing, sound, said) => {
+  ] as const)('looks at %s', (_what, forMs, outgoing, sound, output) => {
     const happens = (scene: Scene): void => {
       scene.change(outgoing);
       stands(scene, 'n1', forMs, { role: 'leader' }, sound);
     };
-    if (said === null) expect(after(jointIsLeft, happens)).toBeNull();
-    else expect(after(jointIsLeft, happens)).toContain(said);
+    if (output === null) expect(after(jointIsLeft, happens)).toBeNull();
+    else expect(after(jointIsLeft, happens)).toContain(output);
   });
 });
 
@@ -67,7 +67,7 @@ it('a joint configuration may wait to be committed while voters catch up among l
 
 describe('a follower makes progress', () => {
   const lacking =
-    (forMs: number, has: number, sound: Partial<Sound> = {}) =>
+    (forMs: number, has: number, sound: Partial<HealthySince> = {}) =>
     (scene: Scene, at: number) => {
       scene.truth.leaders.set(2, 'n1');
       stands(scene, 'n1', 100, { role: 'leader', committed: scene.at(at + 1) });
@@ -106,14 +106,14 @@ describe('at rest nothing is in use', () => {
     ['nothing', {}, 0, null],
     ['a read', { reads: 1 }, 0, 'reads that wait: 1'],
     ['a lease', {}, 1, 'leases of its store: 1'],
-  ] as const)('looks for what is left: %s', (_what, left, leases, said) => {
+  ] as const)('looks for what is left: %s', (_what, left, leases, output) => {
     const happens = (scene: Scene): void => {
       const pending = { commands: 0, commandBytes: 0, reads: 0, ...left };
       const status = { pending, members: [], sync: null, checkpoints: null } as unknown as GroupStatus;
       scene.truth.rests('n1', { status, leases, read: () => {} });
     };
-    if (said === null) expect(after(nothingIsLeftOver, happens)).toBeNull();
-    else expect(after(nothingIsLeftOver, happens)).toContain(said);
+    if (output === null) expect(after(nothingIsLeftOver, happens)).toBeNull();
+    else expect(after(nothingIsLeftOver, happens)).toContain(output);
   });
 });
 
@@ -146,9 +146,9 @@ describe('what a node says of itself is true', () => {
     ['another leader', { leader: 'n3' }, 'n3 leads term 2'],
     ['that it has no vote', { voter: false }, 'it is no voter'],
     ['that nothing is committed', { committed: { index: 0, term: 0 } }, 'is applied, and 0 committed'],
-  ] as [string, Partial<GroupStatus>, string | null][])('hears %s', (_what, lie, said) => {
-    if (said === null) expect(after(statusIsTrue, says(lie))).toBeNull();
-    else expect(after(statusIsTrue, says(lie))).toContain(said);
+  ] as [string, Partial<GroupStatus>, string | null][])('hears %s', (_what, lie, output) => {
+    if (output === null) expect(after(statusIsTrue, says(lie))).toBeNull();
+    else expect(after(statusIsTrue, says(lie))).toContain(output);
   });
 });
 
@@ -159,7 +159,7 @@ describe('who is ready says so', () => {
     [true, null, 0, 'n2 is ready, and its leader is null'],
     [false, 'n1', 0, 'n2 is not ready, and its leader is n1'],
     [false, 'n1', 1, null],
-  ] as const)('ready: %s, leader: %s, and entries that it lacks: %s', (ready, leader, lacks, said) => {
+  ] as const)('ready: %s, leader: %s, and entries that it lacks: %s', (ready, leader, lacks, output) => {
     const happens = (scene: Scene): void => {
       const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) {
@@ -169,8 +169,8 @@ describe('who is ready says so', () => {
         scene.truth.stands('n2', status, sound, ready);
       }
     };
-    if (said === null) expect(after(readyIsTrue, happens)).toBeNull();
-    else expect(after(readyIsTrue, happens)).toContain(said);
+    if (output === null) expect(after(readyIsTrue, happens)).toBeNull();
+    else expect(after(readyIsTrue, happens)).toContain(output);
   });
 
   it('unless its leader has committed nothing of its own term', () => {
@@ -199,12 +199,12 @@ describe('who comes online has what was committed', () => {
     [3, 0, null],
     [3, 1, 'n2 is online in term 3 with'],
     [2, 1, null],
-  ] as const)('in term %s, and entries of term 2 that it lacks: %s', (term, lacks, said) => {
+  ] as const)('in term %s, and entries of term 2 that it lacks: %s', (term, lacks, output) => {
     const happens = (scene: Scene): void => {
       const applied = scene.at(scene.marker() - lacks);
       scene.truth.online('n2', { term, applied } as unknown as GroupStatus);
     };
-    if (said === null) expect(after(onlineIsComplete, happens)).toBeNull();
-    else expect(after(onlineIsComplete, happens)).toContain(said);
+    if (output === null) expect(after(onlineIsComplete, happens)).toBeNull();
+    else expect(after(onlineIsComplete, happens)).toContain(output);
   });
 });

@@ -22,7 +22,7 @@ import {
 import type { Scheduled, SimNode } from '@smalti/simulator';
 import { viewOf } from './log-view.ts';
 import { framer, identityOf } from './source.ts';
-import type { Said, SyncBench } from './sync-bench.ts';
+import type { SyncBench, TypedMessage } from './sync-bench.ts';
 
 export interface JoinerOptions {
   /** The index that the session must reach. Default: the end of the source. */
@@ -42,7 +42,7 @@ const MAX_APPENDS = 1024;
 const MAX_APPEND_BYTES = 64 * 1024 * 1024;
 
 /** The lagging node, with the checks that its runtime would make. */
-export class BenchJoiner<M extends Said> {
+export class BenchJoiner<M extends TypedMessage> {
   readonly id: PeerId = identityOf('joiner').id;
   readonly log: GroupLog;
   position: number;
@@ -283,7 +283,7 @@ export class BenchJoiner<M extends Said> {
       this.#writingBytes -= bytes;
       answer(error);
     };
-    const told = (error: SmaltiError | null): void => {
+    const reported = (error: SmaltiError | null): void => {
       if (this.stalled) this.#stalled.push(() => done(error));
       else done(error);
     };
@@ -293,7 +293,7 @@ export class BenchJoiner<M extends Said> {
     if (first?.index !== this.verified.index + 1)
       fault ??= new SmaltiError('SYNC_REFUSED', `${first?.index} does not join`);
     if (fault !== null || first === undefined) {
-      this.#bench.sim.schedule(1, 'refused', () => told(fault));
+      this.#bench.sim.schedule(1, 'refused', () => reported(fault));
       return;
     }
     for (const entry of fresh)
@@ -305,7 +305,7 @@ export class BenchJoiner<M extends Said> {
     const last = fresh.at(-1) as Entry;
     this.verified = { index: last.index, term: last.term };
     const cut = first.index <= this.log.last.index ? { truncateFrom: first.index } : {};
-    this.log.write({ ...cut, entries: fresh }, told);
+    this.log.write({ ...cut, entries: fresh }, reported);
   }
 
   #setCommitted(at: Cursor): void {

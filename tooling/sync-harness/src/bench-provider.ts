@@ -15,7 +15,7 @@ import {
 import type { SimNode } from '@smalti/simulator';
 import { viewOf } from './log-view.ts';
 import { identityOf } from './source.ts';
-import type { Said, SyncBench } from './sync-bench.ts';
+import type { SyncBench, TypedMessage } from './sync-bench.ts';
 
 /** The part of the source log that a provider has. Default: all of it. */
 export interface ProviderPart {
@@ -27,7 +27,7 @@ export interface ProviderPart {
 }
 
 /** A serving node, with the switches that tests need. */
-export class BenchProvider<M extends Said> {
+export class BenchProvider<M extends TypedMessage> {
   readonly id: PeerId;
   readonly log: GroupLog;
   bonded = true;

@@ -4,8 +4,8 @@ export { cluster, damaged, framer, group, identityOf, makeLog, network, sealed }
 export {
   type Conditions,
   type Delivered,
-  type Said,
   SyncBench,
   type SyncBenchOptions,
   TIMING,
+  type TypedMessage,
 } from './sync-bench.ts';

@@ -20,7 +20,7 @@ import { group, identityOf, network } from './source.ts';
 export const TIMING = { heartbeatMs: 50, electionMs: 500 };
 
 /** A strategy's message, discriminated by its type. */
-export interface Said {
+export interface TypedMessage {
   readonly type: string;
 }
 
@@ -53,7 +53,7 @@ export interface Delivered<M> {
 
 /** A joiner and several providers, on virtual time. */
 export abstract class SyncBench<
-  M extends Said,
+  M extends TypedMessage,
   P extends BenchProvider<M> = BenchProvider<M>,
   Part extends ProviderPart = ProviderPart,
 > {

@@ -187,8 +187,8 @@ describe('smalti restore', () => {
     // The printed command is complete, with no missing or unknown flags.
     const run = vi.fn(async (_: NodeSettings) => 0);
     const errors: string[] = [];
-    const told = { out: () => {}, error: (text: string) => void errors.push(text) };
-    const code = await runProgram(command.split(' '), { node: run } as unknown as Actions, told);
+    const reported = { out: () => {}, error: (text: string) => void errors.push(text) };
+    const code = await runProgram(command.split(' '), { node: run } as unknown as Actions, reported);
     expect([code, errors]).toEqual([0, []]);
     expect(run.mock.calls[0]?.[0]).toMatchObject({ resp: '127.0.0.1:7007', http: '127.0.0.1:8007' });
   });

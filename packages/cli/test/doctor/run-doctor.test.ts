@@ -88,13 +88,13 @@ beforeEach(() => {
 afterEach(() => rmSync(dir, { recursive: true }));
 
 async function doctor(path = data, json = true) {
-  const said = { out: '', error: '' };
+  const reported = { out: '', error: '' };
   const output = {
-    out: (text: string) => (said.out += text),
-    error: (text: string) => (said.error += text),
+    out: (text: string) => (reported.out += text),
+    error: (text: string) => (reported.error += text),
   };
   const code = await runDoctor({ path, json }, output);
-  return { code, ...said, report: json ? JSON.parse(said.out) : null };
+  return { code, ...reported, report: json ? JSON.parse(reported.out) : null };
 }
 
 /** Returns the contents and modification time of every file. */

@@ -7,12 +7,12 @@ import { type Actions, runProgram } from '../../src/program/index.ts';
 const NOTHING = new Proxy({} as Actions, { get: () => async () => 0 });
 
 async function scriptFor(shell: string) {
-  const said = { out: '', error: '' };
+  const reported = { out: '', error: '' };
   const output = {
-    out: (text: string) => (said.out += text),
-    error: (text: string) => (said.error += text),
+    out: (text: string) => (reported.out += text),
+    error: (text: string) => (reported.error += text),
   };
-  return { code: await runProgram(['completion', shell], NOTHING, output), ...said };
+  return { code: await runProgram(['completion', shell], NOTHING, output), ...reported };
 }
 
 /** Returns bash's completions after these words, split as bash splits them. `files` or `directories` means that bash completes paths. */

@@ -43,14 +43,14 @@ async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
     bench: never,
     doctor: never,
   };
-  const said: string[] = [];
+  const reported: string[] = [];
   const node = async (settings: NodeSettings): Promise<number> => {
     found = settings;
     return 0;
   };
-  const output = { out: (text: string) => said.push(text), error: (text: string) => said.push(text) };
+  const output = { out: (text: string) => reported.push(text), error: (text: string) => reported.push(text) };
   await runProgram(words, { node, ...others }, output);
-  if (found === undefined) throw new Error(said.join(''));
+  if (found === undefined) throw new Error(reported.join(''));
   return found;
 }
 

@@ -67,11 +67,11 @@ describe('withProgress', () => {
     await withProgress(
       'verifying',
       output,
-      async (tell) => {
-        tell(0, 100 * MIB);
+      async (report) => {
+        report(0, 100 * MIB);
         expect(seen.written).toBe('');
         seen.now = 1_000;
-        tell(10 * MIB, 100 * MIB);
+        report(10 * MIB, 100 * MIB);
         expect(screen(seen.written)).toEqual([
           expect.stringMatching(/^verifying .* 10 % {2}10.0 MiB\/s {2}9 s left$/),
         ]);
@@ -88,9 +88,9 @@ describe('withProgress', () => {
     const work = withProgress(
       'verifying',
       output,
-      async (tell) => {
+      async (report) => {
         seen.now = 1_000;
-        tell(1, 2);
+        report(1, 2);
         throw new Error('damaged');
       },
       now,
@@ -106,9 +106,9 @@ describe('withProgress', () => {
     await withProgress(
       'verifying',
       { error },
-      async (tell) => {
-        for (; seen.now <= 5_000; seen.now += 500) tell(seen.now, 10_000);
-        tell(10_000, 10_000);
+      async (report) => {
+        for (; seen.now <= 5_000; seen.now += 500) report(seen.now, 10_000);
+        report(10_000, 10_000);
       },
       now,
     );

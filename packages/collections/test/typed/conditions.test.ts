@@ -5,7 +5,7 @@ import { bench } from './support.ts';
 type Bench = ReturnType<typeof bench>;
 
 /** For each collection: how to fill it, read it, and change either the value that was read or another one. */
-const SIGHTS: Readonly<
+const VERSIONED_READS: Readonly<
   Record<
     string,
     (collections: Bench['collections']) => {
@@ -53,9 +53,9 @@ const SIGHTS: Readonly<
 };
 
 describe('what was seen is a condition for a transaction', () => {
-  it.each(Object.keys(SIGHTS))('%s', async (name) => {
+  it.each(Object.keys(VERSIONED_READS))('%s', async (name) => {
     const { collections, machine } = bench();
-    const { fill, look, change } = SIGHTS[name]?.(collections) ?? expect.unreachable();
+    const { fill, look, change } = VERSIONED_READS[name]?.(collections) ?? expect.unreachable();
     const holds = (condition: Condition): boolean => {
       const { kind } = machine.apply({ op: 'transaction', conditions: [condition], steps: [] }, { time: 1 });
       return kind === 'results';

@@ -52,7 +52,7 @@ export class ManualClock implements Clock {
 }
 
 /** A link whose other side is the test. */
-export class HandLink implements Link {
+export class ManualLink implements Link {
   readonly address: string;
   readonly sent: Uint8Array[] = [];
   readonly waiting: Record<Lane, number> = { control: 0, bulk: 0 };
@@ -106,7 +106,7 @@ export class Board implements BondEvents {
   readonly board: Switchboard;
   readonly group: TransportGroup;
   /** The links with their addresses, newest last. */
-  readonly links: HandLink[] = [];
+  readonly links: ManualLink[] = [];
   readonly refusals: Refusal[] = [];
   readonly writables: Lane[] = [];
   /** Bonds that were made and ended, with the first digit of the peer's boot. */
@@ -123,7 +123,7 @@ export class Board implements BondEvents {
       logger: silentLogger,
       limits: { ...DEFAULT_BOND_LIMITS, pingMs: 0, ...limits },
       connect: (address, events) => {
-        const link = new HandLink(address);
+        const link = new ManualLink(address);
         link.events = events;
         this.links.push(link);
         return link;
@@ -137,14 +137,14 @@ export class Board implements BondEvents {
   }
 
   /** Accepts an incoming connection. */
-  accept(): HandLink {
-    const link = new HandLink('somewhere:1');
+  accept(): ManualLink {
+    const link = new ManualLink('somewhere:1');
     link.events = this.board.accept(link);
     return link;
   }
 
   /** Returns the newest link dialled to the address, once it is established. */
-  async dialled(address: string): Promise<HandLink> {
+  async dialled(address: string): Promise<ManualLink> {
     await this.settle();
     const link = this.links.findLast((each) => each.address === address);
     if (!link) throw new Error(`${address} was not dialled`);

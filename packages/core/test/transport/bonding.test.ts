@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { Challenge, Open, Prove } from '../../src/index.ts';
-import { Board, type HandLink } from './board.ts';
+import { Board, type ManualLink } from './board.ts';
 import { acceptor, opener, party } from './parties.ts';
 
 /** A member dials in and completes its side of the handshake. */
-function comes(board: Board, name = 'n2', boot = '1'): HandLink {
+function comes(board: Board, name = 'n2', boot = '1'): ManualLink {
   const link = board.accept();
   const member = opener(party(name, { boot }));
   link.say(1, member.start());
@@ -13,20 +13,20 @@ function comes(board: Board, name = 'n2', boot = '1'): HandLink {
 }
 
 /** Answers every unanswered ping on the link. */
-function answersPings(link: HandLink, upTo = Number.POSITIVE_INFINITY): void {
+function answersPings(link: ManualLink, upTo = Number.POSITIVE_INFINITY): void {
   const count = (kind: number, frames: readonly Uint8Array[]) => frames.filter(([of]) => of === kind).length;
   for (let left = Math.min(count(4, link.sent), upTo); left > 0; left--)
     link.events?.frame('control', Uint8Array.of(5, 0));
 }
 
 /** Returns the reason with which this side ended the bond on the channel, or null. */
-function endedWith(link: HandLink): string | null {
+function endedWith(link: ManualLink): string | null {
   const end = link.sent.find(([kind, channel]) => kind === 2 && channel === 1);
   return end === undefined ? null : new TextDecoder().decode(end);
 }
 
 /** The dialled peer claims to be n2, without proof. */
-function claims(link: HandLink, channel = 1): void {
+function claims(link: ManualLink, channel = 1): void {
   link.say(channel, acceptor(party('n2')).receive(link.heard(channel) as Open).reply as Challenge);
 }
 

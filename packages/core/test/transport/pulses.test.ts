@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { type Challenge, DecodeError, type Prove } from '../../src/index.ts';
 import { LinkPulses } from '../../src/transport/bonding/link-pulses.ts';
 import type { Pulse } from '../../src/transport/bonding/pulse.ts';
-import { Board, type HandLink, ManualClock } from './board.ts';
+import { Board, ManualClock, type ManualLink } from './board.ts';
 import { opener, party } from './parties.ts';
 
 const EVERY = 100;
@@ -208,7 +208,7 @@ describe('a pulse on a link', () => {
   const PULSE = Uint8Array.of(6, 0, 1, 1, 1, 1);
   const isAnswer = (frame: Uint8Array): boolean => frame[0] === 7;
 
-  function comes(board: Board): HandLink {
+  function comes(board: Board): ManualLink {
     const link = board.accept();
     const member = opener(party('n2'));
     link.say(1, member.start());

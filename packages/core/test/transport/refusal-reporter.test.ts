@@ -5,12 +5,12 @@ import { RefusalReporter } from '../../src/transport/bonding/refusal-reporter.ts
 it('warns of the same reason once a minute, from any port, and reports every refusal to the groups', () => {
   const time = { ms: 0 };
   const warnings: string[] = [];
-  const heard: string[] = [];
+  const received: string[] = [];
   const logger = {
     ...silentLogger,
     warn: (_: string, fields = {}) => warnings.push((fields as Refusal).address),
   };
-  const group = { line: { refused: ({ address }: Refusal) => heard.push(address) } };
+  const group = { line: { refused: ({ address }: Refusal) => received.push(address) } };
   const reporter = new RefusalReporter({ now: () => time.ms } as never, logger, []);
   for (const [ms, port, detail] of [
     [0, 1, 'another key'],
@@ -23,7 +23,7 @@ it('warns of the same reason once a minute, from any port, and reports every ref
     reporter.came(group as never, { code: 'UNKNOWN_GROUP', detail, address: `a:${port}`, claimed: null });
   }
   expect(warnings).toEqual(['a:1', 'a:3', 'a:5']);
-  expect(heard).toEqual(['a:1', 'a:2', 'a:3', 'a:4', 'a:5']);
+  expect(received).toEqual(['a:1', 'a:2', 'a:3', 'a:4', 'a:5']);
 });
 
 it('warns of an absent peer only after 30 seconds, and of a wrong key at once', () => {

@@ -13,7 +13,7 @@ function set(key: string, value: string): KvCommand {
 }
 
 /** Returns the changes of the key after `place`: index, member and value. */
-function told(changes: Changes, key: string, place: number): unknown {
+function reported(changes: Changes, key: string, place: number): unknown {
   const found: unknown[] = [];
   for (let next = changes.next(key, place); next !== null; next = changes.next(key, next.place)) {
     if (next === 'lost') return next;
@@ -34,15 +34,15 @@ describe('changes', () => {
     machine.apply({ op: 'expire', key: 'h', in: 5, when: 'always' }, { time: 0, at: { index: 7 } });
     machine.apply(hset('h', ['b', '4']), { time: 0, at: { index: 8 } });
     machine.tick({ time: 5, at: { index: 9 } });
-    expect(told(changes, 'h', place)).toEqual([
+    expect(reported(changes, 'h', place)).toEqual([
       [5, 'a', '2'],
       [5, 'b', '3'],
       [8, 'b', '4'],
       [9, null, null],
     ]);
-    expect(told(changes, 'h', changes.placeAfter(5) ?? -1)).toHaveLength(2);
-    expect(told(changes, 's', place)).toEqual([[6, null, 'v']]);
-    expect(told(changes, 'none', place)).toEqual([]);
+    expect(reported(changes, 'h', changes.placeAfter(5) ?? -1)).toHaveLength(2);
+    expect(reported(changes, 's', place)).toEqual([[6, null, 'v']]);
+    expect(reported(changes, 'none', place)).toEqual([]);
     expect(changes.next('h', place, true)).toMatchObject({ index: 9 });
     expect(changes.next('h', changes.place, true)).toBe(null);
   });
@@ -57,14 +57,14 @@ describe('changes', () => {
     const [busy, quiet] = [changes.follow('busy', () => {}), changes.follow('quiet', () => {})];
     const { place } = changes;
     for (index = 1; index <= 30; index++) changes.add('busy', 'm', String(index));
-    expect([told(changes, 'busy', place), told(changes, 'quiet', place)]).toEqual(['lost', []]);
+    expect([reported(changes, 'busy', place), reported(changes, 'quiet', place)]).toEqual(['lost', []]);
     expect([changes.placeAfter(19), changes.placeAfter(20), changes.placeAfter(25)]).toEqual([null, 20, 25]);
-    expect(told(changes, 'busy', 28)).toEqual([
+    expect(reported(changes, 'busy', 28)).toEqual([
       [29, 'm', '29'],
       [30, 'm', '30'],
     ]);
     changes.add('busy', 'm', 'x'.repeat(20_000));
-    expect(told(changes, 'busy', 30)).toBe('lost');
+    expect(reported(changes, 'busy', 30)).toBe('lost');
     busy();
     quiet();
   });
@@ -75,12 +75,12 @@ describe('changes', () => {
     const { place } = changes;
     machine.apply(set('s', 'v'), { time: 0, at: { index: 5 } });
     machine.installSnapshot(other.createSnapshot());
-    expect([told(changes, 's', place), told(changes, 's', changes.place)]).toEqual(['lost', []]);
+    expect([reported(changes, 's', place), reported(changes, 's', changes.place)]).toEqual(['lost', []]);
     // The index of the new state is not known yet.
     expect(changes.placeAfter(7)).toBe(null);
     machine.apply(set('s', 'w'), { time: 0, at: { index: 100 } });
     expect(changes.placeAfter(98)).toBe(null);
-    expect(told(changes, 's', changes.placeAfter(99) ?? -1)).toEqual([[100, null, 'w']]);
+    expect(reported(changes, 's', changes.placeAfter(99) ?? -1)).toEqual([[100, null, 'w']]);
   });
 });
 

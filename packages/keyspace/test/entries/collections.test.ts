@@ -10,7 +10,7 @@ import { KvSnapshot } from '../../src/machine/snapshot.ts';
 import { Turn } from '../../src/machine/turn.ts';
 
 /** Two databases, as a machine has them, without its commands. */
-class Ground {
+class DatabasePair {
   readonly databases = new Databases();
   readonly state = this.databases.main;
   readonly system = this.databases.system;
@@ -118,15 +118,15 @@ describe('collections', () => {
   it('hold what was put into them, and so do their captures and copies', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
-        let ground = new Ground();
+        let pair = new DatabasePair();
         let model = new Model();
         let time = 100;
         const captured: [KvSnapshot, string[]][] = [];
         for (const { system, key, other, sets, deletes, refill, passed, after } of steps) {
           time += passed;
-          ground.begin(time);
+          pair.begin(time);
           model.forget(time);
-          const database = system ? ground.database.system : ground.database;
+          const database = system ? pair.database.system : pair.database;
           const name = `${system}${key}`;
           const known = model.all.get(name);
           const type = other ?? known?.type ?? TYPES[steps.length % 4] ?? 'hash';
@@ -152,24 +152,24 @@ describe('collections', () => {
             Object.assign(model.all.get(name) ?? {}, { at: time + 4 });
           }
           if (after === 'capture') {
-            const snapshot = ground.snapshot();
+            const snapshot = pair.snapshot();
             captured.push([snapshot, itemsOf(snapshot)]);
           }
           if (after === 'install') {
-            const [from, to, copy] = [ground.snapshot(), new KvSnapshot(3), new Ground()];
+            const [from, to, copy] = [pair.snapshot(), new KvSnapshot(3), new DatabasePair()];
             for (let at = 0; at < from.length; at += 7)
               to.append(from.items(at, Math.min(at + 7, from.length)));
             copy.install(to);
-            copy.index = ground.index;
-            expect(copy.state.memory + copy.system.memory).toBe(ground.state.memory + ground.system.memory);
-            expect(copy.state.deadline).toBe(ground.state.deadline);
+            copy.index = pair.index;
+            expect(copy.state.memory + copy.system.memory).toBe(pair.state.memory + pair.system.memory);
+            expect(copy.state.deadline).toBe(pair.state.deadline);
             captured.push([from, itemsOf(from)], [to, itemsOf(from)]);
-            ground = copy;
+            pair = copy;
           }
-          expectEqual(ground, model, time);
+          expectEqual(pair, model, time);
         }
         for (const [snapshot, items] of captured) expect(itemsOf(snapshot)).toEqual(items);
-        const last = itemsOf(ground.snapshot());
+        const last = itemsOf(pair.snapshot());
         expect(last).toEqual(
           [...last].sort((a, b) => ((a.split(' ')[0] ?? '') < (b.split(' ')[0] ?? '') ? -1 : 1)),
         );
@@ -180,9 +180,9 @@ describe('collections', () => {
   });
 });
 
-function expectEqual(ground: Ground, { all }: Model, time: number): void {
+function expectEqual(pair: DatabasePair, { all }: Model, time: number): void {
   for (const [name, { type, entries }] of all) {
-    const database = name.startsWith('true') ? ground.database.system : ground.database;
+    const database = name.startsWith('true') ? pair.database.system : pair.database;
     const wanted = sorted(entries);
     database.read(name.replace(/^true|^false/, ''), type, (found) => {
       expect(found && shown(found)).toEqual(wanted.map(([each, item]) => [each, textOf(item)]));
@@ -203,7 +203,7 @@ function expectEqual(ground: Ground, { all }: Model, time: number): void {
       return OK;
     });
   }
-  expect(ground.state.time).toBe(time);
+  expect(pair.state.time).toBe(time);
 }
 
 function scoreIn(item: KvItem): number {

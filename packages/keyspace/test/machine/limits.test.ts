@@ -12,7 +12,7 @@ import {
   TOO_MUCH_WORK,
 } from '../../src/index.ts';
 
-const AMPLE: KvLimits = { work: 1e9, allowance: 1e12, spent: 0, spare: 0 };
+const HIGH_LIMITS: KvLimits = { work: 1e9, allowance: 1e12, spent: 0, spare: 0 };
 const MAX = 2 ** 32 - 1;
 const members = Array.from({ length: 3_000 }, (_, index) => `m${String(index).padStart(4, '0')}`);
 const when = { nx: false, xx: false, gt: false, lt: false };
@@ -22,7 +22,7 @@ const page = { key: 'zset', range: all, direction: 'up', offset: 0, count: null 
 const copy = (to: string) => ({ op: 'copy', key: 'string', to, when: 'always' }) as const;
 
 function apply(machine: KvMachine, command: KvCommand, limits?: Partial<KvLimits>) {
-  const sent = limits === undefined ? command : { ...command, limits: { ...AMPLE, ...limits } };
+  const sent = limits === undefined ? command : { ...command, limits: { ...HIGH_LIMITS, ...limits } };
   return machine.apply(kvCommands.decode(kvCommands.encode(sent)), { time: 1_000 });
 }
 
@@ -67,7 +67,9 @@ function smallest(step: KvStep, name: 'work' | 'allowance' | 'spare', others: Pa
   let [low, high] = [0, 2 ** 24];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (typeof original.estimate(transaction(step), { ...AMPLE, ...others, [name]: middle }) === 'number')
+    if (
+      typeof original.estimate(transaction(step), { ...HIGH_LIMITS, ...others, [name]: middle }) === 'number'
+    )
       high = middle;
     else low = middle + 1;
   }

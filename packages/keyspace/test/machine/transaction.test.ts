@@ -22,13 +22,13 @@ function transaction(conditions: readonly KvCondition[], ...steps: readonly KvSt
   return { op: 'transaction', conditions, steps };
 }
 
-function toldOf({ changes }: KvMachine, key: string): unknown[] {
-  const told: unknown[] = [];
+function changesOf({ changes }: KvMachine, key: string): unknown[] {
+  const reported: unknown[] = [];
   for (let next = changes.next(key, 0); next !== null; next = changes.next(key, next.place)) {
     if (next === 'lost') return [next];
-    told.push(next);
+    reported.push(next);
   }
-  return told;
+  return reported;
 }
 
 const UNMET = { kind: 'value', value: null };
@@ -131,7 +131,7 @@ describe('a transaction', () => {
     );
     const seen = { applied: 0, undone: 0 };
     /** Watchers receive the same changes as for a plain transaction, and none that were rolled back. */
-    const toldBy = (machine: KvMachine) => ['a', 'b', 'c'].map((each) => toldOf(machine, each));
+    const allChangesOf = (machine: KvMachine) => ['a', 'b', 'c'].map((each) => changesOf(machine, each));
     const bytesOf = (machine: KvMachine): unknown => {
       const snapshot = machine.createSnapshot();
       const items = snapshot.items(0, snapshot.length).flatMap(({ key, value }) => [key, value]);
@@ -140,8 +140,8 @@ describe('a transaction', () => {
     fc.assert(
       fc.property(fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 10 }), (rounds) => {
         const [machine, other] = [new KvMachine(), new KvMachine()];
-        toldBy(machine);
-        toldBy(other);
+        allChangesOf(machine);
+        allChangesOf(other);
         for (const [time, steps] of rounds.entries()) {
           const whole = kvCommands.decode(kvCommands.encode({ ...transaction([], ...steps), whole: true }));
           const answer = machine.apply(whole, { time });
@@ -151,7 +151,7 @@ describe('a transaction', () => {
           if (!hasFailed) expect(answer).toEqual(wanted);
           expect(results.slice(0, -1).some(({ kind }) => kind === 'error')).toBe(false);
           expect(bytesOf(machine)).toEqual(bytesOf(other));
-          expect(toldBy(machine)).toEqual(toldBy(other));
+          expect(allChangesOf(machine)).toEqual(allChangesOf(other));
           if (steps.length > 1) seen[hasFailed ? 'undone' : 'applied']++;
         }
       }),

@@ -6,18 +6,18 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from '../../src/audit/index.ts';
 
 let directory: string;
-let said: [level: string, message: string, fields: LogFields | undefined][];
+let output: [level: string, message: string, fields: LogFields | undefined][];
 let timers: (() => void)[];
 let parts: AuditDeps;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-audit-'));
-  said = [];
+  output = [];
   timers = [];
   const logger: Logger = {
     ...silentLogger,
-    info: (message, fields) => said.push(['info', message, fields]),
-    warn: (message, fields) => said.push(['warn', message, fields]),
+    info: (message, fields) => output.push(['info', message, fields]),
+    warn: (message, fields) => output.push(['warn', message, fields]),
   };
   const setTimer = (_: number, fire: () => void) => {
     timers.push(fire);
@@ -36,7 +36,7 @@ describe('the audit of a node', () => {
     first.record(removal);
     first.record({ ...removal, detail: 'skip entry 7: "a\nb"' });
     await first.close();
-    expect(said[0]).toEqual(['info', 'audit: remove n3', { audit: true, ...removal }]);
+    expect(output[0]).toEqual(['info', 'audit: remove n3', { audit: true, ...removal }]);
     const { entries } = await AuditLog.open(directory, 'n1', parts);
     expect(entries).toEqual([
       { time: 1_700_000_000_000, node: 'n1', ...removal },
@@ -77,7 +77,7 @@ describe('the audit of a node', () => {
     await expect.poll(() => timers.length).toBe(1);
     timers.shift()?.();
     await expect.poll(() => timers.length).toBe(1);
-    expect(said.filter(([level]) => level === 'warn')).toEqual([
+    expect(output.filter(([level]) => level === 'warn')).toEqual([
       ['warn', expect.stringContaining('(EISDIR); the write will be retried'), { code: 'EISDIR' }],
     ]);
     expect(audit.entries).toHaveLength(1);

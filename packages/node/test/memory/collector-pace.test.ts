@@ -4,7 +4,11 @@ import { paceCollector } from '../../src/memory/collector-pace.ts';
 const MIB = 1024 * 1024;
 
 /** Returns the growth percentages given to V8: at the start, and after collections that leave the given numbers of MiB. */
-function told(limitMiB: number, [first = 0, ...left]: readonly number[], options: readonly string[] = []) {
+function reported(
+  limitMiB: number,
+  [first = 0, ...left]: readonly number[],
+  options: readonly string[] = [],
+) {
   const percents: number[] = [];
   let look = () => {};
   const heap = {
@@ -25,15 +29,15 @@ function told(limitMiB: number, [first = 0, ...left]: readonly number[], options
 
 describe('the pace of the collector', () => {
   it('gives a heap room while it is small, and leaves a large one to V8', () => {
-    expect(told(16_384, [20, 30, 128, 129, 900, 40])).toEqual([300, 0, 300]);
+    expect(reported(16_384, [20, 30, 128, 129, 900, 40])).toEqual([300, 0, 300]);
   });
 
   it('takes no room where there is little', () => {
-    expect(told(256, [20, 30])).toEqual([]);
-    expect(told(1024, [20, 33])).toEqual([300, 0]);
+    expect(reported(256, [20, 30])).toEqual([]);
+    expect(reported(1024, [20, 33])).toEqual([300, 0]);
   });
 
   it.each(['--heap-growing-percent=20', '--heap_growing_percent=20'])('leaves %s as it is', (option) => {
-    expect(told(4096, [20, 30], ['--v8-pool-size=1', option])).toEqual([]);
+    expect(reported(4096, [20, 30], ['--v8-pool-size=1', option])).toEqual([]);
   });
 });

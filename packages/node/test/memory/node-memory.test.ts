@@ -20,7 +20,7 @@ let now = 0;
 let timer: (() => void) | null;
 let looks: () => void;
 const asked: number[] = [];
-let told: MemoryUse[];
+let reported: MemoryUse[];
 let warned: string[];
 let memory: NodeMemory;
 let tightest: { voter: string; bytes: number } | null;
@@ -49,11 +49,11 @@ function make(limit: number | null): NodeMemory {
 /** Returns a group that behaves like a one-node Raft group. */
 function group(): KvGroup {
   const full = (): string[] => {
-    const last = told.at(-1);
+    const last = reported.at(-1);
     return last !== undefined && last.used >= last.limit ? ['n1'] : [];
   };
   const members = {
-    report: (use: MemoryUse) => told.push(use),
+    report: (use: MemoryUse) => reported.push(use),
     get full() {
       return full();
     },
@@ -68,7 +68,7 @@ function group(): KvGroup {
 }
 
 beforeEach(() => {
-  [now, told, warned] = [0, [], []];
+  [now, reported, warned] = [0, [], []];
   asked.length = 0;
   Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, resident: 0, allocated: 0 });
   tightest = null;
@@ -94,7 +94,7 @@ describe('the memory of a node', () => {
     state.memory = 900;
     // The change is reported immediately, without waiting for the next check.
     expect(memory.full).toEqual(['n1']);
-    expect(told.at(-1)).toEqual({ used: 1_000, limit: LIMIT });
+    expect(reported.at(-1)).toEqual({ used: 1_000, limit: LIMIT });
     state.memory = 899;
     expect(memory.full).toEqual([]);
   });
@@ -149,7 +149,7 @@ describe('the memory of a node', () => {
   it('reports growth when it is applied, without waiting for the timer', async () => {
     state.memory = 500;
     applied();
-    await vi.waitFor(() => expect(told.at(-1)).toEqual({ used: 600, limit: LIMIT }), { interval: 1 });
+    await vi.waitFor(() => expect(reported.at(-1)).toEqual({ used: 600, limit: LIMIT }), { interval: 1 });
   });
 
   it('deducts the growth that the report of another voter cannot include yet', () => {

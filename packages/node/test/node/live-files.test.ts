@@ -9,16 +9,16 @@ let directory: string;
 let file: string;
 let files: LiveFiles;
 let taken: string[];
-let said: string[];
+let output: string[];
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-live-'));
   file = join(directory, 'file');
   writeFileSync(file, 'first');
   taken = [];
-  said = [];
+  output = [];
   const note: Logger['warn'] = (message, fields) => {
-    said.push(`${message} ${JSON.stringify(fields)}`);
+    output.push(`${message} ${JSON.stringify(fields)}`);
   };
   files = new LiveFiles({ ...silentLogger, info: note, warn: note });
 });
@@ -46,7 +46,7 @@ describe('a file that changes', () => {
     await files.look(false);
     await files.look(false);
     expect(taken).toEqual(['first', 'second']);
-    expect(said).toEqual([`reloaded the changed files {"files":["${file}"]}`]);
+    expect(output).toEqual([`reloaded the changed files {"files":["${file}"]}`]);
   });
 
   it('is taken at once when somebody says that it is whole', async () => {
@@ -84,7 +84,7 @@ describe('a file that changes', () => {
     writeFileSync(file, 'third');
     await files.look(true);
     expect(taken).toEqual(['first', 'third']);
-    expect(said).toEqual([
+    expect(output).toEqual([
       expect.stringMatching(/^the changed files are invalid; keeping the previous contents.*wrong is wrong/),
       expect.stringMatching(
         /^the changed files are invalid; keeping the previous contents.*cannot be read \(ENOENT\)/,

@@ -19,7 +19,7 @@ afterEach(() => rmSync(data, { recursive: true }));
 
 /** Runs the check and returns its warnings. */
 async function check(changes: Partial<NodeSettings>, refuse = refuseUnreachable): Promise<readonly string[]> {
-  const said: string[] = [];
+  const output: string[] = [];
   const settings = {
     id: 'n2',
     listen: 'localhost:9001',
@@ -28,9 +28,9 @@ async function check(changes: Partial<NodeSettings>, refuse = refuseUnreachable)
     join: [ELSEWHERE],
     data,
   };
-  const logger = { ...silentLogger, warn: (text: string) => void said.push(text) };
+  const logger = { ...silentLogger, warn: (text: string) => void output.push(text) };
   await refuse({ ...settings, ...changes } as unknown as NodeSettings, logger);
-  return said;
+  return output;
 }
 
 describe('a node that listens where only its own machine reaches it', () => {

@@ -171,18 +171,18 @@ describe('waiting for capacity', () => {
     const { sim, admission, take } = bench({ maxHandlePending: 10, maxPending: 4 });
     const orders = Array.from({ length: 6 }, () => new HandleCalls());
     for (const order of orders.slice(0, 4)) take(order, 1);
-    const told: number[] = [];
-    for (const [i, order] of orders.entries()) void admission.ready(order, {}).then(() => told.push(i));
+    const reported: number[] = [];
+    for (const [i, order] of orders.entries()) void admission.ready(order, {}).then(() => reported.push(i));
     await sim.settle();
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     for (const order of orders.slice(0, 2)) admission.give(order.share, 1);
     await sim.settle();
-    expect(told).toEqual([0, 1]);
+    expect(reported).toEqual([0, 1]);
     for (const order of orders.slice(0, 2)) take(order, 1);
     await sim.settle();
     for (const order of orders.slice(2, 4)) admission.give(order.share, 1);
     await sim.settle();
-    expect(told).toEqual([0, 1, 2, 3]);
+    expect(reported).toEqual([0, 1, 2, 3]);
   });
 
   it('on a full handle does not block other handles', async () => {
@@ -202,16 +202,16 @@ describe('waiting for capacity', () => {
     const { sim, admission, take } = bench({ maxPending: 8 });
     const greedy = new HandleCalls();
     for (let i = 0; i < 7; i++) take(greedy, 1);
-    const told: string[] = [];
+    const reported: string[] = [];
     for (const name of ['greedy', 'greedy again'])
-      void admission.ready(greedy, {}).then(() => told.push(name));
-    void admission.ready(new HandleCalls(), {}).then(() => told.push('polite'));
-    void admission.ready(new HandleCalls(), {}).then(() => told.push('polite again'));
+      void admission.ready(greedy, {}).then(() => reported.push(name));
+    void admission.ready(new HandleCalls(), {}).then(() => reported.push('polite'));
+    void admission.ready(new HandleCalls(), {}).then(() => reported.push('polite again'));
     await sim.settle();
-    expect(told).toEqual(['polite']);
+    expect(reported).toEqual(['polite']);
     for (let i = 0; i < 3; i++) admission.give(greedy.share, 1);
     await sim.settle();
-    expect(told).toEqual(['polite', 'greedy', 'greedy again', 'polite again']);
+    expect(reported).toEqual(['polite', 'greedy', 'greedy again', 'polite again']);
   });
 
   it('for a large command is not overtaken by small ones', async () => {
@@ -219,17 +219,17 @@ describe('waiting for capacity', () => {
     const order = new HandleCalls();
     take(order, 4);
     take(order, 4);
-    const told: string[] = [];
-    void admission.ready(new HandleCalls(), { bytes: 8 }).then(() => told.push('large'));
-    void admission.ready(new HandleCalls(), { bytes: 1 }).then(() => told.push('small'));
+    const reported: string[] = [];
+    void admission.ready(new HandleCalls(), { bytes: 8 }).then(() => reported.push('large'));
+    void admission.ready(new HandleCalls(), { bytes: 1 }).then(() => reported.push('small'));
     await sim.settle();
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     admission.give(order.share, 4);
     await sim.settle();
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     admission.give(order.share, 4);
     await sim.settle();
-    expect(told).toEqual(['large', 'small']);
+    expect(reported).toEqual(['large', 'small']);
   });
 
   it.each([Number.NaN, -1, Number.POSITIVE_INFINITY])('is refused for %s bytes', async (bytes) => {

@@ -29,14 +29,14 @@ it('deadlines have a timer only while there are any', () => {
   ] as const)
     open.set(name, { name, deadline: deadlines.in(delayMs) });
   open.delete('answered');
-  const rung: number[] = [];
-  while (timer !== null && rung.length < 5) {
+  const fired: number[] = [];
+  while (timer !== null && fired.length < 5) {
     const { at, ring } = timer as { at: number; ring: () => void };
     now = at;
-    rung.push(now);
+    fired.push(now);
     timer = null;
     ring();
   }
   expect(expired).toEqual(['soon', 'late']);
-  expect(rung).toEqual([100, 200]);
+  expect(fired).toEqual([100, 200]);
 });

@@ -4,19 +4,19 @@ import { EndedCalls } from '../../src/calls/ended-calls.ts';
 import type { GroupContext } from '../../src/group/context.ts';
 
 let now: number;
-let told: unknown[];
+let reported: unknown[];
 let woken: number;
 let ended: EndedCalls;
 
 beforeEach(() => {
   now = 100;
-  told = [];
+  reported = [];
   woken = 0;
   const meter: Meter = {
-    count: (name, by, labels) => told.push([name, by, labels]),
+    count: (name, by, labels) => reported.push([name, by, labels]),
     gauge: () => {},
     observe: () => {},
-    observeMany: (name, value, times) => told.push([name, value, times]),
+    observeMany: (name, value, times) => reported.push([name, value, times]),
   };
   const platform = { clock: { now: () => now }, meter } as GroupContext['platform'];
   ended = new EndedCalls({ platform, wake: () => woken++ });
@@ -34,16 +34,16 @@ describe('call metrics', () => {
     for (let i = 0; i < 1_000; i++) ended.commands.ended(first, null);
     for (let i = 0; i < 10; i++) ended.commands.ended(second, null);
     ended.reads.ended(second, null);
-    expect(told).toEqual([['group.command_ms', 10, 1_000]]);
+    expect(reported).toEqual([['group.command_ms', 10, 1_000]]);
     ended.tell();
-    expect(told.slice(1)).toEqual([
+    expect(reported.slice(1)).toEqual([
       ['group.command_ms', 9, 10],
       ['group.commands', 1_010, { outcome: 'applied' }],
       ['group.read_ms', 9, 1],
       ['group.reads', 1, { outcome: 'answered' }],
     ]);
     ended.tell();
-    expect(told).toHaveLength(5);
+    expect(reported).toHaveLength(5);
   });
 
   it('label failures with the outcome and the error code', () => {
@@ -54,7 +54,7 @@ describe('call metrics', () => {
     ];
     for (const error of failures) ended.commands.ended(ended.now, error);
     ended.reads.ended(ended.now, new Error('a machine throws what it likes') as SmaltiError);
-    expect(told).toEqual([
+    expect(reported).toEqual([
       ['group.commands', 1, { outcome: 'not-applied' }],
       ['group.errors', 1, { code: 'OVERLOADED' }],
       ['group.commands', 1, { outcome: 'unknown' }],

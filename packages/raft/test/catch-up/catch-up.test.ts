@@ -81,9 +81,9 @@ describe('a session', () => {
   });
 
   it('is polled when its position or ceiling rises, and is notified of the leader’s entries', async () => {
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const sync = new Scripted('replay', {
-      session: { buffer: (position, count, bytes) => told.push(position, count, bytes) },
+      session: { buffer: (position, count, bytes) => reported.push(position, count, bytes) },
     });
     const world = new World([sync]);
     world.open();
@@ -94,7 +94,7 @@ describe('a session', () => {
     expect(sync.count('session 1 poll')).toBe(polls + 1);
     world.host.buffered(cursor(2, 6), 3, 120);
     await world.run();
-    expect(told).toEqual([cursor(2, 6), 3, 120]);
+    expect(reported).toEqual([cursor(2, 6), 3, 120]);
     expect(world.host.status().totals.buffered).toBe(3);
   });
 

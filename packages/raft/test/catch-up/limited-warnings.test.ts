@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { LimitedWarnings } from '../../src/catch-up/limited-warnings.ts';
 
 it('a repeated warning is logged at most every ten seconds, with the number suppressed', () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   let now = 0;
   const clock = { now: () => now } as Partial<Clock> as Clock;
-  const logger = { warn: (text: string) => told.push(text) } as Partial<Logger> as Logger;
+  const logger = { warn: (text: string) => reported.push(text) } as Partial<Logger> as Logger;
   const warnings = new LimitedWarnings(clock, logger);
   const at = (ms: number, key: string): void => {
     now = ms;
@@ -16,5 +16,5 @@ it('a repeated warning is logged at most every ten seconds, with the number supp
   at(9_999, 'lost');
   at(10_000, 'late');
   at(20_000, 'late');
-  expect(told).toEqual(['late', 'lost', 'late (repeated 2 times since the last warning)', 'late']);
+  expect(reported).toEqual(['late', 'lost', 'late (repeated 2 times since the last warning)', 'late']);
 });

@@ -90,16 +90,16 @@ describe('a provider', () => {
   });
 
   it('receives the newest commit once per turn', async () => {
-    const told: Cursor[] = [];
-    const sync = new Scripted('a', { provider: { committed: (at) => told.push(at) } });
+    const reported: Cursor[] = [];
+    const sync = new Scripted('a', { provider: { committed: (at) => reported.push(at) } });
     const world = new World([sync]);
     world.host.committed(cursor(1, 3));
     world.host.committed(cursor(1, 4));
-    expect(told).toEqual([]);
+    expect(reported).toEqual([]);
     await world.run();
     world.host.committed(cursor(1, 5));
     await world.run();
-    expect(told).toEqual([cursor(1, 4), cursor(1, 5)]);
+    expect(reported).toEqual([cursor(1, 4), cursor(1, 5)]);
   });
 
   it('is closed once, as its last call', async () => {
@@ -305,7 +305,7 @@ describe('fed data', () => {
   });
 
   it('is delivered at its position, with the state there', () => {
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const released: number[] = [];
     let count = 0;
     const machine = {
@@ -318,15 +318,16 @@ describe('fed data', () => {
       },
       installSnapshot: () => {},
     };
-    const marker: Provider['marker'] = (bytes, at, snapshot) => told.push([...bytes], at, snapshot?.length);
+    const marker: Provider['marker'] = (bytes, at, snapshot) =>
+      reported.push([...bytes], at, snapshot?.length);
     const sync = new Scripted('a', { provider: { marker } });
     const world = new World([sync, new Scripted('b')], { machine });
     world.host.fed(encodeFed('a', new Uint8Array([1])), cursor(1, 3));
-    expect(told).toEqual([[1], cursor(1, 3), 1]);
+    expect(reported).toEqual([[1], cursor(1, 3), 1]);
     expect(released).toEqual([]);
     world.host.fed(encodeFed('b', new Uint8Array([7])), cursor(1, 4));
     world.host.fed(encodeFed('a', new Uint8Array([2])), cursor(1, 5));
-    expect(told.slice(3)).toEqual([[2], cursor(1, 5), 2]);
+    expect(reported.slice(3)).toEqual([[2], cursor(1, 5), 2]);
     expect(released).toEqual([1]);
     world.host.close();
     expect(released).toEqual([1, 2]);
@@ -342,8 +343,10 @@ describe('fed data', () => {
   });
 
   it('is delivered without a state if the machine cannot be captured', () => {
-    const told: unknown[] = [];
-    const sync = new Scripted('a', { provider: { marker: (_bytes, _at, snapshot) => told.push(snapshot) } });
+    const reported: unknown[] = [];
+    const sync = new Scripted('a', {
+      provider: { marker: (_bytes, _at, snapshot) => reported.push(snapshot) },
+    });
     new World([sync]).host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
     const createSnapshot = (): never => {
       throw new Error('planted');
@@ -352,15 +355,15 @@ describe('fed data', () => {
       machine: { ...noopMachine(), createSnapshot, installSnapshot: () => {} } as never,
     });
     world.host.fed(encodeFed('a', new Uint8Array(1)), cursor(1, 3));
-    expect(told).toEqual([null, null]);
+    expect(reported).toEqual([null, null]);
     expect(world.texts('warn')).toEqual(['a: cannot take a snapshot of the state machine: planted']);
   });
 
   it('is queued in order if it is applied during a strategy call', async () => {
-    const told: number[] = [];
+    const reported: number[] = [];
     const sync = new Scripted('a', {
       provider: {
-        marker: (bytes) => told.push(bytes[0] ?? 0),
+        marker: (bytes) => reported.push(bytes[0] ?? 0),
         committed: () => {
           world.host.fed(encodeFed('a', new Uint8Array([1])), cursor(1, 3));
           world.host.fed(encodeFed('a', new Uint8Array([2])), cursor(1, 4));
@@ -372,7 +375,7 @@ describe('fed data', () => {
     world.turn();
     world.host.fed(encodeFed('a', new Uint8Array([3])), cursor(1, 5));
     await world.run();
-    expect(told).toEqual([1, 2, 3]);
+    expect(reported).toEqual([1, 2, 3]);
     expect(sync.overlaps).toEqual([]);
   });
 

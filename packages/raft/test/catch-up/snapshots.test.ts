@@ -38,7 +38,7 @@ function snapshots({ cx }: Setup) {
 }
 
 /** Records the result of a callback. */
-function told() {
+function reported() {
   const answers: (SmaltiError | null)[] = [];
   return { answers, done: (error: SmaltiError | null) => void answers.push(error) };
 }
@@ -128,7 +128,7 @@ describe('the checkpoints of a session', () => {
 
   it('H20: are put 16 MiB at a time, unless it is one put alone', async () => {
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     const large = new Map([[part(1), new Uint8Array(17 * 1024 * 1024)]]);
     snapshots(all).put(large, done);
     expect(codeOf(() => snapshots(all).put(new Map([[part(2), new Uint8Array(1)]]), done))).toBe(
@@ -146,7 +146,7 @@ describe('the checkpoints of a session', () => {
   it('stop the group if their store fails fatally, however the session reacts', async () => {
     const broken = new SmaltiError('STORAGE_FAILED', 'the disk is gone');
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     snapshots(all).put(new Map([[part(1), new Uint8Array(1)]]), done);
     all.store.puts.shift()?.(broken);
     expect(all.world.faults).toEqual([broken]);
@@ -207,7 +207,7 @@ describe('the checkpoints of a session', () => {
   it('are revoked with the session: no callbacks, and no further requests', async () => {
     const all = await setup();
     const view = snapshots(all);
-    const { answers, done } = told();
+    const { answers, done } = reported();
     view.put(new Map([[part(1), new Uint8Array(1)]]), done);
     view.get(part(1), (error) => answers.push(error));
     all.world.host.sessionOver(all.engineSession.epoch, 'elected');
@@ -229,7 +229,7 @@ describe('an install', () => {
     expect(all.cx.mustInstall).toBe(false);
     all.engineSession.mustInstall = true;
     expect(all.cx.mustInstall).toBe(true);
-    const { answers, done } = told();
+    const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.engineSession.installed();
     expect(answers).toEqual([]);
@@ -240,7 +240,7 @@ describe('an install', () => {
 
   it('runs one at a time, and a refusal is delivered asynchronously with its reason', async () => {
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     all.cx.install({ at: ANCHOR.at, root: part(8) }, done);
     all.cx.install({ at: ANCHOR.at, root: 'x' } as never, done);
     all.cx.install(null as never, done);
@@ -257,7 +257,7 @@ describe('an install', () => {
 
   it('names a missing part, and can be retried', async () => {
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.engineSession.installed(
       new SmaltiError('SYNC_REFUSED', 'a part is missing', { details: { part: part(3) } }),
@@ -272,7 +272,7 @@ describe('an install', () => {
 
   it('reports a full disk, and then ends the session', async () => {
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.engineSession.installed(diskFull());
     await all.world.run();
@@ -283,7 +283,7 @@ describe('an install', () => {
 
   it('does not call back after the session has ended', async () => {
     const all = await setup();
-    const { answers, done } = told();
+    const { answers, done } = reported();
     all.cx.install(ANCHOR, done);
     all.world.host.sessionOver(all.engineSession.epoch, 'elected');
     all.engineSession.installed();
@@ -294,7 +294,7 @@ describe('an install', () => {
   it('may take up to twenty stall timeouts', async () => {
     for (const ms of [19_000, 22_000]) {
       const all = await setup();
-      const { answers, done } = told();
+      const { answers, done } = reported();
       all.cx.install(ANCHOR, done);
       await all.world.run(ms);
       const lives = ms < 20_000;

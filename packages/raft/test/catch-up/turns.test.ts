@@ -81,20 +81,20 @@ describe('work that was started', () => {
   it('cannot crash the node with an abort listener that throws', async () => {
     const { world, sync } = setup();
     await world.run();
-    const heard: string[] = [];
+    const received: string[] = [];
     const { cx } = sync;
     cx.start((signal) => {
-      const removed = (): void => void heard.push('removed');
+      const removed = (): void => void received.push('removed');
       signal.addEventListener('abort', removed);
       signal.removeEventListener('abort', removed);
-      signal.addEventListener('abort', { handleEvent: () => heard.push('object') } as never);
-      signal.addEventListener('abort', () => heard.push(String(cx.committed)), { once: true });
-      signal.addEventListener('abort', () => heard.push(signal.reason.code));
+      signal.addEventListener('abort', { handleEvent: () => received.push('object') } as never);
+      signal.addEventListener('abort', () => received.push(String(cx.committed)), { once: true });
+      signal.addEventListener('abort', () => received.push(signal.reason.code));
       return new Promise(() => {});
     }, 'careless');
     world.host.sessionOver(1, 'elected');
     await world.run();
-    expect(heard).toEqual(['object', 'CONTEXT_REVOKED']);
+    expect(received).toEqual(['object', 'CONTEXT_REVOKED']);
     expect(world.texts('warn')[0]).toContain('a: an abort listener of a session that has ended threw');
   });
 

@@ -209,15 +209,15 @@ describe('an incoming message', () => {
   });
 
   it('is reported to the session if it is unreadable', async () => {
-    const told: string[] = [];
-    const sync = new Scripted('replay', { session: { unreadable: (sender) => told.push(sender) } });
+    const reported: string[] = [];
+    const sync = new Scripted('replay', { session: { unreadable: (sender) => reported.push(sender) } });
     const world = new World([sync]);
     world.bond('n2');
     world.open();
     await world.run();
     world.host.received(peer('n2'), message(1, 'nonsense'));
     await world.run();
-    expect(told).toEqual(['n2']);
+    expect(reported).toEqual(['n2']);
   });
 
   it('is dropped if the queue is full', async () => {

@@ -71,8 +71,8 @@ describe('the checkpoints of a group', () => {
   it('are agreed once, however often the log repeats the outcome', async () => {
     const world = await grown();
     await world.sim.runFor(2_000);
-    const said = world.log.filter(({ kind }) => kind === EntryKind.outcome);
-    world.append(said.map((entry) => ({ kind: entry.kind, payload: payloadOf(entry) })));
+    const output = world.log.filter(({ kind }) => kind === EntryKind.outcome);
+    world.append(output.map((entry) => ({ kind: entry.kind, payload: payloadOf(entry) })));
     await world.sim.runFor(2_000);
     for (const node of world.nodes) {
       expect(node.applied.index).toBe(world.log.length);
@@ -222,7 +222,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
     const indices = (await Promise.all(taken)).map(({ at }) => at.index);
     expect(indices).toEqual([...Array(150).fill(first), ...Array(150).fill(second)]);
-    expect(world.outcomes().map((said) => said.split(' ')[0])).toEqual(['agreed', 'agreed']);
+    expect(world.outcomes().map((output) => output.split(' ')[0])).toEqual(['agreed', 'agreed']);
   });
 
   it('H40: follow the majority, and a leader with another root hands over and is repaired', async () => {

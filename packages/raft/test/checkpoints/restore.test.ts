@@ -174,16 +174,16 @@ describe('a checkpoint that is loaded', () => {
     const { root, anchor } = store.list[1] as PartStore['list'][number];
     let after = 0;
     for (let finished = false; !finished; after++) {
-      let told: Loaded | null = null;
+      let reported: Loaded | null = null;
       const load = loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, (_, loaded) => {
-        told = loaded;
+        reported = loaded;
       });
       for (let i = 0; i < after; i++) sim.step();
-      finished = told !== null;
+      finished = reported !== null;
       load.cancel();
-      (told as Loaded | null)?.machine.release();
+      (reported as Loaded | null)?.machine.release();
       await sim.runFor(1_000);
-      expect(told !== null).toBe(finished);
+      expect(reported !== null).toBe(finished);
       expect(machine.snapshotsAlive).toBe(0);
     }
     expect(after).toBeGreaterThan(10);

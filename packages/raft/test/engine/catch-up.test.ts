@@ -216,17 +216,17 @@ describe('the catch-up gate, at a follower', () => {
 
   it('raises the ceiling only for the leader whose table is open-ended', () => {
     const bench = inSession();
-    const told = (term: number, commit: number): Message => ({
+    const reported = (term: number, commit: number): Message => ({
       ...(heartbeat(term, 1, 1, 30) as Extract<Message, { type: 'heartbeat' }>),
       leaderCommit: commit as Index,
     });
-    expect(bench.hear('b', told(3, 12))).toContainEqual({ type: 'session-moved', epoch: 1 });
+    expect(bench.hear('b', reported(3, 12))).toContainEqual({ type: 'session-moved', epoch: 1 });
     expect(bench.engine.session?.ceiling).toBe(12);
     expect(bench.engine.session?.termAt(12 as Index)).toBe(3);
-    bench.hear('b', told(3, 8));
+    bench.hear('b', reported(3, 8));
     expect(bench.engine.session?.ceiling).toBe(12);
     // A new leader has its own term table. Until it arrives, only the earlier announcement is known.
-    bench.hear('c', told(4, 25));
+    bench.hear('c', reported(4, 25));
     expect(bench.engine.session?.ceiling).toBe(12);
     expect(bench.engine.session?.termAt(13 as Index)).toBeUndefined();
   });

@@ -39,16 +39,17 @@ describe('a new commit index', () => {
     const bench = led();
     commit(bench, 3);
     expect(bench.engine.nextDeadline()).toBe(bench.now + DELAY_MS);
-    const told = bench.tick();
-    for (const peer of ['b', 'c']) expect(to(told, peer)).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
+    const reported = bench.tick();
+    for (const peer of ['b', 'c'])
+      expect(to(reported, peer)).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
     expect(to(bench.after(DELAY_MS), 'b')).toEqual([]);
   });
 
   it('is sent immediately to a follower with a waiting caller', () => {
     const bench = led();
-    const told = commit(bench, 3, ['b']);
-    expect(to(told, 'b')).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
-    expect(to(told, 'c')).toEqual([]);
+    const reported = commit(bench, 3, ['b']);
+    expect(to(reported, 'b')).toMatchObject([{ type: 'heartbeat', commit: 3 }]);
+    expect(to(reported, 'c')).toEqual([]);
   });
 
   it('is sent immediately to a reading follower, even if its entries arrive late', () => {
@@ -79,7 +80,7 @@ describe('a new commit index', () => {
     expect(bench.engine.last).toMatchObject({ index: 3 });
     bench.sync();
     bench.hear('b', ack(2, 3));
-    const told = bench.hear('c', ack(2, 3));
-    expect(to(told, 'b')).toContainEqual(expect.objectContaining({ type: 'heartbeat', commit: 3 }));
+    const reported = bench.hear('c', ack(2, 3));
+    expect(to(reported, 'b')).toContainEqual(expect.objectContaining({ type: 'heartbeat', commit: 3 }));
   });
 });

@@ -125,9 +125,9 @@ describe('disks', () => {
     for (let round = 2; round <= 5000; round++) {
       expect(messages(bench.hear('b', heartbeat(2, 1, round), 'slow'))).toEqual([]);
     }
-    const said = messages(bench.complete());
-    expect(said.length).toBeLessThanOrEqual(1024);
-    expect(said.at(-1)).toMatchObject({ type: 'heartbeat-reply', round: 5000 });
+    const output = messages(bench.complete());
+    expect(output.length).toBeLessThanOrEqual(1024);
+    expect(output.at(-1)).toMatchObject({ type: 'heartbeat-reply', round: 5000 });
     expect(messages(bench.hear('b', heartbeat(2, 1, 5001), 'slow'))).toHaveLength(1);
   });
 

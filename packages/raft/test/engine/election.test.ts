@@ -112,9 +112,9 @@ describe('elections (Raft §5.1, §5.2)', () => {
 
   it('H5: store a vote before it is sent, and a candidate’s own before it is counted', () => {
     const bench = new Bench();
-    const heard = bench.hear('b', vote(2), 'slow');
-    expect(messages(heard)).toEqual([]);
-    expect(persists(heard)[0]?.hardState).toMatchObject({ term: 2, vote: key('b') });
+    const received = bench.hear('b', vote(2), 'slow');
+    expect(messages(received)).toEqual([]);
+    expect(persists(received)[0]?.hardState).toMatchObject({ term: 2, vote: key('b') });
     expect(messages(bench.complete())).toEqual([reply(2)]);
 
     const single = new Bench({ voters: ['a'] });
@@ -132,9 +132,9 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.restart('c');
     cluster.tell('c', 'a', vote(2));
     cluster.run(5);
-    const told = cluster.sent.filter(({ message }) => message.type === 'vote-reply');
+    const reported = cluster.sent.filter(({ message }) => message.type === 'vote-reply');
     expect(
-      told.map(({ to: target, message }) => [target, message.type === 'vote-reply' && message.granted]),
+      reported.map(({ to: target, message }) => [target, message.type === 'vote-reply' && message.granted]),
     ).toEqual([
       ['b', true],
       ['a', false],

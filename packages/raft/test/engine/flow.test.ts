@@ -155,8 +155,8 @@ describe('the flow of the log to followers', () => {
     bench.lead();
     bench.sync();
     bench.hear('b', ack(2, 2));
-    const told = messages(bench.step({ type: 'turn-end' }));
-    expect(told).toEqual([expect.objectContaining({ type: 'heartbeat', commit: 2 })]);
+    const reported = messages(bench.step({ type: 'turn-end' }));
+    expect(reported).toEqual([expect.objectContaining({ type: 'heartbeat', commit: 2 })]);
     expect(messages(bench.step({ type: 'turn-end' }))).toEqual([]);
   });
 

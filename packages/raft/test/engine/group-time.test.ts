@@ -66,10 +66,10 @@ describe('H18: group time', () => {
     const bench = new Bench();
     bench.wallAhead = RIGHT - HOUR_MS;
     bench.hear('b', { ...heartbeat(1), time: RIGHT } as Message);
-    const heard = bench.now;
+    const received = bench.now;
     expect(bench.engine.knowsTime(bench.now)).toBe(true);
     bench.lead();
-    bench.now = heard + 100_000;
+    bench.now = received + 100_000;
     expect(Math.abs(aheadOf(bench))).toBeLessThan(50);
   });
 

@@ -24,8 +24,8 @@ function run(of: MemberCase, force: boolean, crash: Crash | null): InterruptedCh
   try {
     return new InterruptedChange(of, force, crash);
   } catch (error) {
-    const said = `${titleOf(of)}${force ? ', by force' : ''}, ${JSON.stringify(crash)}`;
-    throw new Error(`${said}: ${(error as Error).message}`, { cause: error });
+    const output = `${titleOf(of)}${force ? ', by force' : ''}, ${JSON.stringify(crash)}`;
+    throw new Error(`${output}: ${(error as Error).message}`, { cause: error });
   }
 }
 

@@ -121,14 +121,14 @@ describe('a bond that comes in the step in which a transfer expires', () => {
     bench.step({ type: 'transfer', to: toPeerId('b') });
     // The joint configuration is committed, and ends once the transfer has failed because b no longer responds.
     for (const peer of ['c', 'd']) bench.hear(peer, ack(2, 3));
-    const heard = (): void => {
+    const received = (): void => {
       const sent = messages(bench.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');
       const round = Math.max(0, ...sent.map((message) => (message.type === 'heartbeat' ? message.round : 0)));
       for (const peer of ['c', 'd']) bench.hear(peer, beat(2, round, 3));
     };
     for (let i = 0; i < 4; i++) {
       bench.now += TIMING.heartbeatMs;
-      heard();
+      received();
     }
     bench.now += TIMING.electionMinMs - 4 * TIMING.heartbeatMs;
     const effects = bench.step({ type: 'bonded', peer: key('c'), boot: '1' });

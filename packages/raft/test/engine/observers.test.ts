@@ -50,9 +50,9 @@ describe('observers', () => {
     bench.hear('b', ack(2, 3));
     expect(bench.engine.commit).toBe(3);
     expect(to(bench.step({ type: 'turn-end' }), 'd')).toEqual([]);
-    const [told, ...more] = to(bench.tick(), 'd');
+    const [reported, ...more] = to(bench.tick(), 'd');
     expect(more).toEqual([]);
-    expect(told).toMatchObject({ type: 'heartbeat', commit: 3 });
+    expect(reported).toMatchObject({ type: 'heartbeat', commit: 3 });
     // There is nothing more to send until the next heartbeat.
     expect(bench.engine.nextDeadline()).toBe(bench.now + SERVED_MS);
     expect(to(bench.after(SERVED_MS - 1), 'd')).toEqual([]);

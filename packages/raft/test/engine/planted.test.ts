@@ -32,7 +32,7 @@ function verdict(engine: EngineMaker, known = 1, histories: Partial<ChaosOptions
 }
 
 /** Returns the outcome of a scripted scenario with this engine. */
-function told(story: (engine: EngineMaker, seed: number) => void, engine: EngineMaker): string {
+function reported(story: (engine: EngineMaker, seed: number) => void, engine: EngineMaker): string {
   for (let seed = 1; seed <= 50; seed++) {
     try {
       story(engine, seed);
@@ -302,7 +302,7 @@ describe('the tests find', () => {
     const engine = await engineWith<Lease>('lease', (original) => ({
       renewLease: (core: Core, since: number): void => original.renewLease(core, since + 150),
     }));
-    expect(told(slowAnswers, engine)).toMatch(/misses what was committed/);
+    expect(reported(slowAnswers, engine)).toMatch(/misses what was committed/);
   });
 
   it('H9: a lease of which a voter forgets when it restarts', async () => {
@@ -313,6 +313,6 @@ describe('the tests find', () => {
         return core;
       },
     }));
-    expect(told(restartedVoter, engine)).toMatch(/misses what was committed/);
+    expect(reported(restartedVoter, engine)).toMatch(/misses what was committed/);
   });
 });

@@ -135,13 +135,13 @@ function outcomeOf(of: Configuration, votes: ReadonlyMap<MemberKey, boolean>): V
 
 /** Compares without `expect`, because there are too many cases for one assertion each. */
 function mustAgree(
-  said: unknown,
+  output: unknown,
   right: unknown,
   of: Configuration,
   given: ReadonlyMap<MemberKey, unknown>,
 ): void {
-  if (said !== right)
-    expect.fail(`${said} instead of ${right} for ${JSON.stringify({ of, given: [...given] })}`);
+  if (output !== right)
+    expect.fail(`${output} instead of ${right} for ${JSON.stringify({ of, given: [...given] })}`);
 }
 
 describe('quorums compared with their definition (Raft §5.3, §5.2, §6)', () => {

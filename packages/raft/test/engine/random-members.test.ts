@@ -12,8 +12,8 @@ it('H4: random membership changes with crashes, partitions and transfers keep al
   let changes = 0;
   let transfers = 0;
   fc.assert(
-    fc.property(fc.array(happening, { minLength: 30, maxLength: 120 }), (happenings) => {
-      const { counts } = new MemberHistory(happenings);
+    fc.property(fc.array(happening, { minLength: 30, maxLength: 120 }), (events) => {
+      const { counts } = new MemberHistory(events);
       changes += counts.changes;
       transfers += counts.transfers;
     }),
@@ -30,8 +30,8 @@ it('H4: no member is lost when the membership changes and logs are compacted up 
   let changes = 0;
   let installs = 0;
   fc.assert(
-    fc.property(fc.array(happeningWithCheckpoints, { minLength: 30, maxLength: 120 }), (happenings) => {
-      const { cluster, counts } = new MemberHistory(happenings);
+    fc.property(fc.array(happeningWithCheckpoints, { minLength: 30, maxLength: 120 }), (events) => {
+      const { cluster, counts } = new MemberHistory(events);
       changes += counts.changes;
       for (const { fetchers } of cluster.nodes.values()) {
         for (const fetcher of fetchers) installs += fetcher.installs;

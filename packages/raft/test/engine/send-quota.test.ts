@@ -5,7 +5,7 @@ import { command, key, TIMING } from './support/members.ts';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-const ROOMY = { maxAppendBytes: MIB, maxInflightBytes: 8 * MIB, windowBytes: 32 * MIB };
+const HIGH_LIMITS = { maxAppendBytes: MIB, maxInflightBytes: 8 * MIB, windowBytes: 32 * MIB };
 /** Entries of 16 KiB that d lacks at first. */
 const BEHIND = 300;
 
@@ -21,7 +21,7 @@ class Group {
   longestAppend = 0;
 
   constructor(options: BenchOptions, committedInBeat: number) {
-    this.bench = new Bench({ ...options, tune: ROOMY });
+    this.bench = new Bench({ ...options, tune: HIGH_LIMITS });
     this.bench.lead();
     this.bench.sync();
     this.commit(BEHIND - committedInBeat);

@@ -26,7 +26,7 @@ function met(id: string, founders: string | null, changes: Partial<Met['peer']> 
 }
 
 const ALL = 'n1 n2 n3';
-const told = { bootstrapping: true };
+const reported = { bootstrapping: true };
 
 describe('the node that bootstraps', () => {
   it('is the lowest id of those with equal peers', () => {
@@ -54,9 +54,11 @@ describe('the node that bootstraps', () => {
 
   it('is the lowest id of those with the bootstrap option, if several have it', () => {
     const me = founder('n2', ALL, { bootstrap: true });
-    expect(foundingOf(me, [met('n1', ALL), met('n3', ALL, told)]).type).toBe('founds');
-    expect(foundingOf(me, [met('n1', ALL, told), met('n3', ALL)]).type).toBe('waits');
-    expect(foundingOf(founder('n1', ALL), [met('n2', ALL, told), met('n3', ALL, told)]).type).toBe('waits');
+    expect(foundingOf(me, [met('n1', ALL), met('n3', ALL, reported)]).type).toBe('founds');
+    expect(foundingOf(me, [met('n1', ALL, reported), met('n3', ALL)]).type).toBe('waits');
+    expect(foundingOf(founder('n1', ALL), [met('n2', ALL, reported), met('n3', ALL, reported)]).type).toBe(
+      'waits',
+    );
   });
 
   it.each([
@@ -72,9 +74,9 @@ describe('the node that bootstraps', () => {
     ['n2 n3', {}, 'peers are n1, n2, n3, but those of n2 are n2, n3'],
     ['', {}, 'those of n2 are not set'],
     [null, {}, 'n2 runs an older release'],
-    ['n2 n3', told, 'those of n2 are n2, n3'],
+    ['n2 n3', reported, 'those of n2 are n2, n3'],
   ])('is nobody while one of them names %j', (founders, changes, why) => {
-    const me = founder('n1', ALL, { bootstrap: changes === told });
+    const me = founder('n1', ALL, { bootstrap: changes === reported });
     const founding = foundingOf(me, [met('n2', founders, changes), met('n3', ALL)]);
     expect(founding).toMatchObject({ type: 'waits', missing: [], why: expect.stringContaining(why) });
   });

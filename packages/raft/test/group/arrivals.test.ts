@@ -54,17 +54,17 @@ it('questions and their answers reach only the intended member', () => {
 });
 
 it('a refusal is emitted, and kept for the status', () => {
-  const [bonds, told]: [Bonds, unknown[]] = [new Bonds(), []];
+  const [bonds, reported]: [Bonds, unknown[]] = [new Bonds(), []];
   const parts = {
     bonds,
     platform: { clock: { wallNow: () => 7 } },
     ownCluster: { refused: () => {} },
-    events: { emit: (event: unknown) => told.push(event) },
+    events: { emit: (event: unknown) => reported.push(event) },
   };
   const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
   const refusal = { code: 'BAD_PROOF', detail: 'another key', address: 'b:1', claimed: null } as Refusal;
   arrivals.refused(refusal);
-  expect(told).toEqual([{ type: 'refused', refusal }]);
+  expect(reported).toEqual([{ type: 'refused', refusal }]);
   expect(bonds.refusals).toEqual([{ ...refusal, at: 7, times: 1 }]);
 });
 

@@ -30,7 +30,7 @@ const voters = configuration(['a', 'b', 'c']);
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
 /** A driver over an in-memory log, with an ordered record of its notifications. */
-class Shelf {
+class DriverBench {
   readonly simulation = new Simulation();
   readonly store: MemoryStore;
   readonly log: GroupLog;
@@ -88,64 +88,64 @@ class Shelf {
 }
 
 /** The node lacks entries 6 to 9 and later ones. Its leader's log begins after 9. */
-function behind(): Shelf {
-  const shelf = new Shelf([1, 1, 1, 1], 5);
+function behind(): DriverBench {
+  const bench = new DriverBench([1, 1, 1, 1], 5);
   const since = at(9, 2);
-  shelf.hear(catchUp({ term: 3, log: LOG, since, position: 9, commit: 12, anchor: anchorAt(9, 2) }));
-  shelf.settle();
-  return shelf;
+  bench.hear(catchUp({ term: 3, log: LOG, since, position: 9, commit: 12, anchor: anchorAt(9, 2) }));
+  bench.settle();
+  return bench;
 }
 
 describe('the driver of an engine', () => {
   it('H41: prunes the log no further than the announced checkpoint, and is shorter at once', () => {
-    const shelf = new Shelf(LOG, 12);
-    shelf.driver.announce(anchorAt(7, 2));
-    shelf.driver.prune(9 as Index, shelf.done('prune'));
-    expect(shelf.driver.termAt(6 as Index)).toBeUndefined();
-    expect(shelf.told).toEqual([]);
-    expect(shelf.settle()).toEqual(['prune done']);
-    expect(shelf.log.base).toEqual(at(7, 2));
-    expect(shelf.entries().map(({ index }) => index)).toEqual([8, 9, 10, 11, 12]);
+    const bench = new DriverBench(LOG, 12);
+    bench.driver.announce(anchorAt(7, 2));
+    bench.driver.prune(9 as Index, bench.done('prune'));
+    expect(bench.driver.termAt(6 as Index)).toBeUndefined();
+    expect(bench.told).toEqual([]);
+    expect(bench.settle()).toEqual(['prune done']);
+    expect(bench.log.base).toEqual(at(7, 2));
+    expect(bench.entries().map(({ index }) => index)).toEqual([8, 9, 10, 11, 12]);
   });
 
   it('H39: installs in one write of the log, and calls back when it is on disk', () => {
-    const shelf = behind();
+    const bench = behind();
     const anchor = anchorAt(9, 2);
-    const { syncSession } = shelf.driver;
+    const { syncSession } = bench.driver;
     expect(syncSession).toMatchObject({ mustInstall: true, anchor });
-    expect(shelf.driver.mayInstall(1, anchor)).toBeNull();
-    expect(shelf.driver.install(1, anchor, genesis(voters), 5, shelf.done('install'))).toBeNull();
-    expect(shelf.settle()).toEqual(['moved 9', 'committed 9', 'install done']);
-    expect(shelf.log.base).toEqual(at(9, 2));
-    expect(shelf.log.last).toEqual(at(9, 2));
-    expect(shelf.log.hardState).toMatchObject({ term: 3, commit: 9 });
-    expect(shelf.log.configurations.map(({ index }) => index)).toEqual([1]);
-    expect(shelf.driver.ask({ type: 'session-finish', epoch: 1, at: at(9, 2) })).toBeNull();
-    shelf.hear({ ...append(3, at(9, 2), [], 10), entries: logOf(voters, LOG).slice(9, 10) });
-    expect(shelf.settle()).toEqual(['moved 10', 'committed 10']);
+    expect(bench.driver.mayInstall(1, anchor)).toBeNull();
+    expect(bench.driver.install(1, anchor, genesis(voters), 5, bench.done('install'))).toBeNull();
+    expect(bench.settle()).toEqual(['moved 9', 'committed 9', 'install done']);
+    expect(bench.log.base).toEqual(at(9, 2));
+    expect(bench.log.last).toEqual(at(9, 2));
+    expect(bench.log.hardState).toMatchObject({ term: 3, commit: 9 });
+    expect(bench.log.configurations.map(({ index }) => index)).toEqual([1]);
+    expect(bench.driver.ask({ type: 'session-finish', epoch: 1, at: at(9, 2) })).toBeNull();
+    bench.hear({ ...append(3, at(9, 2), [], 10), entries: logOf(voters, LOG).slice(9, 10) });
+    expect(bench.settle()).toEqual(['moved 10', 'committed 10']);
   });
 
   it('does not call back what it refuses', () => {
-    const shelf = behind();
-    expect(shelf.driver.mayInstall(2, anchorAt(9, 2))).toMatch(/session 2 has ended/);
-    const refusal = shelf.driver.install(1, anchorAt(8, 2), genesis(voters), 5, shelf.done('install'));
+    const bench = behind();
+    expect(bench.driver.mayInstall(2, anchorAt(9, 2))).toMatch(/session 2 has ended/);
+    const refusal = bench.driver.install(1, anchorAt(8, 2), genesis(voters), 5, bench.done('install'));
     expect(refusal).toMatch(/not among those/);
-    expect(shelf.settle()).toEqual([]);
-    shelf.driver.close();
-    expect(shelf.driver.mayInstall(1, anchorAt(9, 2))).toMatch(/has stopped/);
-    expect(shelf.driver.repair(anchorAt(9, 2))).toMatch(/has stopped/);
+    expect(bench.settle()).toEqual([]);
+    bench.driver.close();
+    expect(bench.driver.mayInstall(1, anchorAt(9, 2))).toMatch(/has stopped/);
+    expect(bench.driver.repair(anchorAt(9, 2))).toMatch(/has stopped/);
   });
 
   it('H32: reports a full disk during an install, and leaves the log unchanged', () => {
-    const shelf = new Shelf([1, 1, 1, 1], 5);
-    shelf.store.capacity = 0;
+    const bench = new DriverBench([1, 1, 1, 1], 5);
+    bench.store.capacity = 0;
     // The previous write fails on a full disk, so no later operation is carried out.
-    shelf.hear({ ...append(3, at(5, 1), []), entries: logOf(voters, LOG).slice(5, 6), logEnd: 12 as Index });
+    bench.hear({ ...append(3, at(5, 1), []), entries: logOf(voters, LOG).slice(5, 6), logEnd: 12 as Index });
     const since = at(9, 2);
-    shelf.hear(catchUp({ term: 3, log: LOG, since, position: 9, commit: 12, anchor: anchorAt(9, 2) }));
-    expect(shelf.driver.install(1, anchorAt(9, 2), genesis(voters), 5, shelf.done('install'))).toBeNull();
-    expect(shelf.driver.view.last).toEqual(at(9, 2));
-    expect(shelf.settle()).toEqual([
+    bench.hear(catchUp({ term: 3, log: LOG, since, position: 9, commit: 12, anchor: anchorAt(9, 2) }));
+    expect(bench.driver.install(1, anchorAt(9, 2), genesis(voters), 5, bench.done('install'))).toBeNull();
+    expect(bench.driver.view.last).toEqual(at(9, 2));
+    expect(bench.settle()).toEqual([
       'moved 6',
       'session-opened',
       'moved 9',
@@ -153,20 +153,20 @@ describe('the driver of an engine', () => {
       'moved 5',
       'install STORAGE_FULL',
     ]);
-    expect(shelf.driver.view).toMatchObject({ last: at(5, 1), commit: 5, full: true });
-    expect(shelf.log.last).toEqual(at(5, 1));
-    expect(shelf.log.base).toEqual(at(0, 0));
+    expect(bench.driver.view).toMatchObject({ last: at(5, 1), commit: 5, full: true });
+    expect(bench.log.last).toEqual(at(5, 1));
+    expect(bench.log.base).toEqual(at(0, 0));
   });
 
   it('H36: repairs by an install that keeps what follows', () => {
-    const shelf = new Shelf(LOG, 12);
-    expect(shelf.driver.repair(anchorAt(9, 2))).toBeNull();
-    expect(shelf.driver.syncSession).toMatchObject({ mustInstall: true, lacks: false });
-    expect(shelf.driver.install(1, anchorAt(9, 2), genesis(voters), 5, shelf.done('install'))).toBeNull();
-    expect(shelf.settle()).toEqual(['session-opened', 'install done']);
-    expect(shelf.entries().map(({ index }) => index)).toEqual([10, 11, 12]);
-    expect(shelf.driver.ask({ type: 'session-finish', epoch: 1, at: at(12, 3) })).toBeNull();
-    expect(shelf.driver.syncSession).toBeNull();
+    const bench = new DriverBench(LOG, 12);
+    expect(bench.driver.repair(anchorAt(9, 2))).toBeNull();
+    expect(bench.driver.syncSession).toMatchObject({ mustInstall: true, lacks: false });
+    expect(bench.driver.install(1, anchorAt(9, 2), genesis(voters), 5, bench.done('install'))).toBeNull();
+    expect(bench.settle()).toEqual(['session-opened', 'install done']);
+    expect(bench.entries().map(({ index }) => index)).toEqual([10, 11, 12]);
+    expect(bench.driver.ask({ type: 'session-finish', epoch: 1, at: at(12, 3) })).toBeNull();
+    expect(bench.driver.syncSession).toBeNull();
   });
 });
 
@@ -174,22 +174,22 @@ describe('a disk that fails', () => {
   const failed = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
 
   it('while the log is pruned stops the node', () => {
-    const shelf = new Shelf(LOG, 12);
-    vi.spyOn(shelf.log, 'prunePrefix').mockImplementation((_, done) => done(failed));
-    shelf.driver.announce(anchorAt(7, 2));
-    shelf.driver.prune(7 as Index, shelf.done('prune'));
-    expect(shelf.told).toEqual(['fault STORAGE_FAILED', 'prune STORAGE_FAILED']);
+    const bench = new DriverBench(LOG, 12);
+    vi.spyOn(bench.log, 'prunePrefix').mockImplementation((_, done) => done(failed));
+    bench.driver.announce(anchorAt(7, 2));
+    bench.driver.prune(7 as Index, bench.done('prune'));
+    expect(bench.told).toEqual(['fault STORAGE_FAILED', 'prune STORAGE_FAILED']);
   });
 
   it('during a probe for free space stops the node', () => {
-    const shelf = new Shelf([1, 1, 1, 1], 5);
-    shelf.store.capacity = 0;
-    vi.spyOn(shelf.log, 'probe').mockImplementation((_, done) => done(failed));
-    shelf.hear({ ...append(3, at(5, 1), []), entries: logOf(voters, LOG).slice(5, 6), logEnd: 12 as Index });
-    shelf.settle();
-    expect(shelf.driver.view.full).toBe(true);
-    shelf.simulation.runSync(shelf.simulation.now + 1_000);
-    expect(shelf.told).toEqual(['fault STORAGE_FAILED']);
+    const bench = new DriverBench([1, 1, 1, 1], 5);
+    bench.store.capacity = 0;
+    vi.spyOn(bench.log, 'probe').mockImplementation((_, done) => done(failed));
+    bench.hear({ ...append(3, at(5, 1), []), entries: logOf(voters, LOG).slice(5, 6), logEnd: 12 as Index });
+    bench.settle();
+    expect(bench.driver.view.full).toBe(true);
+    bench.simulation.runSync(bench.simulation.now + 1_000);
+    expect(bench.told).toEqual(['fault STORAGE_FAILED']);
   });
 });
 

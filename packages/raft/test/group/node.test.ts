@@ -79,11 +79,11 @@ describe('a node that is closed', () => {
     const { sim, node, join, closed } = nodeThat(failing);
     await join('one');
     await join('two');
-    const said = node.close().then(
+    const output = node.close().then(
       () => null,
       (error: Error) => error.message,
     );
-    expect(await sim.complete(said)).toBe(first);
+    expect(await sim.complete(output)).toBe(first);
     expect(closed).toEqual(['log', 'log', 'transport', 'store']);
   });
 });
@@ -143,8 +143,8 @@ it('reports its stored commit index while it is still reading its log', async ()
     openGroup(id, (error, log) => {
       const read = log.read.bind(log);
       // A search of the log never finishes.
-      log.read = (first, last, maxBytes, tell) => {
-        if (first === last) read(first, last, maxBytes, tell);
+      log.read = (first, last, maxBytes, report) => {
+        if (first === last) read(first, last, maxBytes, report);
       };
       done(error, log);
     });
@@ -221,7 +221,7 @@ describe('a node that was in a cluster', () => {
     const failed = new SmaltiError('STORAGE_FAILED', 'a fault was planted');
     store.openGroup = (id, done) =>
       openGroup(id, (error, log) => {
-        log.read = (_first, _last, _maxBytes, tell) => tell(failed, []);
+        log.read = (_first, _last, _maxBytes, report) => report(failed, []);
         done(error, log);
       });
     await sim.complete(node.join(alone));

@@ -13,7 +13,7 @@ import { answerFor, resultsFor } from '../../src/machine/handed-out.ts';
 import { Applying, keyNumber, Script } from '../group/support/applying.ts';
 import { ListMachine } from '../group/support/list-machine.ts';
 
-interface Told {
+interface Outcome {
   readonly error: SmaltiError | null;
   readonly results: Settlement['results'] | undefined;
 }
@@ -26,23 +26,23 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const one = new Applying(script, { sim, machine: machine as never });
   const id = { session: sessionIdOf(keyNumber(1)), sequence: 1 };
   const entry = script.say('once');
-  const send = async (): Promise<Told> => {
-    let told: Told | null = null;
+  const send = async (): Promise<Outcome> => {
+    let reported: Outcome | null = null;
     one.commands.send(
       [new Uint8Array(1)],
       { type: 'given', id, through: 0 },
       null,
       {},
       (error, settlement) => {
-        told = { error, results: settlement?.results };
+        reported = { error, results: settlement?.results };
       },
     );
     one.commands.take(1, 1);
     // This holds however often the command is in the log.
     if (one.applier.at.index > 1) script.again(entry);
     await one.run(sim);
-    if (told === null) throw new Error('nobody was told');
-    return told;
+    if (reported === null) throw new Error('nobody was told');
+    return reported;
   };
   return { one, send };
 }
@@ -52,9 +52,9 @@ it.each([
   ['an object', () => ({ a: 1 })],
 ])('a command that gives %s gives it again when its number is sent again', async (_, apply) => {
   const { send } = replica(apply);
-  const told = { error: null, results: [apply()] };
-  expect(await send()).toEqual(told);
-  expect(await send()).toEqual(told);
+  const reported = { error: null, results: [apply()] };
+  expect(await send()).toEqual(reported);
+  expect(await send()).toEqual(reported);
 });
 
 it.each([

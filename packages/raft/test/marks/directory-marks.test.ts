@@ -31,7 +31,7 @@ const GROUPS = ['a1', 'b2'].map((byte) => byte.repeat(32) as GroupId);
 const OTHER: DirectoryMark = { number: 7, nonce: '0123456789abcdef' };
 
 /** A node record that survives restarts. The test decides when writes complete. */
-class Paper implements NodeRecord {
+class FakeNodeRecord implements NodeRecord {
   bytes: Uint8Array = new Uint8Array(0);
   full = false;
   #waiting: (() => void)[] = [];
@@ -80,11 +80,16 @@ class FakeGroup implements MarkedGroup {
   }
 }
 
-function start(paper: Paper | undefined, ...groups: readonly FakeGroup[]) {
+function start(nodeRecord: FakeNodeRecord | undefined, ...groups: readonly FakeGroup[]) {
   const sim = new Simulation();
   const { clock, random } = sim.node('n1').ports;
   const faults: SmaltiError[] = [];
-  const marks = new DirectoryMarks(paper, { clock, random, everyMs: 60_000, fail: (e) => faults.push(e) });
+  const marks = new DirectoryMarks(nodeRecord, {
+    clock,
+    random,
+    everyMs: 60_000,
+    fail: (e) => faults.push(e),
+  });
   let begun = false;
   marks.begin(() => {
     begun = true;
@@ -127,9 +132,9 @@ const BOND = { peer: { id: 'n2', incarnation: '0f'.repeat(16) }, protocol: 2 } a
 
 describe('a group in a directory that was rolled back', () => {
   function directory(): DirectoryMarks {
-    const paper = new Paper();
-    const { marks } = start(paper);
-    paper.settle();
+    const nodeRecord = new FakeNodeRecord();
+    const { marks } = start(nodeRecord);
+    nodeRecord.settle();
     return marks;
   }
 
@@ -175,123 +180,123 @@ describe('a group in a directory that was rolled back', () => {
 
 describe('the marks of a directory', () => {
   it('are sent only once they are on disk', () => {
-    const paper = new Paper();
+    const nodeRecord = new FakeNodeRecord();
     const group = new FakeGroup();
-    const { marks, begun } = start(paper, group);
+    const { marks, begun } = start(nodeRecord, group);
     expect([marks.newest, begun(), group.told]).toEqual([null, false, []]);
-    paper.write();
+    nodeRecord.write();
     expect([marks.newest?.number, begun(), group.told]).toEqual([1, true, ['own 1']]);
-    expect(paper.record.own).toEqual([marks.newest]);
+    expect(nodeRecord.record.own).toEqual([marks.newest]);
   });
 
   it('are made at each start, and once a minute if something was written', () => {
-    const paper = new Paper();
-    start(paper);
-    paper.settle();
+    const nodeRecord = new FakeNodeRecord();
+    start(nodeRecord);
+    nodeRecord.settle();
     const group = new FakeGroup();
-    const { sim, marks } = start(paper, group);
-    paper.settle();
+    const { sim, marks } = start(nodeRecord, group);
+    nodeRecord.settle();
     expect(marks.newest?.number).toBe(2);
     sim.runSync(600_000);
-    paper.settle();
+    nodeRecord.settle();
     expect(marks.newest?.number).toBe(2);
     group.written = true;
     sim.runSync(sim.now + 60_000);
-    paper.settle();
+    nodeRecord.settle();
     expect([marks.newest?.number, group.told]).toEqual([3, ['own 2', 'own 3']]);
   });
 
   it('reveal a rollback if a peer remembers a missing one, unless it is very old', () => {
-    const paper = new Paper();
-    const { marks } = start(paper);
-    paper.settle();
+    const nodeRecord = new FakeNodeRecord();
+    const { marks } = start(nodeRecord);
+    nodeRecord.settle();
     const own = marks.newest as DirectoryMark;
     expect(marks.lacks(own)).toBe(false);
     expect(marks.lacks({ ...own, nonce: OTHER.nonce })).toBe(true);
     expect(marks.lacks(OTHER)).toBe(true);
     const kept = Array.from({ length: 1024 }, (_, i) => ({ number: i + 500, nonce: OTHER.nonce }));
-    paper.bytes = encodeMarks({ own: kept, known: new Map(), sure: null, births: [] });
-    expect(start(paper).marks.lacks(OTHER)).toBe(false);
+    nodeRecord.bytes = encodeMarks({ own: kept, known: new Map(), sure: null, births: [] });
+    expect(start(nodeRecord).marks.lacks(OTHER)).toBe(false);
   });
 
   it('are not sent while a group is in doubt, and restart above the missing ones', () => {
-    const paper = new Paper();
+    const nodeRecord = new FakeNodeRecord();
     const groups = GROUPS.map((id) => new FakeGroup(id));
     const [first, second] = groups as [FakeGroup, FakeGroup];
-    const { marks } = start(paper, ...groups);
-    paper.settle();
+    const { marks } = start(nodeRecord, ...groups);
+    nodeRecord.settle();
     marks.wentBack(OTHER);
     expect([first.lacks, second.lacks, marks.newest]).toEqual(['something', 'something', null]);
     first.lacks = 'nothing';
     marks.caughtUp(first.id);
-    paper.settle();
+    nodeRecord.settle();
     // After a crash, the same peers report the same marks again.
     expect(marks.newest).toBeNull();
-    expect(start(paper).marks.lacks(OTHER)).toBe(true);
+    expect(start(nodeRecord).marks.lacks(OTHER)).toBe(true);
     second.lacks = 'nothing';
     marks.caughtUp(second.id);
-    paper.settle();
+    nodeRecord.settle();
     expect(marks.newest?.number).toBe(8);
     expect(marks.lacks(OTHER)).toBe(false);
     expect(first.told).toEqual(['own 1', 'own 8']);
   });
 
   it('also put later groups in doubt, whether or not their logs are here', () => {
-    const paper = new Paper();
+    const nodeRecord = new FakeNodeRecord();
     const group = new FakeGroup();
-    const { marks } = start(paper, group);
+    const { marks } = start(nodeRecord, group);
     marks.wentBack(OTHER);
     group.lacks = 'nothing';
     marks.caughtUp(group.id);
-    paper.settle();
+    nodeRecord.settle();
     const [here = group.id, later = group.id] = GROUPS;
-    const next = start(paper).marks;
+    const next = start(nodeRecord).marks;
     expect([next.isSure(here), next.isSure(later)]).toEqual([true, false]);
     next.caughtUp(later);
-    paper.settle();
-    expect(start(paper).marks.isSure(later)).toBe(true);
+    nodeRecord.settle();
+    expect(start(nodeRecord).marks.isSure(later)).toBe(true);
   });
 
   it('of others are remembered and passed on, the newest of each', () => {
-    const paper = new Paper();
+    const nodeRecord = new FakeNodeRecord();
     const group = new FakeGroup();
-    const { marks } = start(paper, group);
-    paper.settle();
+    const { marks } = start(nodeRecord, group);
+    nodeRecord.settle();
     marks.heard(N2, OTHER, N3);
     marks.heard(N2, { ...OTHER, number: 5 }, N3);
     marks.heard(N2, OTHER, N2);
-    paper.settle();
-    expect(start(paper).marks.knownOf(N2)).toEqual(OTHER);
+    nodeRecord.settle();
+    expect(start(nodeRecord).marks.knownOf(N2)).toEqual(OTHER);
     expect(group.told).toEqual(['own 1', 'n2 7']);
   });
 
   it('do not keep a node from starting on a full disk, and are written later', () => {
-    const paper = new Paper();
-    paper.full = true;
+    const nodeRecord = new FakeNodeRecord();
+    nodeRecord.full = true;
     const group = new FakeGroup();
-    const { sim, marks, begun, faults } = start(paper, group);
-    paper.settle();
+    const { sim, marks, begun, faults } = start(nodeRecord, group);
+    nodeRecord.settle();
     expect([begun(), marks.newest, faults]).toEqual([true, null, []]);
-    paper.full = false;
+    nodeRecord.full = false;
     sim.runSync(60_000);
-    paper.settle();
+    nodeRecord.settle();
     expect(marks.newest?.number).toBe(1);
   });
 
   it('are on disk when the node has closed', () => {
-    const paper = new Paper();
-    const { marks } = start(paper);
-    paper.settle();
+    const nodeRecord = new FakeNodeRecord();
+    const { marks } = start(nodeRecord);
+    nodeRecord.settle();
     marks.heard(N2, OTHER, N2);
     marks.heard(N3, OTHER, N3);
     let closed = false;
     marks.close(() => {
       closed = true;
     });
-    paper.write();
+    nodeRecord.write();
     expect(closed).toBe(false);
-    paper.write();
-    expect([closed, paper.record.known.size]).toEqual([true, 2]);
+    nodeRecord.write();
+    expect([closed, nodeRecord.record.known.size]).toEqual([true, 2]);
   });
 
   it('do not exist without a node record, so no rollback is reported', () => {

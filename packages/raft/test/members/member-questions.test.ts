@@ -5,7 +5,7 @@ import { BLANK } from '../../src/group/context.ts';
 import { MemberQuestions } from '../../src/members/member-questions.ts';
 import { key, member } from '../engine/support/members.ts';
 
-type Said = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
+type QuestionMessage = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (answer: Uint8Array | null): string | null => answer && new TextDecoder().decode(answer);
@@ -58,7 +58,8 @@ class Pair {
       {
         sendControl: (bond, body) => {
           if (bond !== this.bonds[self]) return true;
-          if (this.hasRoom) this.#way.push(() => this[other].heard(this.bonds[other], body as Said));
+          if (this.hasRoom)
+            this.#way.push(() => this[other].heard(this.bonds[other], body as QuestionMessage));
           return this.hasRoom;
         },
       },

@@ -10,7 +10,7 @@ import { configuration, key, member } from '../engine/support/members.ts';
 const EVERY_MS = 100;
 
 /** The messages that node a sent. */
-let said: (readonly [MemberKey, GroupMessage])[];
+let output: (readonly [MemberKey, GroupMessage])[];
 let bonded: MemberKey[];
 let leader: MemberKey | null;
 /** The members in the log of node a. */
@@ -20,7 +20,7 @@ let sim: Simulation;
 let refused: string | null;
 
 beforeEach(() => {
-  said = [];
+  output = [];
   bonded = [];
   named = [];
   sim = new Simulation();
@@ -43,7 +43,7 @@ function requestsOf(first: MemberKey | null): MemberRequests {
         return leader === key('a') ? null : leader;
       },
     },
-    send: (to: MemberKey, body: GroupMessage) => said.push([to, body]) > 0,
+    send: (to: MemberKey, body: GroupMessage) => output.push([to, body]) > 0,
   };
   const places = {
     bonded: () => bonded,
@@ -62,12 +62,12 @@ describe('a request about the members', () => {
     (first) => {
       const requests = requestsOf(first);
       const asked = requests.ask({ type: 'transfer', to: null });
-      const before = said.length;
+      const before = output.length;
       bonded = [key('c')];
       requests.rebonded(key('c'));
       // If the leader is known, a new bond does not trigger an extra request.
       const now = first === null ? [[key('c'), expect.objectContaining({ type: 'member-request' })]] : [];
-      expect(said.slice(before)).toEqual(now);
+      expect(output.slice(before)).toEqual(now);
       requests.close(() => new SmaltiError('GROUP_CLOSED', 'closed'));
       return expect(asked).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
     },
@@ -81,7 +81,7 @@ describe('a request about the members', () => {
     leader = null;
     requests.rebonded(key('c'));
     await sim.runFor(3 * EVERY_MS);
-    expect(new Set(said.map(([to]) => to))).toEqual(new Set(first === key('a') ? [] : [first]));
+    expect(new Set(output.map(([to]) => to))).toEqual(new Set(first === key('a') ? [] : [first]));
     leader = key('c');
     await sim.runFor(EVERY_MS);
     await expect(asked).resolves.toBe(0);
@@ -92,10 +92,10 @@ describe('a request about the members', () => {
     bonded = [key('b'), key('c')];
     const asked = requestsOf(null).ask({ type: 'transfer', to: null });
     await sim.runFor(3 * EVERY_MS);
-    expect(said).toEqual([]);
+    expect(output).toEqual([]);
     leader = key('b');
     await sim.runFor(3 * EVERY_MS);
-    expect(new Set(said.map(([to]) => to))).toEqual(new Set([key('b')]));
+    expect(new Set(output.map(([to]) => to))).toEqual(new Set([key('b')]));
     leader = key('c');
     await sim.runFor(EVERY_MS);
     await expect(asked).resolves.toBe(0);
@@ -114,7 +114,7 @@ describe('a request about the members', () => {
       to: 'd',
     } as const;
     requestsOf(first).received(key('c'), body);
-    expect(said).toEqual([[key('c'), expect.objectContaining({ type: 'member-reply', id: 3, refusal })]]);
+    expect(output).toEqual([[key('c'), expect.objectContaining({ type: 'member-reply', id: 3, refusal })]]);
   });
 });
 
@@ -129,5 +129,5 @@ it.each([
   const members = new GroupMembers(requestsOf(key('b')), consensus, transport, () => null, null, {} as never);
   const added = members.add({ ...member('d'), ...wrong });
   await expect(added).rejects.toMatchObject({ code: 'BAD_OPTION', message: expect.stringMatching(why) });
-  expect(said).toEqual([]);
+  expect(output).toEqual([]);
 });

@@ -13,7 +13,7 @@ import { configuration, key, member } from '../engine/support/members.ts';
 const n4 = { id: 'n4', incarnation: 'd4'.repeat(16), address: '10.0.0.4:9001' };
 
 it('membership changes and transfers are audited with their requester, whatever the result', async () => {
-  const told: Order[] = [];
+  const reported: Order[] = [];
   const failures: (SmaltiError | null)[] = [null, new SmaltiError('TIMEOUT', 'late'), null];
   const requests = {
     ask: async () => {
@@ -27,14 +27,14 @@ it('membership changes and transfers are audited with their requester, whatever 
     {} as never,
     {},
     () => null,
-    (order) => told.push(order),
+    (order) => reported.push(order),
     {} as never,
   );
   expect(await members.add(n4, { by: 'me' })).toBe(7);
   await expect(members.remove('n3')).rejects.toMatchObject({ code: 'TIMEOUT' });
   await members.transfer('n2', { by: 'me' });
   await expect(members.remove('not a name')).rejects.toMatchObject({ code: 'BAD_OPTION' });
-  expect(told).toMatchObject([
+  expect(reported).toMatchObject([
     { order: 'members', detail: `add n4@${n4.incarnation}`, by: 'me', error: null },
     { order: 'members', detail: 'remove n3', by: 'the program', error: { code: 'TIMEOUT' } },
     { order: 'transfer', detail: 'transfer to n2', by: 'me', error: null },
@@ -43,7 +43,7 @@ it('membership changes and transfers are audited with their requester, whatever 
 });
 
 it('the leader audits a node’s own request once, but not an operation from another node', () => {
-  const told: Order[] = [];
+  const reported: Order[] = [];
   const view = { configuration: configuration(['a']), configurationIndex: 7 as Index, changing: true };
   const consensus = {
     ...BLANK,
@@ -69,7 +69,7 @@ it('the leader audits a node’s own request once, but not an operation from ano
     voters: null,
     ephemeral: false,
     policy: null,
-    ordered: (order: Order) => told.push(order),
+    ordered: (order: Order) => reported.push(order),
   };
   const planner = new ChangePlanner(options, { ...context, note: () => {} }, {} as never, {} as never, 100);
   const requests = new MemberRequests(context, 100, places, planner);
@@ -80,15 +80,15 @@ it('the leader audits a node’s own request once, but not an operation from ano
   };
   request(1, true);
   request(2, true);
-  expect(told).toEqual([
+  expect(reported).toEqual([
     { order: 'members', detail: `add ${key('d')}`, by: `d itself, from ${member('d').address}`, error: null },
   ]);
   view.configurationIndex = 7 as Index;
   request(3, false);
-  expect(told).toHaveLength(1);
+  expect(reported).toHaveLength(1);
   // A node that dials 0.0.0.0 reaches itself.
   view.configurationIndex = 7 as Index;
   request(4, true, { ...member('d'), address: '0.0.0.0:1' });
-  expect(told[1]?.by).toBe('d itself');
+  expect(reported[1]?.by).toBe('d itself');
   requests.close(() => new SmaltiError('GROUP_CLOSED', 'closed'));
 });

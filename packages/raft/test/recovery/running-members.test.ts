@@ -34,9 +34,9 @@ type Answers = Readonly<Record<string, ClusterId | null | Refusal['code']>>;
 async function call(answers: Answers) {
   const sim = new Simulation();
   const { clock, random } = sim.node('n3').ports;
-  const said: BondCredentials[] = [];
+  const output: BondCredentials[] = [];
   const attach = (credentials: BondCredentials, events: BondEvents) => {
-    said.push(credentials);
+    output.push(credentials);
     const answer = (address: string): void => {
       const is = answers[address];
       if (is === undefined) return;
@@ -52,7 +52,7 @@ async function call(answers: Answers) {
   const call = { self, network: toNetworkId('test'), keys: [new Uint8Array(16)], withinMs: 3_000 };
   const remains = { cluster: CLUSTER, group: GROUP, configuration };
   const found = await sim.complete(findRunning(remains, { ...call, transport, clock, random }));
-  return { found, ms: sim.now, local: said[0]?.local() };
+  return { found, ms: sim.now, local: output[0]?.local() };
 }
 
 describe('the members that still run', () => {

@@ -49,14 +49,14 @@ afterEach(async () => {
 });
 
 async function run(changes: Partial<BackupSettings> = {}, stdout: Writable = new Writable()) {
-  const said = { out: '', error: '' };
+  const reported = { out: '', error: '' };
   const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 5_000, json: false };
   const code = await runBackup(
     { ...settings, ...changes },
-    { out: (text) => (said.out += text), error: (text) => (said.error += text) },
+    { out: (text) => (reported.out += text), error: (text) => (reported.error += text) },
     stdout,
   );
-  return { code, ...said };
+  return { code, ...reported };
 }
 
 async function verify(json = false) {

@@ -109,9 +109,9 @@ describe('latencies', () => {
       [0.99, 990],
       [1, 1_000],
     ] as const) {
-      const told = latencies.quantile(share) as number;
-      expect(told).toBeGreaterThanOrEqual(ms);
-      expect(told).toBeLessThanOrEqual(ms * 1.021);
+      const reported = latencies.quantile(share) as number;
+      expect(reported).toBeGreaterThanOrEqual(ms);
+      expect(reported).toBeLessThanOrEqual(ms * 1.021);
     }
   });
 });

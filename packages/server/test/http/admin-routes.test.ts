@@ -64,12 +64,12 @@ describe('GET /admin/members', () => {
     // The leader is of another release, or does not answer.
     expect(await members()).toMatchObject([{ id: 'n2', heard: false, match: null }]);
     const led = new FakeGroup();
-    const told = { id: 'n2', incarnation: n2, heard: true, heardMs: 9, match: 4, lag: 1 };
-    led.says.members.push({ ...told, bonded: true, address: 'not asked for' });
+    const reported = { id: 'n2', incarnation: n2, heard: true, heardMs: 9, match: 4, lag: 1 };
+    led.says.members.push({ ...reported, bonded: true, address: 'not asked for' });
     new ClusterOverview(fakeService(led)).serve(led);
     const answer = led.answerer(Buffer.from(FOLLOWED), 'n1' as never);
     group.answers.set(`n3 ${FOLLOWED}`, Buffer.from(answer ?? []).toString());
-    expect(await members()).toMatchObject([{ ...told, bonded: false, address: '10.0.0.2:9001' }]);
+    expect(await members()).toMatchObject([{ ...reported, bonded: false, address: '10.0.0.2:9001' }]);
     group.answers.set(`n3 ${FOLLOWED}`, '[7]');
     expect(await members()).toMatchObject([{ heard: false }]);
   });

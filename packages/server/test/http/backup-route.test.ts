@@ -40,7 +40,7 @@ async function verified(response: Response) {
 }
 
 /** Opens a response that is not read until the test resumes it. */
-function openIdly(): Promise<IncomingMessage> {
+function openWithoutReading(): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const headers = { authorization: `Bearer ${token}` };
     const call = request(`${base}/admin/backup`, { headers, agent: false }, resolve);
@@ -134,7 +134,7 @@ describe('GET /admin/backup', () => {
     const { bytes } = await checkpoints.keep(machineOf(150_000), 10);
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
     const all = checkpoints.inner.data.parts.size;
-    const idle = await openIdly();
+    const idle = await openWithoutReading();
     await until(() => checkpoints.gets > 0);
     let seen = -1;
     await until(() => {
@@ -161,7 +161,7 @@ describe('GET /admin/backup', () => {
 
   it('serves two readers at a time', async () => {
     await checkpoints.keep(machineOf(150_000), 10);
-    const idle = [await openIdly(), await openIdly()];
+    const idle = [await openWithoutReading(), await openWithoutReading()];
     const third = await ask();
     expect([third.status, await third.json()]).toMatchObject([
       503,

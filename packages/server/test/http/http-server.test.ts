@@ -111,13 +111,13 @@ describe('a connection on which requests come together', () => {
   const get = 'GET /kv/a HTTP/1.1\r\nhost: x\r\n\r\n';
 
   it('has them begun one after the other, and answered in their order', async () => {
-    let underWay = 0;
+    let inFlight = 0;
     let most = 0;
     const query = group.query.bind(group);
     group.query = (...args) => {
-      underWay++;
-      most = Math.max(most, underWay);
-      return query(...args).finally(() => underWay--);
+      inFlight++;
+      most = Math.max(most, inFlight);
+      return query(...args).finally(() => inFlight--);
     };
     const client = new RawClient(port);
     client.send(`${get.repeat(20)}GET /kv/b HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n`);
@@ -642,9 +642,9 @@ describe('/events', () => {
       headers: { accept: 'text/event-stream' },
     });
     expect(answer.headers.get('content-type')).toBe('text/event-stream');
-    const [comment, ...told] = (await answer.text()).split('\n\n').filter((text) => text !== '');
+    const [comment, ...reported] = (await answer.text()).split('\n\n').filter((text) => text !== '');
     expect(comment).toBe(': events');
-    const fields = told.map((text) => /^event: (\S+)\ndata: (.*)$/.exec(text));
+    const fields = reported.map((text) => /^event: (\S+)\ndata: (.*)$/.exec(text));
     expect(fields.map((field) => field?.[1])).toEqual(news.map(({ type }) => type));
     expect(fields.map((field) => JSON.parse(field?.[2] ?? ''))).toEqual(plain);
   });

@@ -10,7 +10,7 @@ it('every path that is served is in the catalogue, and no other', () => {
   const served = routes
     .filter(({ method, path }) => method !== 'ALL' && method !== 'OPTIONS' && !path.startsWith('/page/'))
     .map(({ method, path }) => `${method} ${path}`);
-  const told = HTTP_ROUTES.map(({ method, path }) => {
+  const reported = HTTP_ROUTES.map(({ method, path }) => {
     const pattern = path
       .replace('/kv/{key}', '/kv/*')
       .replace('{ids}', ':nodes')
@@ -18,5 +18,5 @@ it('every path that is served is in the catalogue, and no other', () => {
       .replace('{count}', ':count');
     return `${method} ${pattern}`;
   });
-  expect([...new Set(served)].sort()).toEqual([...told].sort());
+  expect([...new Set(served)].sort()).toEqual([...reported].sort());
 });

@@ -95,9 +95,9 @@ describe('a server with passwords', () => {
         retryStrategy: null,
         enableReadyCheck: login !== '',
       });
-      const told = new Promise<Error>((resolve) => redis.once('error', resolve));
+      const reported = new Promise<Error>((resolve) => redis.once('error', resolve));
       const asked = redis.get('a').catch((error: Error) => error);
-      expect(String(login === '' ? await asked : await told).replace(/^\w*Error: /, '')).toMatch(wrong);
+      expect(String(login === '' ? await asked : await reported).replace(/^\w*Error: /, '')).toMatch(wrong);
       redis.disconnect();
       await asked;
     }

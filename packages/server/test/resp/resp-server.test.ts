@@ -17,7 +17,7 @@ beforeEach(async () => {
   group = new FakeGroup();
   service = fakeService(group);
   warnings = [];
-  const logger = { ...silentLogger, warn: (...said: unknown[]) => void warnings.push(said) };
+  const logger = { ...silentLogger, warn: (...output: unknown[]) => void warnings.push(output) };
   server = new RespServer(service, logger, {
     maxBulkBytes: 1_000_000,
     maxOutstanding: 100,

@@ -31,11 +31,11 @@ describe('the reserve of descriptors', () => {
   });
 
   it('says so now and then, and not to each client', () => {
-    const said: unknown[] = [];
-    const logger: Logger = { ...silentLogger, warn: (message) => said.push(message) };
+    const output: unknown[] = [];
+    const logger: Logger = { ...silentLogger, warn: (message) => output.push(message) };
     let now = 0;
     const reserve = new DescriptorReserve(logger, 100, () => now);
     for (; now < 90_000; now += 1_000) reserve.isTouchedBy(socket(90), 'redis');
-    expect(said).toEqual([expect.stringContaining('ulimit -n'), expect.stringContaining('ulimit -n')]);
+    expect(output).toEqual([expect.stringContaining('ulimit -n'), expect.stringContaining('ulimit -n')]);
   });
 });

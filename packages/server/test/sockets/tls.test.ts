@@ -69,9 +69,9 @@ describe('the port of the Redis protocol, with TLS', () => {
     expect(await redis.get('a')).toBe(long);
     await redis.quit();
     const distrustful = new Redis(`rediss://127.0.0.1:${port}`, { lazyConnect: true, retryStrategy: null });
-    const told = new Promise<Error>((resolve) => distrustful.once('error', resolve));
+    const reported = new Promise<Error>((resolve) => distrustful.once('error', resolve));
     await distrustful.connect().catch(() => {});
-    expect(await told).toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
+    expect(await reported).toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   });
 
   it('tells others what it needs', async () => {

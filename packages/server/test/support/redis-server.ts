@@ -32,12 +32,12 @@ export async function startRedis(): Promise<RedisServer | null> {
 async function versionOf(child: ChildProcess): Promise<string | null> {
   const missing = new Promise<null>((resolve) => child.once('error', () => resolve(null)));
   const ready = new Promise<string>((resolve, reject) => {
-    let said = '';
+    let output = '';
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      said += text;
-      if (said.includes('Ready to accept connections')) resolve(/version=([\d.]+)/.exec(said)?.[1] ?? '');
+      output += text;
+      if (output.includes('Ready to accept connections')) resolve(/version=([\d.]+)/.exec(output)?.[1] ?? '');
     });
-    child.once('exit', () => reject(new Error(`redis-server did not start: ${said}`)));
+    child.once('exit', () => reject(new Error(`redis-server did not start: ${output}`)));
   });
   ready.catch(() => {});
   return await Promise.race([missing, ready]);

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, Steps } from '../distribution.ts';
 import type { Held } from './loop-watch.ts';
-import { FAST_CUTTING, PATIENCE_MS, Peers, print } from './peers.ts';
+import { FAST_CUTTING, Peers, print, WAIT_TIMEOUT_MS } from './peers.ts';
 
 const [mebibytes = 1024, rounds = 2, seconds = 15] = process.argv.slice(2).map(Number);
 const VALUE_BYTES = 1024;
@@ -95,7 +95,7 @@ try {
     // Log compaction is included, because it is part of a checkpoint's cost.
     const taken = leader.ask('take').then(async () => {
       while (await cuts()) {
-        if (performance.now() - from > PATIENCE_MS) throw new Error('the cutting does not end');
+        if (performance.now() - from > WAIT_TIMEOUT_MS) throw new Error('the cutting does not end');
         await sleep(50);
       }
       over = true;

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../systems/child.ts';
 import { KEY_BYTES } from './filled-machine.ts';
 import type { Peer } from './peer.ts';
-import { PATIENCE_MS, Peers, print } from './peers.ts';
+import { Peers, print, WAIT_TIMEOUT_MS } from './peers.ts';
 
 const [megabytes = 500] = process.argv.slice(2).map(Number);
 const ITEM_BYTES = 1_000;
@@ -38,8 +38,8 @@ try {
   const target = await leader.ask('applied');
   print(`${keys} keys of ${ITEM_BYTES} B, a checkpoint of ${mb(bytes)} MB, three providers`);
   const at = (peer: Peer, point: number): Promise<void> =>
-    until(`${point} of it`, async () => (await share(peer, target)) >= point, 5, PATIENCE_MS);
-  const tell = (what: string, received: number, from: number): void => {
+    until(`${point} of it`, async () => (await share(peer, target)) >= point, 5, WAIT_TIMEOUT_MS);
+  const report = (what: string, received: number, from: number): void => {
     const more = `${mb(received - bytes)} MB more than the checkpoint (${((100 * received) / bytes).toFixed(2)} %)`;
     print(`  ${what}: ${mb(received)} MB received, ${more}, ${Math.round(performance.now() - from)} ms`);
   };
@@ -68,7 +68,7 @@ try {
   let began = performance.now();
   await undisturbed.up;
   await at(undisturbed, 1);
-  tell('undisturbed', undisturbed.received, began);
+  report('undisturbed', undisturbed.received, began);
   await dismiss(undisturbed);
 
   let joiner = await peers.join('n8');
@@ -84,7 +84,7 @@ try {
   }
   await at(joiner, 1);
   received += joiner.received;
-  tell('the joiner killed at 10, 50 and 90 %', received, began);
+  report('the joiner killed at 10, 50 and 90 %', received, began);
   cost(POINTS.length, received, undisturbed.received);
   await dismiss(joiner);
 
@@ -102,7 +102,7 @@ try {
     await peers.again(victim).up;
   }
   await at(patient, 1);
-  tell(`a provider killed ${kills} times, at 10, 50 and 90 %`, patient.received, began);
+  report(`a provider killed ${kills} times, at 10, 50 and 90 %`, patient.received, began);
   cost(kills, patient.received, undisturbed.received);
   await dismiss(patient);
 
@@ -121,7 +121,7 @@ try {
     }
     await sleep(20);
   }
-  tell(`the leader changed ${changes} times`, steady.received, began);
+  report(`the leader changed ${changes} times`, steady.received, began);
   print(`  took ${Math.round((performance.now() - started) / 1000)} s`);
 } finally {
   await peers.close();

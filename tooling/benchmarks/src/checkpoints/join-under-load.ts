@@ -6,12 +6,12 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { KEY_BYTES } from './filled-machine.ts';
-import { FAST_CUTTING, mib, PATIENCE_MS, Peers, print } from './peers.ts';
+import { FAST_CUTTING, mib, Peers, print, WAIT_TIMEOUT_MS } from './peers.ts';
 
 const [megabytes = 100, perSecond = 1_000, seconds = 20] = process.argv.slice(2).map(Number);
 const ITEM_BYTES = 1_000;
 const MIB = 1024 * 1024;
-const LOOK_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** This gives a checkpoint about every ten seconds at 1,000 writes per second. */
 const CHECKPOINTS = { ...FAST_CUTTING, everyBytes: 2 * MIB, cutBytesPerSecond: 32 * MIB };
 const LIMITS = { windowBytes: 4 * MIB, maxInflightBytes: MIB };
@@ -39,7 +39,7 @@ try {
     Math.max(...peers.members.map(({ options }) => sizeOf(join(options.directory, 'log'))));
   let most = 0;
   const look = async (phase: string): Promise<void> => {
-    await sleep(LOOK_MS);
+    await sleep(POLL_INTERVAL_MS);
     const { first, last, logBytes, kept } = await leader.ask('status');
     const bytes = logs();
     most = Math.max(most, bytes);
@@ -48,7 +48,7 @@ try {
       `  ${at} s, ${phase}: longest log ${mib(bytes)} on disk, the leader's has ${mib(logBytes)} in ${last - first + 1} entries, checkpoint at ${kept.at(-1)?.index}`,
     );
   };
-  const feel = async (phase: string): Promise<void> => {
+  const measurePhase = async (phase: string): Promise<void> => {
     const { count, failed, p50, p99, max } = await leader.ask('latencies');
     print(
       `  writes ${phase}: ${count}, ${failed} failed, p50 ${p50.toFixed(2)} p99 ${p99.toFixed(2)} max ${max.toFixed(1)} ms`,
@@ -56,7 +56,7 @@ try {
   };
   print(`${keys} keys of ${ITEM_BYTES} B on five nodes, ${perSecond} writes a second`);
   while (performance.now() - began < seconds * 1_000) await look('before');
-  await feel('before');
+  await measurePhase('before');
   const joined = performance.now();
   const newcomer = await peers.join('n9');
   let caughtUpMs = Number.NaN;
@@ -76,14 +76,14 @@ try {
     }
   })();
   while (Number.isNaN(voterMs)) {
-    if (performance.now() - joined > PATIENCE_MS) throw new Error('it does not become a voter');
+    if (performance.now() - joined > WAIT_TIMEOUT_MS) throw new Error('it does not become a voter');
     await look('while it joins');
   }
   await becomes;
-  await feel('while it joins');
+  await measurePhase('while it joins');
   const end = performance.now() + seconds * 1_000;
   while (performance.now() < end) await look('after');
-  await feel('after');
+  await measurePhase('after');
   const { voter, keys: found } = await newcomer.ask('status');
   print(
     `  has the state after ${Math.round(caughtUpMs)} ms, a voter after ${Math.round(voterMs)} ms (${voter}, ${found} keys)`,

@@ -77,6 +77,6 @@ export interface PeerCalls {
   /** See {@link memoryAfter}. */
   memory(collections: number, all?: boolean): Memory;
   /** Returns the peak of `external` since the previous call. The first call starts sampling it every few milliseconds. */
-  mostExternal(): number;
+  maxExternal(): number;
   end(): void;
 }

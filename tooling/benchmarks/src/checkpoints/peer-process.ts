@@ -18,8 +18,8 @@ import { NO_LATENCIES, topRate, WriteLoad } from './write-load.ts';
 
 /** The approximate bytes of state that one fill command creates. Applying it takes a few milliseconds. */
 const FILL_BYTES = 128 * 1024;
-const FILLS_UNDER_WAY = 16;
-const LOOK_MS = 5;
+const FILLS_IN_FLIGHT = 16;
+const POLL_INTERVAL_MS = 5;
 
 const options = JSON.parse(process.argv[2] ?? '{}') as PeerOptions;
 const { id, directory } = options;
@@ -67,11 +67,11 @@ const group = await node.join({
 let load: WriteLoad | null = null;
 // Sampling has overhead, so it starts only on request.
 let loop: LoopWatch | null = null;
-let mostExternal = 0;
+let maxExternal = 0;
 let watched = false;
 
 function lookAtMemory(): void {
-  mostExternal = Math.max(mostExternal, process.memoryUsage().external);
+  maxExternal = Math.max(maxExternal, process.memoryUsage().external);
 }
 
 function status(): PeerStatus {
@@ -130,7 +130,7 @@ async function fill(
       );
     }
   };
-  await Promise.all(Array.from({ length: FILLS_UNDER_WAY }, work));
+  await Promise.all(Array.from({ length: FILLS_IN_FLIGHT }, work));
 }
 
 type Answers = {
@@ -158,11 +158,11 @@ const answers: Answers = {
     return loop.take();
   },
   memory: memoryAfter,
-  mostExternal: () => {
-    if (!watched) setInterval(lookAtMemory, LOOK_MS).unref();
+  maxExternal: () => {
+    if (!watched) setInterval(lookAtMemory, POLL_INTERVAL_MS).unref();
     watched = true;
-    const most = mostExternal;
-    mostExternal = 0;
+    const most = maxExternal;
+    maxExternal = 0;
     return most;
   },
   end: async () => {

@@ -16,7 +16,7 @@ export const FAST_CUTTING = {
   // Never abandon a checkpoint, however busy the machine is.
   abandonMs: 86_400_000,
 };
-export const PATIENCE_MS = 600_000;
+export const WAIT_TIMEOUT_MS = 600_000;
 
 export type PeerSettings = Partial<
   Pick<PeerOptions, 'checkpoints' | 'sync' | 'limits' | 'timing' | 'autopilot'>
@@ -86,7 +86,7 @@ export class Peers {
         return found !== undefined && all.every((each) => each.leader === leader);
       },
       20,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     );
     return found as Peer;
   }
@@ -106,7 +106,7 @@ export class Peers {
         `${peer.options.id} has cut its log`,
         async () => (await peer.ask('status')).first > index,
         20,
-        PATIENCE_MS,
+        WAIT_TIMEOUT_MS,
       );
     }
     return (await leader.ask('status')).kept.at(-1)?.bytes ?? Number.NaN;
@@ -120,7 +120,7 @@ export class Peers {
       `${peer.options.id} catches up`,
       async () => (await peer.ask('applied')) >= target,
       everyMs,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     );
     return performance.now() - began;
   }

@@ -11,33 +11,33 @@ import { mib, Peers, print } from './peers.ts';
 
 const [mebibytes = 1024] = process.argv.slice(2).map(Number);
 const VALUE_BYTES = 1024;
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** A forced collection is slow with a large state, so do it only occasionally. */
 const COLLECT_MS = 5_000;
 const keys = Math.round((mebibytes * 1024 * 1024) / VALUE_BYTES);
 
 /** A process's memory after normal collections, and after collections that release all they can. */
-interface Afterwards {
+interface MemoryAfterGc {
   readonly usual: Memory;
   readonly all: Memory;
 }
 
 /** Measures the memory of a process that holds only the state. */
-function alone(): Promise<Afterwards> {
+function alone(): Promise<MemoryAfterGc> {
   return new Promise((resolve, reject) => {
     const file = join(import.meta.dirname, 'state-alone.ts');
     const child = fork(file, [String(keys), String(VALUE_BYTES)], { execArgv: EXEC_ARGV });
-    child.once('message', (memory: Afterwards) => resolve(memory));
+    child.once('message', (memory: MemoryAfterGc) => resolve(memory));
     child.once('exit', () => reject(new Error('it has ended')));
   });
 }
 
-async function afterwards(peer: Peer): Promise<Afterwards> {
+async function afterwards(peer: Peer): Promise<MemoryAfterGc> {
   return { usual: await peer.ask('memory', 3), all: await peer.ask('memory', 3, true) };
 }
 
-function show(who: string, after: Afterwards): void {
-  for (const [when, memory] of Object.entries(after) as [keyof Afterwards, Memory][]) {
+function show(who: string, after: MemoryAfterGc): void {
+  for (const [when, memory] of Object.entries(after) as [keyof MemoryAfterGc, Memory][]) {
     const { rss, heapUsed, heapTotal, young, external } = memory;
     const ratio = (rss / state[when].rss).toFixed(2);
     print(
@@ -56,11 +56,11 @@ try {
   await provider.ask('fill', 0, keys, 1, VALUE_BYTES, 1);
   await peers.checkpoint();
   const providerBefore = await provider.ask('memory', 3);
-  await provider.ask('mostExternal');
+  await provider.ask('maxExternal');
   const joiner = await peers.join('n9');
   await joiner.up;
   const joinerBefore = await joiner.ask('memory', 3);
-  await joiner.ask('mostExternal');
+  await joiner.ask('maxExternal');
   const target = await provider.ask('applied');
   const began = performance.now();
   const live = { joiner: 0, provider: 0 };
@@ -73,12 +73,12 @@ try {
       live.provider = Math.max(live.provider, await look(provider, providerBefore));
       next = performance.now() + COLLECT_MS;
     }
-    await sleep(LOOK_MS);
+    await sleep(POLL_INTERVAL_MS);
   }
   const ms = performance.now() - began;
   const most = {
-    joiner: (await joiner.ask('mostExternal')) - joinerBefore.external,
-    provider: (await provider.ask('mostExternal')) - providerBefore.external,
+    joiner: (await joiner.ask('maxExternal')) - joinerBefore.external,
+    provider: (await provider.ask('maxExternal')) - providerBefore.external,
   };
   await sleep(2_000);
   const after = { joiner: await afterwards(joiner), provider: await afterwards(provider) };

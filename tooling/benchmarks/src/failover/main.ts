@@ -14,8 +14,8 @@ const CALM = 300;
 const cluster = await Cluster.start({ nodes: size });
 const load = new SteadyWrites(cluster);
 try {
-  await tell('leader killed', kills, async (leader) => leader.kill());
-  await tell('leader told to stop', stops, async (leader) => {
+  await report('leader killed', kills, async (leader) => leader.kill());
+  await report('leader told to stop', stops, async (leader) => {
     await leader.stop();
   });
   await load.stop();
@@ -33,7 +33,7 @@ try {
 }
 
 /** Applies a fault to the leader repeatedly, and prints how long no write was acknowledged each time. */
-async function tell(
+async function report(
   what: string,
   times: number,
   act: (leader: Cluster['nodes'][number]) => Promise<void>,

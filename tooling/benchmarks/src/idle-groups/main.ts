@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../systems/child.ts';
-import type { Said } from './node.ts';
+import type { NodeMessage } from './node.ts';
 
 const [groups = '1000', seconds = '30'] = process.argv.slice(2);
 const SETTLE_MS = 5_000;
@@ -17,22 +17,24 @@ const children = ids.map((id, i) =>
   fork(join(import.meta.dirname, 'node.ts'), [id, String(ports[i]), peers, join(directory, id), groups]),
 );
 
-function hear<T extends Said['type'] | 'up'>(
+function hear<T extends NodeMessage['type'] | 'up'>(
   child: ChildProcess,
   type: T,
-): Promise<Extract<Said, { type: T }>> {
+): Promise<Extract<NodeMessage, { type: T }>> {
   return new Promise((resolve, reject) => {
-    const listener = (said: Said): void => {
-      if (said.type !== type) return;
+    const listener = (output: NodeMessage): void => {
+      if (output.type !== type) return;
       child.off('message', listener);
-      resolve(said as Extract<Said, { type: T }>);
+      resolve(output as Extract<NodeMessage, { type: T }>);
     };
     child.on('message', listener);
     child.once('exit', (code) => reject(new Error(`a node ended with ${code}`)));
   });
 }
 
-function hearAll<T extends Said['type'] | 'up'>(type: T): Promise<Extract<Said, { type: T }>[]> {
+function receiveFromAll<T extends NodeMessage['type'] | 'up'>(
+  type: T,
+): Promise<Extract<NodeMessage, { type: T }>[]> {
   return Promise.all(children.map((child) => hear(child, type)));
 }
 
@@ -42,8 +44,8 @@ function print(line: string): void {
 
 const percent = (part: number, whole: number): string => `${((100 * part) / whole).toFixed(1)} %`;
 
-await hearAll('up');
-const [joined, led] = [hearAll('joined'), hearAll('led')];
+await receiveFromAll('up');
+const [joined, led] = [receiveFromAll('joined'), receiveFromAll('led')];
 for (const child of children) child.send({ type: 'begin' });
 print(`${groups} groups on three nodes, each a process; WAL, WebSockets over loopback, default times`);
 for (const [i, { ms }] of (await joined).entries())
@@ -56,7 +58,7 @@ for (const [i, { ms, leads, rss }] of (await led).entries()) {
   );
 }
 await sleep(SETTLE_MS);
-const [used, elections] = [hearAll('used'), hearAll('elections')];
+const [used, elections] = [receiveFromAll('used'), receiveFromAll('elections')];
 for (const child of children) child.send({ type: 'measure', ms: Number(seconds) * 1_000 });
 let sum = 0;
 for (const [i, { userMs, systemMs, wallMs }] of (await used).entries()) {

@@ -9,7 +9,7 @@ import { wsTransport } from '@smalti/transport-ws';
 import { registerMachine } from '../register.ts';
 
 /** A message from a node to its parent. */
-export type Said =
+export type NodeMessage =
   | { readonly type: 'joined'; readonly ms: number; readonly rssBefore: number }
   | { readonly type: 'led'; readonly ms: number; readonly leads: number; readonly rss: number }
   | { readonly type: 'used'; readonly userMs: number; readonly systemMs: number; readonly wallMs: number }
@@ -26,8 +26,8 @@ const node = createNode({ network: toNetworkId('bench'), platform, store, transp
 const peers = JSON.parse(peersText) as Record<string, string>;
 const groups: Group<Uint8Array, void, number>[] = [];
 
-function say(said: Said): void {
-  process.send?.(said);
+function say(output: NodeMessage): void {
+  process.send?.(output);
 }
 
 async function begin(): Promise<void> {

@@ -3,7 +3,7 @@ import { Worker } from '../systems/child.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 
 /** Far longer than any load takes. It prevents an endless wait for a response. */
-const PATIENCE_MS = 600_000;
+const WAIT_TIMEOUT_MS = 600_000;
 
 /** Runs a load in a child process. @throws Error if any response is unexpected. */
 export async function runLoad(task: LoadTask): Promise<LoadFigures> {
@@ -11,7 +11,7 @@ export async function runLoad(task: LoadTask): Promise<LoadFigures> {
     join(import.meta.dirname, 'load-process.ts'),
     JSON.stringify(task),
   ]);
-  const timer = setTimeout(() => load.signal('SIGKILL'), PATIENCE_MS + (task.time?.ms ?? 0));
+  const timer = setTimeout(() => load.signal('SIGKILL'), WAIT_TIMEOUT_MS + (task.time?.ms ?? 0));
   try {
     return await load.next<LoadFigures>();
   } finally {

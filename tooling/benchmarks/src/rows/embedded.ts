@@ -11,7 +11,7 @@ const MIB = 1024 * 1024;
 
 type Command = readonly [string, ...string[]];
 type Work = Pick<EmbeddedTask, 'inFlight' | 'bytes'>;
-type Works = ReadonlyMap<string, Work>;
+type WorkByLabel = ReadonlyMap<string, Work>;
 
 function nodeProgram(name: string, ...args: readonly string[]): Command {
   return [process.execPath, join(import.meta.dirname, '../systems', name), ...args];
@@ -25,7 +25,7 @@ function smaltiProgram(groups = 1): Command {
 async function measure(
   command: Command,
   root: string,
-  works: Works,
+  works: WorkByLabel,
   { warmMs, settleMs, ms }: Size,
 ): Promise<Map<string, Measured>> {
   const embedded = await Embedded.start(command, root);
@@ -42,7 +42,7 @@ async function measure(
   }
 }
 
-function besidePeers(builds: readonly Build[], works: Works): Contender[] {
+function besidePeers(builds: readonly Build[], works: WorkByLabel): Contender[] {
   return [
     ...builds.map(({ name, about, root }) => ({
       name,
@@ -73,7 +73,7 @@ export function embeddedRow(builds: readonly Build[]): Row {
 }
 
 export function sizesRow(builds: readonly Build[]): Row {
-  const works: Works = new Map([
+  const works: WorkByLabel = new Map([
     ['1 KiB, 256 in flight', { inFlight: 256, bytes: 1024 }],
     ['64 KiB, 64 in flight', { inFlight: 64, bytes: 64 * 1024 }],
     ['1,024 KiB, 8 in flight', { inFlight: 8, bytes: MIB }],

@@ -11,7 +11,7 @@ import { rateOf } from './throughput.ts';
 const BYTES = 48;
 const MIB = 1024 * 1024;
 /** With fewer keys, the program itself accounts for most of the memory. */
-const MANY = 1_000_000;
+const KEY_COUNT = 1_000_000;
 const lineOf = (keys: number): string => `${keys.toLocaleString('en-US')} keys`;
 
 async function seconds(what: () => Promise<unknown>): Promise<number> {
@@ -45,7 +45,7 @@ async function look(members: Members, named: number, { share, warmMs, ms }: Size
     'follower MiB': follower,
     ...(checkpoint === undefined ? {} : { 'checkpoint s': checkpoint }),
     'start s': start,
-    ...(named < MANY ? {} : { 'B / key': ((leader - empty) * MIB) / keys }),
+    ...(named < KEY_COUNT ? {} : { 'B / key': ((leader - empty) * MIB) / keys }),
   };
   return { ...rateOf(figures, true), more };
 }
@@ -87,7 +87,7 @@ function rowOf(
 }
 
 export function keysRow(builds: readonly Build[]): Row {
-  const sizes = [10_000, MANY];
+  const sizes = [10_000, KEY_COUNT];
   const etcd = { ...ETCD, measure: measure(() => EtcdMembers.start(), sizes) };
   return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...rowOf(builds, sizes, [etcd]) };
 }
@@ -95,5 +95,5 @@ export function keysRow(builds: readonly Build[]): Row {
 /** This row omits etcd, because three of its members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
   const title = `SET with ten million keys of ${BYTES} B`;
-  return { name: 'keys-10m', title, apart: true, ...rowOf(builds, [10 * MANY], []) };
+  return { name: 'keys-10m', title, apart: true, ...rowOf(builds, [10 * KEY_COUNT], []) };
 }

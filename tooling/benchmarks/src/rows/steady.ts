@@ -15,9 +15,9 @@ const CONNECTIONS = 256;
 /** The load as a fraction of peak throughput. */
 const SHARE = 0.5;
 /** Pauses and latency windows are this many times longer than in other rows, because p99 needs more samples. */
-const PATIENCE = 6;
+const DURATION_FACTOR = 6;
 /** The polling interval, long enough to barely affect the measurement. */
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 
 const QUIET = 'quiet';
 const CHECKPOINT = 'while a checkpoint is taken';
@@ -61,24 +61,24 @@ async function measure(
     // Warm up the checkpoint code too, as other rows do for the code they measure.
     await members.checkpoint?.();
     await members.rest();
-    await sleep(PATIENCE * settleMs);
-    await during(QUIET, () => sleep(PATIENCE * ms));
+    await sleep(DURATION_FACTOR * settleMs);
+    await during(QUIET, () => sleep(DURATION_FACTOR * ms));
     if (members.checkpoint !== undefined) {
       await during(CHECKPOINT, async () => {
-        const end = performance.now() + PATIENCE * ms;
+        const end = performance.now() + DURATION_FACTOR * ms;
         while (performance.now() < end) {
           await members.checkpoint?.();
-          await members.rest(LOOK_MS);
+          await members.rest(POLL_INTERVAL_MS);
         }
       });
     }
     // A rest keeps the pruning after the last checkpoint out of the join.
-    await sleep(PATIENCE * settleMs);
+    await sleep(DURATION_FACTOR * settleMs);
     await members.expect();
     await during(JOIN, async () => {
       const target = await members.reached();
       members.join();
-      await caughtUp(members, target, LOOK_MS);
+      await caughtUp(members, target, POLL_INTERVAL_MS);
     });
     return measured;
   } finally {

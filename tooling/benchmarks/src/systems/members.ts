@@ -33,14 +33,14 @@ export interface Members {
   close(): Promise<void>;
 }
 
-const PATIENCE_MS = 600_000;
+const WAIT_TIMEOUT_MS = 600_000;
 /** The polling interval, long enough not to affect the measurement. */
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
 /** Resolves when the watched member has applied `target`, polling every `lookMs`. */
-export async function caughtUp(members: Members, target: number, lookMs = LOOK_MS): Promise<void> {
+export async function caughtUp(members: Members, target: number, lookMs = POLL_INTERVAL_MS): Promise<void> {
   const { watched } = members;
   const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;
-  await until('a member catches up', there, lookMs, PATIENCE_MS);
+  await until('a member catches up', there, lookMs, WAIT_TIMEOUT_MS);
   if (watched.hasEnded) throw new Error(`the member has ended: ${watched.lastWords}`);
 }

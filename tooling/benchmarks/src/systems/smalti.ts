@@ -45,7 +45,7 @@ interface Node extends Ports {
 }
 
 const TOKEN = 'the-token-of-the-benchmark';
-const PATIENCE_MS = 600_000;
+const WAIT_TIMEOUT_MS = 600_000;
 
 /** A reference cluster with one process per node, on loopback and disk. */
 export class SmaltiMembers implements Members {
@@ -151,7 +151,7 @@ export class SmaltiMembers implements Members {
     for (let i = 0; i < 2; i++) await this.checkpoint();
     for (const i of this.#nodes.keys()) {
       const cut = async (): Promise<boolean> => (await this.#status(i)).log.first > before;
-      await until('logs are cut', cut, 50, PATIENCE_MS);
+      await until('logs are cut', cut, 50, WAIT_TIMEOUT_MS);
     }
   }
 
@@ -164,7 +164,7 @@ export class SmaltiMembers implements Members {
         return all.every(({ checkpoints }) => checkpoints.cutting === null && checkpoints.waiting === null);
       },
       lookMs,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     );
   }
 

@@ -29,9 +29,9 @@ const MAX_MINUTES = 24 * 60;
  * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(args: readonly string[], fresh: () => string): ChaosOptions {
-  let said = '';
+  let output = '';
   const say = (text: string): void => {
-    said += text;
+    output += text;
   };
   const command = build()
     .exitOverride()
@@ -47,7 +47,7 @@ export function readOptions(args: readonly string[], fresh: () => string): Chaos
     );
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
-    throw new NoRun(error.exitCode === 0 ? 0 : 2, said);
+    throw new NoRun(error.exitCode === 0 ? 0 : 2, output);
   }
   const { minutes, seed, nodes, nemesis, history } = command.opts<Parsed>();
   const chosen = seed ?? fresh();

@@ -123,8 +123,8 @@ export class Field implements AsyncDisposable {
 
   /** Returns the statuses of the nodes that respond. */
   async statuses(timeoutMs = 2_000): Promise<NodeStatus[]> {
-    const said = await Promise.allSettled(this.cluster.nodes.map((node) => node.status('', timeoutMs)));
-    return said.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    const output = await Promise.allSettled(this.cluster.nodes.map((node) => node.status('', timeoutMs)));
+    return output.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   }
 
   /** Stops all processes. Any data that is kept ends up on the real disk. */

@@ -34,7 +34,7 @@ export async function httpWorker(options: WorkerOptions, stop: AbortSignal): Pro
 
 type HttpInput = Extract<KvInput, { readonly op: 'get' | 'set' | 'delete' }>;
 
-function choose({ name: key }: Key, dice: number, value: string): HttpInput {
-  if (dice < 0.4) return { op: 'get', key };
-  return dice < 0.9 ? { op: 'set', key, value } : { op: 'delete', key };
+function choose({ name: key }: Key, roll: number, value: string): HttpInput {
+  if (roll < 0.4) return { op: 'get', key };
+  return roll < 0.9 ? { op: 'set', key, value } : { op: 'delete', key };
 }

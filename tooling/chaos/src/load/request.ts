@@ -15,9 +15,9 @@ export function request(key: Key, random: SimRandom, tag: string): Request {
   if (random.chance(0.35)) return key.kind === 'pair' ? getBoth(name) : get(name);
   switch (key.kind) {
     case 'register': {
-      const dice = random.next();
-      if (dice < 0.15) return setIfAbsent(name, tag);
-      return dice < 0.3 ? remove(name) : set(name, tag);
+      const roll = random.next();
+      if (roll < 0.15) return setIfAbsent(name, tag);
+      return roll < 0.3 ? remove(name) : set(name, tag);
     }
     case 'list':
       return random.chance(0.05) ? remove(name) : append(name, `${tag},`);

@@ -1,15 +1,15 @@
 import type { Field } from '../field/field.ts';
 import type { Subject } from '../field/subject.ts';
-import type { Strike } from '../plan/schedule.ts';
+import type { Injection } from '../plan/schedule.ts';
 
 /** A fault that can be injected into a cluster. */
 export interface Nemesis {
   /** Injects the fault. Wrong cluster behaviour is added to `field.faults`; an error means that the injection failed. */
-  inject(field: Field, strike: Strike): Promise<Wound>;
+  inject(field: Field, strike: Injection): Promise<ActiveFault>;
 }
 
 /** An injected fault and the way to undo it. */
-export interface Wound {
+export interface ActiveFault {
   /** Describes the fault and its targets. */
   readonly what: string;
   /** Undoes the fault completely. */

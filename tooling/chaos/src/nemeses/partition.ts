@@ -1,4 +1,4 @@
-import { between, cutWays } from './cuts.ts';
+import { between, cutLinks } from './cuts.ts';
 import { type Nemesis, named, pickSome, victims } from './nemesis.ts';
 
 /** Splits the cluster into two partitions. */
@@ -10,6 +10,6 @@ export const partition: Nemesis = {
         ? pickSome(subjects, subjects.length - majority, picks)
         : await victims(field, variant.split(' ')[0] ?? '', picks);
     const rest = subjects.filter((subject) => !side.includes(subject));
-    return cutWays(field, `cut off ${named(side)} from ${named(rest)}`, between(side, rest));
+    return cutLinks(field, `cut off ${named(side)} from ${named(rest)}`, between(side, rest));
   },
 };

@@ -1,4 +1,4 @@
-import { cutWays, type Way } from './cuts.ts';
+import { cutLinks, type DirectedLink } from './cuts.ts';
 import { type Nemesis, named, pickSome } from './nemesis.ts';
 
 /**
@@ -8,10 +8,10 @@ import { type Nemesis, named, pickSome } from './nemesis.ts';
 export const ring: Nemesis = {
   async inject(field, { picks }) {
     const around = pickSome(field.subjects, field.subjects.length, picks);
-    const ways = around.flatMap((from, a) =>
-      around.flatMap((to, b): Way[] => (seeEachOther(around.length, a, b) ? [] : [[from, to]])),
+    const links = around.flatMap((from, a) =>
+      around.flatMap((to, b): DirectedLink[] => (seeEachOther(around.length, a, b) ? [] : [[from, to]])),
     );
-    return cutWays(field, `a ring of ${named(around)}`, ways);
+    return cutLinks(field, `a ring of ${named(around)}`, links);
   },
 };
 

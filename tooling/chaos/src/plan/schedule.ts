@@ -2,7 +2,7 @@ import { SimRandom } from '@smalti/simulator';
 import type { NemesisName } from './nemesis-name.ts';
 
 /** One fault injection. Its targets depend only on the current leader and on `picks`. */
-export interface Strike {
+export interface Injection {
   readonly nemesis: NemesisName;
   readonly variant: string;
   /** Pre-sampled numbers in [0, 1) for the choices made at injection time. */
@@ -13,7 +13,7 @@ export interface Strike {
 export interface Round {
   readonly number: number;
   readonly calmMs: number;
-  readonly strikes: readonly Strike[];
+  readonly strikes: readonly Injection[];
   readonly holdMs: number;
 }
 

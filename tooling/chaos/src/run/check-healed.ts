@@ -53,11 +53,11 @@ async function compareDigests(field: Field): Promise<void> {
     const applied = (await field.statuses()).map((status) => status.applied);
     const index = Math.max(...applied) + ahead;
     const query = `?digest=${index}&timeout=20000`;
-    const said = await Promise.allSettled(field.cluster.nodes.map((node) => node.status(query, 21_000)));
-    const digests = said.flatMap((each) => (each.status === 'fulfilled' ? [each.value.digest] : []));
-    if (digests.length < said.length) {
+    const output = await Promise.allSettled(field.cluster.nodes.map((node) => node.status(query, 21_000)));
+    const digests = output.flatMap((each) => (each.status === 'fulfilled' ? [each.value.digest] : []));
+    if (digests.length < output.length) {
       // A node had already passed that index, so retry further ahead.
-      seen = said.flatMap((each) => (each.status === 'rejected' ? [String(each.reason)] : [])).join('; ');
+      seen = output.flatMap((each) => (each.status === 'rejected' ? [String(each.reason)] : [])).join('; ');
       ahead *= 2;
       continue;
     }
@@ -71,10 +71,10 @@ async function compareDigests(field: Field): Promise<void> {
 
 /** Formats the status of each node. */
 export async function describe(field: Field): Promise<string> {
-  const said = (await field.statuses(500)).map(
+  const output = (await field.statuses(500)).map(
     ({ id, role, term, leader, committed, applied, online, trouble, doubt }) =>
       `${id} ${role} of term ${term}, leader ${leader}, committed ${committed}, applied ${applied}` +
       `${online ? '' : ', not online'}${doubt ? ', in doubt' : ''}${trouble === null ? '' : `, ${trouble}`}`,
   );
-  return said.join('; ') || 'nobody answers';
+  return output.join('; ') || 'nobody answers';
 }

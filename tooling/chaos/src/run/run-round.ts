@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Field } from '../field/field.ts';
-import type { Wound } from '../nemeses/nemesis.ts';
+import type { ActiveFault } from '../nemeses/nemesis.ts';
 import { TABLE } from '../nemeses/table.ts';
 import type { NemesisName } from '../plan/nemesis-name.ts';
 import type { Round } from '../plan/schedule.ts';
@@ -15,13 +15,13 @@ export interface RoundReport extends Healed {
 export async function runRound(field: Field, round: Round): Promise<RoundReport> {
   await pause(round.calmMs);
   const done: { nemesis: NemesisName; what: string }[] = [];
-  const wounds: Wound[] = [];
+  const activeFaults: ActiveFault[] = [];
   try {
     for (const strike of round.strikes) {
       try {
-        const wound = await TABLE[strike.nemesis].inject(field, strike);
-        wounds.push(wound);
-        done.push({ nemesis: strike.nemesis, what: wound.what });
+        const fault = await TABLE[strike.nemesis].inject(field, strike);
+        activeFaults.push(fault);
+        done.push({ nemesis: strike.nemesis, what: fault.what });
       } catch (error) {
         const what = `${strike.nemesis} (${strike.variant}) could not be done: ${(error as Error).message}`;
         field.faults.push(what);
@@ -29,7 +29,7 @@ export async function runRound(field: Field, round: Round): Promise<RoundReport>
     }
     await pause(round.holdMs);
   } finally {
-    for (const wound of wounds.reverse()) await wound.heal();
+    for (const fault of activeFaults.reverse()) await fault.heal();
   }
   return { done, ...(await checkHealed(field)) };
 }

@@ -16,18 +16,22 @@ export interface Live {
 }
 
 /** A snapshot of a large heap can take this long on a busy machine. */
-const PATIENCE_MS = 60_000;
+const WAIT_TIMEOUT_MS = 60_000;
 
 /** Returns the environment that makes a node report its live memory. @param snapshots the folder for heap snapshots, or null. */
-export function tellingLive(id: string, directory: string, snapshots: string | null): Record<string, string> {
+export function liveMemoryEnv(
+  id: string,
+  directory: string,
+  snapshots: string | null,
+): Record<string, string> {
   return {
-    NODE_OPTIONS: `--import=${new URL('tell-live.ts', import.meta.url)}`,
+    NODE_OPTIONS: `--import=${new URL('report-live.ts', import.meta.url)}`,
     SMALTI_SOAK_LIVE: fileOf(`${directory}/${id}`),
     ...(snapshots === null ? {} : { SMALTI_SOAK_SNAPSHOTS: snapshots }),
   };
 }
 
-/** Prints and returns the live memory of each running node. They must have been started with {@link tellingLive}. */
+/** Prints and returns the live memory of each running node. They must have been started with {@link liveMemoryEnv}. */
 export async function lookAtLive(
   subjects: readonly Subject[],
   say: (line: string) => void,
@@ -60,7 +64,7 @@ async function liveOf({ id, node }: Subject): Promise<Live> {
   return until(
     `${id} tells what it needs`,
     () => JSON.parse(readFileSync(file, 'utf8')) as Live,
-    PATIENCE_MS,
+    WAIT_TIMEOUT_MS,
   );
 }
 

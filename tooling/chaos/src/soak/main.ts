@@ -16,14 +16,14 @@ import { runSoak } from './run-soak.ts';
 
 const MINUTE_MS = 60_000;
 
-interface Wanted {
+interface SoakFlags {
   readonly minutes: number;
   readonly kills: boolean;
   readonly snapshots: string | null;
 }
 
 /** Parses the arguments. A string result is an error message. */
-function wantedBy(args: readonly string[]): Wanted | string {
+function parseFlags(args: readonly string[]): SoakFlags | string {
   try {
     const { values } = parseArgs({
       args: [...args],
@@ -43,14 +43,14 @@ function wantedBy(args: readonly string[]): Wanted | string {
   }
 }
 
-function lackingFor({ kills }: Wanted): string[] {
+function lackingFor({ kills }: SoakFlags): string[] {
   if (!kills) return missingAbilities(['disk-full', 'clock']);
   const browser = CHROMIUM === undefined ? ['there is no Chromium (apt-get install chromium)'] : [];
   return [...missingAbilities([]), ...browser];
 }
 
 async function main(): Promise<number> {
-  const wanted = wantedBy(process.argv.slice(2));
+  const wanted = parseFlags(process.argv.slice(2));
   const missing = typeof wanted === 'string' ? [wanted] : lackingFor(wanted);
   for (const line of missing) console.error(`soak: ${line}`);
   if (typeof wanted === 'string' || missing.length > 0) return 2;

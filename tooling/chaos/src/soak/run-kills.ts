@@ -7,9 +7,9 @@ import type { Subject } from '../field/subject.ts';
 import { writable } from '../field/writable.ts';
 import { checkHealed, WRITABLE_WITHIN_MS } from '../run/check-healed.ts';
 import { BoundedLoad } from './bounded-load.ts';
-import { grownLive, type Live, lookAtLive, tellingLive } from './live.ts';
+import { grownLive, type Live, liveMemoryEnv, lookAtLive } from './live.ts';
 import type { SoakOptions } from './run-soak.ts';
-import { growth, leastOf, mebibytes, shown, shownMs, type Usage, usagesOf } from './usage.ts';
+import { growth, mebibytes, minimumOf, shown, shownMs, type Usage, usagesOf } from './usage.ts';
 
 const EVERY_MS = 60_000;
 const DOWN_MS = 10_000;
@@ -28,10 +28,10 @@ const IS_WELL = `All ${NODES} nodes are healthy`;
 const SETTLED_ROUNDS = 10;
 /** With fewer rounds, heaps are still growing from garbage. */
 const ENOUGH_ROUNDS = 30;
-const TOLD_EVERY = 5;
+const REPORT_EVERY_ROUNDS = 5;
 
 /** The resource use at the end of a round. */
-interface Look {
+interface UsageSample {
   readonly nodes: ReadonlyMap<string, Usage>;
   readonly page: PageUsage;
 }
@@ -51,11 +51,11 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
     diskBytes: 0,
     checkpoints: CHECKPOINTS,
     flags: (number) => (number === SPARED ? ['--preference', 'reluctant'] : []),
-    env: (id, directory) => tellingLive(id, directory, id === `n${SPARED + 1}` ? snapshots : null),
+    env: (id, directory) => liveMemoryEnv(id, directory, id === `n${SPARED + 1}` ? snapshots : null),
   });
   const { cluster, faults, subjects } = field;
   const load = new BoundedLoad(subjects, LIGHT);
-  const looks: Look[] = [];
+  const looks: UsageSample[] = [];
   /** The live memory at the start, middle and end. */
   const needed: ReadonlyMap<string, Live>[] = [];
   try {
@@ -66,13 +66,13 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
       const next = pause(EVERY_MS, undefined, { ref: false });
       term = await killOne(field, round, term, say);
       await next;
-      faults.push(...needless(round, term, await termOf(field)));
+      faults.push(...needlessElections(round, term, await termOf(field)));
       await until(`the page says: ${IS_WELL}`, async () => {
         return (await page.locator('#state').textContent()) === IS_WELL;
       });
       const look = { nodes: usagesOf(subjects), page: await browser.usageOf(page) };
       looks.push(look);
-      if (round === 1 || round % TOLD_EVERY === 0) tell(look, say);
+      if (round === 1 || round % REPORT_EVERY_ROUNDS === 0) report(look, say);
       if ([1, Math.ceil(rounds / 2), rounds].includes(round)) needed.push(await lookAtLive(subjects, say));
     }
     const [, middle, end] = needed;
@@ -132,20 +132,20 @@ async function termOf(field: Field): Promise<number> {
   return Math.max(0, ...(await field.statuses()).map(({ term }) => term));
 }
 
-function needless(round: number, settled: number, now: number): string[] {
+function needlessElections(round: number, settled: number, now: number): string[] {
   if (now === settled) return [];
   return [`${round}: term ${now} after ${settled}, and no kill explains that`];
 }
 
 /** Lists the growth between the first third of the run and the last rounds. Before that, heaps are still reaching their size. */
-function grown(looks: readonly Look[]): string[] {
+function grown(looks: readonly UsageSample[]): string[] {
   const some = Math.floor(looks.length / 10);
   const third = Math.floor(looks.length / 3);
   const [early, late] = [looks.slice(third, third + some), looks.slice(-some)];
-  const of = (id: string, part: readonly Look[]): Usage =>
-    leastOf(part.flatMap(({ nodes }) => nodes.get(id) ?? []));
+  const of = (id: string, part: readonly UsageSample[]): Usage =>
+    minimumOf(part.flatMap(({ nodes }) => nodes.get(id) ?? []));
   const ids = [...(looks[0]?.nodes.keys() ?? [])];
-  const pages = [early, late].map((part) => leastOf(part.map(({ page }) => page)));
+  const pages = [early, late].map((part) => minimumOf(part.map(({ page }) => page)));
   const [before, after] = pages as [PageUsage, PageUsage];
   return [
     ...ids.flatMap((id) => growth(id, of(id, early), of(id, late))),
@@ -153,7 +153,7 @@ function grown(looks: readonly Look[]): string[] {
   ];
 }
 
-function tell({ nodes, page }: Look, say: SoakOptions['say']): void {
+function report({ nodes, page }: UsageSample, say: SoakOptions['say']): void {
   for (const [id, usage] of nodes) say(`  ${id}: ${shown(usage)}`);
   const { memoryBytes, heapBytes, elements, listeners } = page;
   const heap = `a heap of ${mebibytes(heapBytes)}, ${elements} elements, ${listeners} listeners`;

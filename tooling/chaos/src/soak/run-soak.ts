@@ -2,9 +2,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Field } from '../field/field.ts';
 import { checkHealed } from '../run/check-healed.ts';
 import { BoundedLoad } from './bounded-load.ts';
-import { HARDSHIPS } from './hardships.ts';
-import { grownLive, type Live, lookAtLive, tellingLive } from './live.ts';
-import { growth, leastOf, shown, shownMs, type Usage, usagesOf } from './usage.ts';
+import { grownLive, type Live, liveMemoryEnv, lookAtLive } from './live.ts';
+import { SOAK_FAULTS } from './soak-faults.ts';
+import { growth, minimumOf, shown, shownMs, type Usage, usagesOf } from './usage.ts';
 
 export interface SoakOptions {
   /** The total duration in milliseconds. */
@@ -17,8 +17,8 @@ export interface SoakOptions {
 /** The fraction of the run that is calm at the start, while logs, checkpoints and heaps reach their size, and again at the end. */
 const CALM = 0.15;
 /** The final fraction of a calm period, during which resource use is sampled. */
-const LOOKED_AT = 1 / 3;
-const LOOK_MS = 1_000;
+const SAMPLED_FRACTION = 1 / 3;
+const POLL_INTERVAL_MS = 1_000;
 /** In a shorter run, logs and heaps have not reached their size at the first sample. */
 const GROWN_MS = 30 * 60_000;
 /** Halfway through a run of this length, all keys are written and the hot code is compiled. */
@@ -33,30 +33,30 @@ export async function runSoak({ lengthMs, snapshots, say }: SoakOptions): Promis
     nemeses: ['disk-full', 'clock'],
     timing: {},
     diskBytes: DISK_BYTES,
-    env: (id, directory) => tellingLive(id, directory, snapshots),
+    env: (id, directory) => liveMemoryEnv(id, directory, snapshots),
   });
   const { faults, subjects } = field;
   const load = new BoundedLoad(subjects);
   try {
     const before = await calm(field, CALM * lengthMs);
-    tell('at the beginning', before, say);
+    report('at the beginning', before, say);
     await lookAtLive(subjects, say);
     let middle: ReadonlyMap<string, Live> = new Map();
-    for (const [number, { name, begin }] of HARDSHIPS.entries()) {
+    for (const [number, { name, begin }] of SOAK_FAULTS.entries()) {
       const { done } = load.counts;
-      const wound = await begin(field);
-      say(`${name}: ${wound.what}`);
-      await pause(((1 - 2 * CALM) * lengthMs) / HARDSHIPS.length);
+      const fault = await begin(field);
+      say(`${name}: ${fault.what}`);
+      await pause(((1 - 2 * CALM) * lengthMs) / SOAK_FAULTS.length);
       const meanwhile = usagesOf(subjects);
-      await wound.heal();
-      tell(`  ${load.counts.done - done} commands later`, meanwhile, say);
+      await fault.heal();
+      report(`  ${load.counts.done - done} commands later`, meanwhile, say);
       const { writableMs, backMs } = await checkHealed(field);
       say(`  healed: writable after ${shownMs(writableMs)}, all back after ${shownMs(backMs)}`);
       if (faults.length > 0) break;
-      if (number + 1 === HARDSHIPS.length / 2) middle = await lookAtLive(subjects, say);
+      if (number + 1 === SOAK_FAULTS.length / 2) middle = await lookAtLive(subjects, say);
     }
     const after = await calm(field, CALM * lengthMs);
-    tell('at the end', after, say);
+    report('at the end', after, say);
     const end = await lookAtLive(subjects, say);
     if (lengthMs >= SETTLED_MS) faults.push(...grownLive(middle, end));
     if (lengthMs < GROWN_MS) say('this was too short to tell whether they have more and more');
@@ -74,15 +74,15 @@ export async function runSoak({ lengthMs, snapshots, say }: SoakOptions): Promis
 
 /** Waits, and returns each node's resource use at the end. */
 async function calm({ subjects }: Field, ms: number): Promise<ReadonlyMap<string, Usage>> {
-  await pause(ms * (1 - LOOKED_AT));
+  await pause(ms * (1 - SAMPLED_FRACTION));
   const looks: ReadonlyMap<string, Usage>[] = [];
-  for (const until = performance.now() + ms * LOOKED_AT; performance.now() < until; ) {
+  for (const until = performance.now() + ms * SAMPLED_FRACTION; performance.now() < until; ) {
     looks.push(usagesOf(subjects));
-    await pause(LOOK_MS);
+    await pause(POLL_INTERVAL_MS);
   }
-  return new Map(subjects.map(({ id }) => [id, leastOf(looks.flatMap((look) => look.get(id) ?? []))]));
+  return new Map(subjects.map(({ id }) => [id, minimumOf(looks.flatMap((look) => look.get(id) ?? []))]));
 }
 
-function tell(when: string, of: ReadonlyMap<string, Usage>, say: (line: string) => void): void {
+function report(when: string, of: ReadonlyMap<string, Usage>, say: (line: string) => void): void {
   for (const [id, usage] of of) say(`${when}, ${id}: ${shown(usage)}`);
 }

@@ -47,7 +47,7 @@ export function usagesOf(subjects: readonly Subject[]): ReadonlyMap<string, Usag
 }
 
 /** Returns the minimum of each figure, to ignore short spikes. Requires at least one sample. */
-export function leastOf<Of extends Figures>(all: readonly Of[]): Of {
+export function minimumOf<Of extends Figures>(all: readonly Of[]): Of {
   const names = Object.keys(all[0] ?? {}) as (keyof Of & keyof Figures)[];
   const least = names.map((name) => [name, Math.min(...all.map((each) => each[name] ?? 0))]);
   return Object.fromEntries(least) as Of;

@@ -3,7 +3,7 @@
  * have to supply them.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
-import { isDerived, isLiteral, membersOf, objectOf, optionsOf, tellingOf, textOf } from './structure.ts';
+import { discriminantOf, isDerived, isLiteral, membersOf, objectOf, optionsOf, textOf } from './structure.ts';
 import { type Declaration, nameOf, type Surface } from './surface.ts';
 
 /** How programs use a type: they make its values (options, plugins) or take them (results, events). */
@@ -242,7 +242,7 @@ function keyOf(id: string, { made, taken }: Role): string {
 
 /** Indexes the members of a union by their discriminants. */
 function byKey(surface: Surface, shapes: readonly Shape[]): ReadonlyMap<string, Shape> {
-  return new Map(shapes.map((shape) => [tellingOf(surface, shape), shape]));
+  return new Map(shapes.map((shape) => [discriminantOf(surface, shape), shape]));
 }
 
 function isNothing(text: string): boolean {

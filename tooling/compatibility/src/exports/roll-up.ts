@@ -42,8 +42,8 @@ export function rollUp(entry: string): string {
   /** @param local the name used in the output. */
   const take = ({ module, name }: Source, local = name): void => {
     if (!isPath(module)) {
-      const said = local === name ? name : `${name} as ${local}`;
-      imports.set(module, (imports.get(module) ?? new Set()).add(said));
+      const output = local === name ? name : `${name} as ${local}`;
+      imports.set(module, (imports.get(module) ?? new Set()).add(output));
       return;
     }
     const { declared, imported, exported } = open(module);

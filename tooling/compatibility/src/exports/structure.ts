@@ -73,15 +73,17 @@ export function membersOf(surface: Surface, { members, bases }: ObjectShape): Re
 }
 
 /** Returns the discriminant of a union member. For an object, that is its literal fields, as in `{ type: 'added' }`. */
-export function tellingOf(surface: Surface, shape: Shape): string {
+export function discriminantOf(surface: Surface, shape: Shape): string {
   const object = objectOf(surface, shape);
   if (object === null) return textOf(shape);
   const fields = [...membersOf(surface, object)].map(
     ([name, each]) => [name, each.shape, textOf(each.shape)] as const,
   );
   const literal = fields.filter(([, each, text]) => each.kind === 'text' && isLiteral(text));
-  const telling = literal.length > 0 ? literal : fields.filter(([, , text]) => isLiteral(text)).slice(0, 1);
-  if (telling.length > 0) return `{ ${telling.map(([name, , text]) => `${name}: ${text}`).join(', ')} }`;
+  const discriminants =
+    literal.length > 0 ? literal : fields.filter(([, , text]) => isLiteral(text)).slice(0, 1);
+  if (discriminants.length > 0)
+    return `{ ${discriminants.map(([name, , text]) => `${name}: ${text}`).join(', ')} }`;
   if (shape.kind === 'reference') return shape.name;
   // An object that gains an optional field is still the same member of its union, and its fields are compared as usual.
   const required = [...membersOf(surface, object)].filter(([, each]) => !each.optional);

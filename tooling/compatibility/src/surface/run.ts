@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 
-export interface Said {
+export interface CommandResult {
   readonly code: number;
   readonly out: string;
   readonly error: string;
@@ -14,7 +14,7 @@ export function run(
   program: string,
   words: readonly string[],
   env: Readonly<Record<string, string>> = {},
-): Promise<Said> {
+): Promise<CommandResult> {
   return new Promise((resolve) => {
     const options = { env: { ...process.env, ...env }, timeout: LIMIT_MS };
     execFile(process.execPath, [program, ...words], options, (failure, out, error) => {

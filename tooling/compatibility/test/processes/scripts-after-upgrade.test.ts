@@ -7,7 +7,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
 import { findRelease, releasedProgram } from '../../src/released.ts';
 
-const RUNAWAYS = [
+const RUNAWAY_SCRIPTS = [
   'while true do end',
   'while true do pcall(function() while true do end end) end',
   "local t = {} while true do pcall(function() t[#t + 1] = string.rep('x', 1e6) .. #t end) end",
@@ -51,7 +51,7 @@ it('scripts are refused during an upgrade from 0.2.0; after it they run on every
 
   const before = await leadership(n1);
   const follower = before.leader === n1.id ? n2 : n1;
-  for (const source of RUNAWAYS) {
+  for (const source of RUNAWAY_SCRIPTS) {
     const reply = await ask(follower, `EVAL "redis.call('del', 'scripted') ${source}" 0`);
     expect(reply, source).toMatch(/^-ERR the script was stopped and has no effect/);
   }

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
-import { factsIn, PATIENCE_MS, startKeptGroup } from '../../src/kept-group.ts';
+import { factsIn, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
 import { LibraryProcess, MEMBER } from '../../src/library-process.ts';
 import { told } from '../../src/log-content.ts';
 import { hasLibrary, isAtLeast, keptFile, RELEASES, unpack } from '../../src/released.ts';
@@ -55,7 +55,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     });
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     cluster.launch();
-    await cluster.ready(PATIENCE_MS);
+    await cluster.ready(WAIT_TIMEOUT_MS);
     const lasting = (value: string): Item => ({ value, expires: null });
     const now = { ...facts.stored, 'counted once': lasting('16'), 'written today': lasting('yes') };
     for (const node of cluster.nodes) expectContent(await readContent(node), now, facts.at);
@@ -94,7 +94,7 @@ it.each(RELEASES)('a backup of $version is verified and restored', async (releas
   const places = ['--data', node.place.data, '--id', node.id, '--listen', node.listen];
   await operator.does('restore', file, ...places, '--key-file', cluster.keyFile);
   node.launch(['--bootstrap']);
-  await node.ready(PATIENCE_MS);
+  await node.ready(WAIT_TIMEOUT_MS);
   expectContent(await readContent(node), facts.backedUp, facts.at);
   if (facts.library !== undefined) await checkThroughLibrary(cluster, [facts.library.checkpoint]);
 });
@@ -111,7 +111,7 @@ it.each(RELEASES)('a cluster is recovered from one data directory of $version', 
   expect(found).toMatchObject({ cluster: facts.cluster, members: ['n1', 'n2', 'n3'], lost: 0 });
   await operator.does(...look, '--data', data, '--listen', node.listen, '--yes', words);
   node.launch(['--data', data]);
-  await node.ready(PATIENCE_MS);
+  await node.ready(WAIT_TIMEOUT_MS);
   expectContent(await readContent(node), facts.stored, facts.at);
 });
 
@@ -123,7 +123,7 @@ it.each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
     // Without its record, n3 lacks the mark that the records of n1 and n2 remember.
     rmSync(join(cluster.node('n3').place.data, 'node-record'));
     cluster.launch();
-    await cluster.ready(PATIENCE_MS);
+    await cluster.ready(WAIT_TIMEOUT_MS);
     await cluster.agree();
     await Promise.all(cluster.nodes.map((node) => node.stop()));
 

@@ -23,10 +23,10 @@ export interface Report {
 }
 
 /** Injects a fault into a process, and returns a description of it. */
-type Trouble = (cluster: AppCluster, app: App) => Promise<string>;
+type Disruption = (cluster: AppCluster, app: App) => Promise<string>;
 
 /** Waits for a time that may be shorter or longer than a lease. */
-function forAWhile({ sim }: AppCluster): Promise<void> {
+function sleepRandomly({ sim }: AppCluster): Promise<void> {
   return sim.runFor(sim.random.between(300, 3_000));
 }
 
@@ -36,7 +36,7 @@ async function closeAndRestart(cluster: AppCluster, app: App, timeoutMs: number)
   return `${app.name} closed with a timeout of ${timeoutMs} ms`;
 }
 
-const TROUBLES: readonly Trouble[] = [
+const DISRUPTIONS: readonly Disruption[] = [
   (cluster, app) => closeAndRestart(cluster, app, 20_000),
   (cluster, app) => closeAndRestart(cluster, app, cluster.sim.random.pick([0, 50, 300])),
   async (cluster, app) => {
@@ -53,21 +53,21 @@ const TROUBLES: readonly Trouble[] = [
   async (cluster, { name, member }) => {
     cluster.disturb();
     cluster.kill(member.id);
-    await forAWhile(cluster);
+    await sleepRandomly(cluster);
     await cluster.boot(member.id);
     return `${name} was killed`;
   },
   async (cluster, { name, member }) => {
     cluster.disturb();
     member.sim.pause();
-    await forAWhile(cluster);
+    await sleepRandomly(cluster);
     member.sim.resume();
     return `${name} was paused`;
   },
   async (cluster, { name, member }) => {
     cluster.disturb();
     cluster.isolate(member.id);
-    await forAWhile(cluster);
+    await sleepRandomly(cluster);
     cluster.heal();
     return `${name} was cut off`;
   },
@@ -120,7 +120,7 @@ function targetOf({ sim, apps, leader, workload }: AppCluster): App {
 export async function runRounds(name: WorkloadName, seed: number): Promise<Report> {
   const cluster = await new AppCluster(seed, WORKLOADS[name]).start();
   const { sim, workload, problems, counts } = cluster;
-  const troubles = sim.random.shuffle<Trouble>([...TROUBLES, ...(workload.troubles ?? [])]);
+  const troubles = sim.random.shuffle<Disruption>([...DISRUPTIONS, ...(workload.troubles ?? [])]);
   if (settingsOf(seed).upgrades) troubles.splice(troubles.length / 2, 0, upgrade);
   const story: string[] = [];
   for (const trouble of troubles) {

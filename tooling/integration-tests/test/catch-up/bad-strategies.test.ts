@@ -2,8 +2,8 @@ import { type Index, joinFrames, type SmaltiError, type Term } from '@smalti/cor
 import { logReplay } from '@smalti/log-replay';
 import { describe, expect, it } from 'vitest';
 import { CatchUpCluster } from '../../src/catch-up-cluster.ts';
-import { Diary } from '../../src/copy-strategy.ts';
-import { BadStrategy, type Misdeed } from '../../src/misdeeds.ts';
+import { CallLog } from '../../src/copy-strategy.ts';
+import { BadStrategy, type Misbehavior } from '../../src/misbehaviors.ts';
 
 const GAP = 60;
 
@@ -16,8 +16,8 @@ interface Scene {
 }
 
 /** Sets up a node that lacks many entries and whose first strategy misbehaves. */
-async function scene(misdeed: Misdeed, others = true): Promise<Scene> {
-  const bad = new BadStrategy(misdeed);
+async function scene(misbehavior: Misbehavior, others = true): Promise<Scene> {
+  const bad = new BadStrategy(misbehavior);
   const more = others ? [logReplay()] : [];
   const cluster = await new CatchUpCluster({ sync: () => [bad.strategy, ...more] }).ready();
   const leader = await cluster.untilLeader();
@@ -48,7 +48,7 @@ async function expectUnharmed({ cluster, bad, joiner, held }: Scene): Promise<vo
   expect(bad.closed).toBe(1);
 }
 
-const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp])[] = [
+const refusals: readonly (readonly [name: string, misbehavior: Misbehavior, why: RegExp])[] = [
   [
     'a write above the ceiling',
     (cx, { entry, done }) => {
@@ -157,8 +157,8 @@ const refusals: readonly (readonly [name: string, misdeed: Misdeed, why: RegExp]
 ];
 
 describe('a bad strategy is refused, by name, and the next one serves the node', () => {
-  it.each(refusals)('%s', async (_, misdeed, why) => {
-    const at = await scene(misdeed);
+  it.each(refusals)('%s', async (_, misbehavior, why) => {
+    const at = await scene(misbehavior);
     await at.cluster.boot(at.joiner);
     await expectUnharmed(at);
     expect(at.bad.accepted).toBe(0);
@@ -179,11 +179,14 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     ],
     ['answers nonsense', () => 'perhaps' as never],
     ['answers a promise', () => Promise.resolve('pending') as never],
-  ] as const satisfies readonly (readonly [string, Misdeed])[])('a session that %s', async (_, misdeed) => {
-    const at = await scene(misdeed);
-    await at.cluster.boot(at.joiner);
-    await expectUnharmed(at);
-  });
+  ] as const satisfies readonly (readonly [string, Misbehavior])[])(
+    'a session that %s',
+    async (_, misbehavior) => {
+      const at = await scene(misbehavior);
+      await at.cluster.boot(at.joiner);
+      await expectUnharmed(at);
+    },
+  );
 
   it('a context that is used after its session’s end', async () => {
     const at = await scene(() => ({ failed: new Error('it gives up') as SmaltiError }));
@@ -218,9 +221,9 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
   });
 
   it('a session whose epoch is over, because its node was elected', async () => {
-    const diary = new Diary();
-    diary.hold = true;
-    const cluster = await new CatchUpCluster({ sync: (id) => [diary.strategy(id), logReplay()] }).ready();
+    const callLog = new CallLog();
+    callLog.hold = true;
+    const cluster = await new CatchUpCluster({ sync: (id) => [callLog.strategy(id), logReplay()] }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     const [joiner, other] = await cluster.followers();
@@ -238,17 +241,17 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     await sim.runUntil(() => group.status().role === 'leader', 20_000);
     expect(group.status().role, cluster.show()).toBe('leader');
     expect(cluster.sync(joiner.id)).toMatchObject({ session: null, failure: null });
-    expect(diary.of(joiner.id, 'session.close')).toHaveLength(1);
-    const [old] = diary.sessions;
+    expect(callLog.of(joiner.id, 'session.close')).toHaveLength(1);
+    const [old] = callLog.sessions;
     for (const use of [() => old?.append([], () => {}), () => old?.setCommitted(group.status().committed)]) {
       expect(use).toThrow(expect.objectContaining({ code: 'CONTEXT_REVOKED' }));
     }
     await cluster.write(cluster.member(joiner.id), [5]);
     await cluster.boot(leader.id);
-    diary.hold = false;
+    callLog.hold = false;
     await cluster.converge();
     cluster.expectEqual();
-    expect(diary.of(joiner.id).at(-1)?.what).not.toMatch(/^session/);
+    expect(callLog.of(joiner.id).at(-1)?.what).not.toMatch(/^session/);
   });
 
   it('a session that makes no progress, and one of a process that is gone', async () => {

@@ -2,15 +2,15 @@ import type { Cursor, Entry, Index } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import { describe, expect, it } from 'vitest';
 import { CatchUpCluster } from '../../src/catch-up-cluster.ts';
-import { type CopyMessage, Diary } from '../../src/copy-strategy.ts';
+import { CallLog, type CopyMessage } from '../../src/copy-strategy.ts';
 
 /** Returns a cluster whose nodes have a strategy that records its calls, in addition to log replay. */
-async function recorded(diary = new Diary(), windowBytes?: number): Promise<[CatchUpCluster, Diary]> {
+async function recorded(callLog = new CallLog(), windowBytes?: number): Promise<[CatchUpCluster, CallLog]> {
   const cluster = await new CatchUpCluster({
-    sync: (id) => [diary.strategy(id), logReplay()],
+    sync: (id) => [callLog.strategy(id), logReplay()],
     ...(windowBytes === undefined ? {} : { windowBytes }),
   }).ready();
-  return [cluster, diary];
+  return [cluster, callLog];
 }
 
 /** Makes a follower miss `count` entries and come back. */
@@ -25,7 +25,7 @@ async function lag(cluster: CatchUpCluster, count: number): Promise<string> {
 describe('who bonds and who serves', () => {
   it('SS1: members with other strategies are another group, and never bond', async () => {
     const cluster = new CatchUpCluster({
-      sync: (id) => (id === 'n3' ? [new Diary().strategy(id), logReplay()] : [logReplay()]),
+      sync: (id) => (id === 'n3' ? [new CallLog().strategy(id), logReplay()] : [logReplay()]),
     });
     await cluster.start();
     await cluster.sim.runFor(10_000);
@@ -41,13 +41,13 @@ describe('who bonds and who serves', () => {
   });
 
   it('SS2: each node has one provider in its life, whatever its role becomes', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const first = await cluster.untilLeader();
     cluster.isolate(first.id);
     await cluster.sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== first.id, 10_000);
     cluster.heal();
     await cluster.converge();
-    for (const { id } of cluster.running) expect(diary.of(id, 'createProvider'), id).toHaveLength(1);
+    for (const { id } of cluster.running) expect(callLog.of(id, 'createProvider'), id).toHaveLength(1);
     const [victim] = await cluster.followers();
     cluster.kill(victim.id);
     cluster.wipe(victim.id);
@@ -55,26 +55,26 @@ describe('who bonds and who serves', () => {
     await cluster.converge();
     expect(victim.group.status().voter).toBe(true);
     expect(cluster.member(victim.id).group.status().voter).toBe(false);
-    expect(diary.of(victim.id, 'createProvider')).toHaveLength(2);
+    expect(callLog.of(victim.id, 'createProvider')).toHaveLength(2);
   });
 
   it('SS4: a provider that says again is polled again in the same turn, and else waits', async () => {
-    const diary = new Diary();
-    diary.again = 3;
-    const [cluster] = await recorded(diary);
+    const callLog = new CallLog();
+    callLog.again = 3;
+    const [cluster] = await recorded(callLog);
     for (const { id } of cluster.running) {
-      const [first, ...more] = diary.of(id, 'provider.poll').map(({ at }) => at);
+      const [first, ...more] = callLog.of(id, 'provider.poll').map(({ at }) => at);
       expect(more.slice(0, 3)).toEqual([first, first, first]);
     }
-    const before = diary.of('n1', 'provider.poll').length;
+    const before = callLog.of('n1', 'provider.poll').length;
     await cluster.sim.runFor(5000);
-    expect(diary.of('n1', 'provider.poll')).toHaveLength(before);
+    expect(callLog.of('n1', 'provider.poll')).toHaveLength(before);
   });
 
   it('SS6: nothing is pruned though a strategy needs no log, as long as there is no checkpoint', async () => {
-    const diary = new Diary();
-    diary.prunable = (context) => context.committed.index;
-    const [cluster] = await recorded(diary);
+    const callLog = new CallLog();
+    callLog.prunable = (context) => context.committed.index;
+    const [cluster] = await recorded(callLog);
     await cluster.grow(await cluster.untilLeader(), 300);
     await cluster.converge();
     for (const { group } of cluster.running) expect(group.status().log.first).toBe(1);
@@ -84,35 +84,35 @@ describe('who bonds and who serves', () => {
   });
 
   it('SS7: every provider is told as the commit index advances, up to the newest', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const leader = await cluster.untilLeader();
     for (let i = 0; i < 20; i++) {
       await cluster.write(leader, [1]);
       await cluster.converge();
       await cluster.sim.runFor(1);
       for (const { id, group } of cluster.running) {
-        expect(diary.of(id, 'provider.committed').at(-1)?.details, id).toEqual(group.status().committed);
+        expect(callLog.of(id, 'provider.committed').at(-1)?.details, id).toEqual(group.status().committed);
       }
     }
     for (const { id } of cluster.running) {
-      const told = diary.of(id, 'provider.committed').map(({ details }) => (details as Cursor).index);
-      expect(told).toEqual([...new Set(told)].sort((a, b) => a - b));
-      expect(told.length).toBeGreaterThanOrEqual(20);
+      const reported = callLog.of(id, 'provider.committed').map(({ details }) => (details as Cursor).index);
+      expect(reported).toEqual([...new Set(reported)].sort((a, b) => a - b));
+      expect(reported.length).toBeGreaterThanOrEqual(20);
     }
   });
 });
 
 describe('a session', () => {
   it('SS3: begins where more is missing than the window holds, with a committed position', async () => {
-    const [cluster, diary] = await recorded(new Diary(), 4000);
+    const [cluster, callLog] = await recorded(new CallLog(), 4000);
     const near = await lag(cluster, 3);
     await cluster.converge();
-    expect(diary.of(near, 'createSession')).toEqual([]);
+    expect(callLog.of(near, 'createSession')).toEqual([]);
     expect(cluster.sync(near).totals.sessions).toBe(0);
     const far = await lag(cluster, 40);
     await cluster.converge();
-    expect(diary.of(far, 'createSession')).toHaveLength(1);
-    const { position, leaderCommit, entries } = diary.last<{
+    expect(callLog.of(far, 'createSession')).toHaveLength(1);
+    const { position, leaderCommit, entries } = callLog.last<{
       readonly position: Cursor;
       readonly leaderCommit: Index;
       readonly entries: readonly Entry[];
@@ -130,36 +130,36 @@ describe('a session', () => {
   });
 
   it('SS5 and SS9: gets what its provider hands back, in order, and nothing else', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const id = await lag(cluster, 40);
     await cluster.converge();
     type Received = { readonly message: CopyMessage; readonly sender: string; readonly taken?: boolean };
-    const seen = diary.of(id, 'provider.receive').map(({ details }) => details as Received);
+    const seen = callLog.of(id, 'provider.receive').map(({ details }) => details as Received);
     const handed = seen.filter(({ taken }) => taken === false);
-    const got = diary.of(id, 'session.receive').map(({ details }) => details as Received);
+    const got = callLog.of(id, 'session.receive').map(({ details }) => details as Received);
     expect(got.length).toBeGreaterThan(5);
     expect(got.map(({ message }) => message.type)).toEqual(got.map(() => 'give'));
     expect(got).toEqual(handed.map(({ message, sender }) => ({ message, sender })));
     // The other nodes have no session, and only acted as providers.
     for (const other of cluster.ids.filter((other) => other !== id)) {
-      expect(diary.of(other, 'session.receive')).toEqual([]);
-      expect(diary.of(other, 'provider.receive').length).toBeGreaterThan(0);
+      expect(callLog.of(other, 'session.receive')).toEqual([]);
+      expect(callLog.of(other, 'provider.receive').length).toBeGreaterThan(0);
     }
   });
 
   it('SS8: is dropped when it says where the log ends, and the node is online', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const id = await lag(cluster, 40);
     const member = cluster.member(id);
     await cluster.sim.runUntil(() => cluster.sync(id).session !== null, 5000);
     expect(cluster.sync(id).session?.strategy).toBe('copy');
     await cluster.sim.runUntil(() => cluster.sync(id).totals.done === 1, 20_000);
-    const [done] = diary.of(id, 'session.done');
+    const [done] = callLog.of(id, 'session.done');
     expect(done?.details).toMatchObject({ index: expect.any(Number) });
     expect(cluster.sync(id).session).toBeNull();
     await cluster.write(await cluster.untilLeader(), [1]);
     await cluster.sim.complete(member.group.when.online(), 1000);
-    const calls = diary.calls.filter(({ owner }) => owner === done?.owner);
+    const calls = callLog.calls.filter(({ owner }) => owner === done?.owner);
     expect(calls.at(-1)?.what).toBe('session.close');
     expect(calls.filter(({ what }) => what === 'session.close')).toHaveLength(1);
     await cluster.converge();
@@ -167,9 +167,9 @@ describe('a session', () => {
   });
 
   it('SS10: is told in order what the leader sends meanwhile, and the runtime keeps it', async () => {
-    const diary = new Diary();
-    diary.pace = 1;
-    const [cluster] = await recorded(diary);
+    const callLog = new CallLog();
+    callLog.pace = 1;
+    const [cluster] = await recorded(callLog);
     const id = await lag(cluster, 60);
     await cluster.sim.runUntil(() => cluster.sync(id).session !== null, 5000);
     const leader = await cluster.untilLeader();
@@ -177,20 +177,20 @@ describe('a session', () => {
     for (let i = 0; i < 10; i++) await cluster.write(leader, [1]);
     expect(cluster.sync(id).totals.done).toBe(0);
     expect(cluster.sync(id).totals.entries).toBeGreaterThan(before);
-    type Told = { readonly position: Cursor; readonly count: number; readonly bytes: number };
+    type Progress = { readonly position: Cursor; readonly count: number; readonly bytes: number };
     await cluster.sim.runFor(0);
-    const told = diary.of(id, 'session.buffer').map(({ details }) => details as Told);
-    expect(told.length).toBeGreaterThan(5);
-    for (const [i, { position, count, bytes }] of told.entries()) {
-      const next = told[i + 1]?.position.index ?? position.index + count;
+    const reported = callLog.of(id, 'session.buffer').map(({ details }) => details as Progress);
+    expect(reported.length).toBeGreaterThan(5);
+    for (const [i, { position, count, bytes }] of reported.entries()) {
+      const next = reported[i + 1]?.position.index ?? position.index + count;
       expect(next).toBe(position.index + count);
       expect(bytes).toBeGreaterThan(count * 36);
     }
-    const kept = told.reduce((total, { count }) => total + count, 0);
+    const kept = reported.reduce((total, { count }) => total + count, 0);
     // The entries that came with the request were passed to the new session.
-    const shown = diary.last<{ readonly entries: readonly Entry[] }>(id, 'createSession').entries;
+    const shown = callLog.last<{ readonly entries: readonly Entry[] }>(id, 'createSession').entries;
     expect(cluster.sync(id).totals.buffered).toBe(kept + shown.length);
-    expect(told[0]?.position.index).toBe(shown.at(-1)?.index);
+    expect(reported[0]?.position.index).toBe(shown.at(-1)?.index);
     await cluster.converge();
     // The buffered entries were not fetched.
     const { totals } = cluster.sync(id);
@@ -202,14 +202,14 @@ describe('a session', () => {
 
 describe('a context', () => {
   it('CX1: shows machine, log, committed, who and where it is, bonds, and tells whom a broadcast reached', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     await cluster.write(await cluster.untilLeader(), [3, 4]);
     await cluster.converge();
     // A peer's wire versions are looked up when there is first a message to send.
-    for (const context of diary.providers.values()) context.broadcast({ type: 'hello', text: 'is there' });
+    for (const context of callLog.providers.values()) context.broadcast({ type: 'hello', text: 'is there' });
     await cluster.sim.runFor(10);
     for (const { id, group } of cluster.running) {
-      const context = diary.providers.get(id);
+      const context = callLog.providers.get(id);
       const { committed, log, bonds } = group.status();
       expect(context).toMatchObject({ localId: id, groupId: group.id, networkId: 'test', committed });
       expect(context?.machine.query(undefined)).toBe(7);
@@ -221,13 +221,13 @@ describe('a context', () => {
   });
 
   it('CX2: of a session knows the leader, and applies what it sets committed', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const id = await lag(cluster, 40);
     const leader = await cluster.untilLeader();
-    await cluster.sim.runUntil(() => diary.of(id, 'session.durable').length > 2, 10_000);
-    const [context] = diary.sessions;
+    await cluster.sim.runUntil(() => callLog.of(id, 'session.durable').length > 2, 10_000);
+    const [context] = callLog.sessions;
     expect(context?.leader()).toBe(leader.id);
-    const { index } = diary.last<{ readonly index: number }>(id, 'session.durable');
+    const { index } = callLog.last<{ readonly index: number }>(id, 'session.durable');
     const { group } = cluster.member(id);
     expect(index).toBeLessThan(leader.group.status().committed.index);
     await cluster.sim.runUntil(() => group.status().applied.index >= index, 100);
@@ -237,11 +237,11 @@ describe('a context', () => {
   });
 
   it('CX3: of a provider knows who leads, and feeds commands there alone', async () => {
-    const [cluster, diary] = await recorded();
+    const [cluster, callLog] = await recorded();
     const leader = await cluster.untilLeader();
-    expect(diary.of('n1', 'createProvider')[0]?.details).toEqual({ leader: null });
+    expect(callLog.of('n1', 'createProvider')[0]?.details).toEqual({ leader: null });
     for (const { id } of cluster.running) {
-      const context = diary.providers.get(id);
+      const context = callLog.providers.get(id);
       expect(context?.leader()).toBe(leader.id);
       expect(context?.isLeader()).toBe(id === leader.id);
       expect(context?.feedCommand({ command: 5 })).toBe(id === leader.id);
@@ -251,23 +251,23 @@ describe('a context', () => {
     for (const { machine } of cluster.running) expect(machine.value).toBe(5);
     cluster.isolate(leader.id);
     await cluster.sim.runFor(5000);
-    expect(diary.providers.get(leader.id)?.isLeader()).toBe(false);
-    expect(diary.providers.get(leader.id)?.feedCommand({ command: 7 })).toBe(false);
+    expect(callLog.providers.get(leader.id)?.isLeader()).toBe(false);
+    expect(callLog.providers.get(leader.id)?.feedCommand({ command: 7 })).toBe(false);
   });
 
   it('MSG: carries messages of the strategy alone, to who was named, over the group’s bonds', async () => {
-    const [cluster, diary] = await recorded();
-    expect(diary.providers.get('n1')?.sendTo('n2' as never, { type: 'hello', text: 'grüezi' })).toBe(true);
-    expect(diary.providers.get('n1')?.sendTo('n9' as never, { type: 'hello', text: 'nobody' })).toBe(false);
+    const [cluster, callLog] = await recorded();
+    expect(callLog.providers.get('n1')?.sendTo('n2' as never, { type: 'hello', text: 'grüezi' })).toBe(true);
+    expect(callLog.providers.get('n1')?.sendTo('n9' as never, { type: 'hello', text: 'nobody' })).toBe(false);
     await cluster.sim.runFor(100);
-    const [got, ...more] = diary.of('n2', 'provider.receive');
+    const [got, ...more] = callLog.of('n2', 'provider.receive');
     expect(got?.details).toEqual({
       message: { type: 'hello', text: 'grüezi' },
       sender: 'n1',
       taken: true,
     });
     expect(more).toEqual([]);
-    expect(diary.of('n3', 'provider.receive')).toEqual([]);
+    expect(callLog.of('n3', 'provider.receive')).toEqual([]);
     expect(cluster.tap.counts.get('bulk sync')).toBe(1);
     expect(cluster.tap.counts.get('control sync')).toBeUndefined();
   });

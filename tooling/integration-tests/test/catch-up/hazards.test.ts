@@ -3,7 +3,7 @@ import { logReplay } from '@smalti/log-replay';
 import type { Lie } from '@smalti/simulation/liar';
 import { describe, expect, it } from 'vitest';
 import { CatchUpCluster } from '../../src/catch-up-cluster.ts';
-import { Diary } from '../../src/copy-strategy.ts';
+import { CallLog } from '../../src/copy-strategy.ts';
 import { outcomeOf } from '../../src/counter-cluster.ts';
 import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
@@ -72,8 +72,8 @@ describe('elections', () => {
     const cluster = await new LedgerCluster({ seed: 3 }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
-    const [late, later, spare, heir] = cluster.others(leader).map(({ id }) => id);
-    if (late === undefined || later === undefined || spare === undefined || heir === undefined)
+    const [late, later, spare, successor] = cluster.others(leader).map(({ id }) => id);
+    if (late === undefined || later === undefined || spare === undefined || successor === undefined)
       throw new Error('a cluster of less than five');
     for (const id of [late, later]) cluster.kill(id);
     await cluster.grow(1000);
@@ -81,13 +81,16 @@ describe('elections', () => {
     await sim.runUntil(() => [late, later].every((id) => cluster.sync(id).entries > 50), 10_000);
     for (const id of [leader.id, spare]) cluster.kill(id);
     const elected = await sim.runUntil(
-      () => cluster.leader?.id === heir && cluster.leader.group.status().term > leader.group.status().term,
+      () =>
+        cluster.leader?.id === successor && cluster.leader.group.status().term > leader.group.status().term,
       5000,
     );
     expect(elected, cluster.show()).toBe(true);
     // Both have voted, and are still catching up.
     for (const id of [late, later]) expect(cluster.sync(id)).toMatchObject({ sessions: 1, done: 0 });
-    const done = await sim.complete(cluster.member(heir).group.execute(1_000_000, { timeoutMs: 20_000 }));
+    const done = await sim.complete(
+      cluster.member(successor).group.execute(1_000_000, { timeoutMs: 20_000 }),
+    );
     expect(done.result).toBe(1001);
     for (const id of [leader.id, spare]) await cluster.boot(id);
     await cluster.converge();
@@ -217,10 +220,10 @@ describe('memory', () => {
     const maxInflightBytes = 6000;
     // The per-entry overhead that the limit counts in addition to the entry's bytes.
     const objectBytes = 256;
-    const diary = new Diary();
-    diary.pace = 1;
+    const callLog = new CallLog();
+    callLog.pace = 1;
     const cluster = await new CatchUpCluster({
-      sync: (id) => [diary.strategy(id), logReplay()],
+      sync: (id) => [callLog.strategy(id), logReplay()],
       windowBytes: 100_000,
       join: { limits: { maxAppendBytes: 500 } },
     }).ready();
@@ -236,12 +239,12 @@ describe('memory', () => {
     // An append comes with each heartbeat.
     await sim.runFor(500);
     expect(cluster.sync(slow.id).session, 'it goes on').not.toBeNull();
-    type Told = { readonly position: Cursor; readonly count: number; readonly bytes: number };
+    type Progress = { readonly position: Cursor; readonly count: number; readonly bytes: number };
     let kept = 0;
     let next = 0;
     let most = 0;
-    for (const { details } of diary.of(slow.id, 'session.buffer')) {
-      const { position, count, bytes } = details as Told;
+    for (const { details } of callLog.of(slow.id, 'session.buffer')) {
+      const { position, count, bytes } = details as Progress;
       // An append that does not continue the previous one restarts the buffer.
       kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;

@@ -1,12 +1,18 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { fourOf, frozenCollections } from '../../src/collection-rows.ts';
-import { type FourCollections, type Item, itemsOf, textsOf, type Way } from '../../src/four-collections.ts';
+import {
+  type FourCollections,
+  type Item,
+  itemsOf,
+  textsOf,
+  type WriteMode,
+} from '../../src/four-collections.ts';
 import type { KvCluster, KvMember } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, untilFetching } from '../../src/kv-rows.ts';
 
 /** Slow rows run only on request. */
-const WAYS: readonly Way[] = ['single calls', 'one call'];
+const WRITE_MODES: readonly WriteMode[] = ['single calls', 'one call'];
 /** Round trips of 20 ms, so that a fetch takes a while. */
 const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
 const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
@@ -16,7 +22,7 @@ type Row = readonly [count: number, more: number, batch: number];
 
 /** Thorough mode runs every row both ways. A default run uses only the first row, in one way. */
 function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
-  const ways = THOROUGH ? WAYS : WAYS.slice(-1);
+  const ways = THOROUGH ? WRITE_MODES : WRITE_MODES.slice(-1);
   return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
     ways.map((way) => ({ count, more, batch, way })),
   );

@@ -6,7 +6,7 @@ import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 /** Rows with more items run only in thorough mode. */
 const SHORT = 10_000;
 
-const WAYS = { 'single commands': singles, 'one bulk command': bulk } as const;
+const WRITE_MODES = { 'single commands': singles, 'one bulk command': bulk } as const;
 
 /** The number of items, and the items per reply. */
 const FROZEN = [
@@ -18,19 +18,24 @@ const FROZEN = [
   [100_000, 100],
 ] as const;
 
-describe.each(Object.keys(WAYS) as (keyof typeof WAYS)[])('a checkpoint of items written by %s', (way) => {
-  it.each(FROZEN.filter(([count]) => THOROUGH || count <= (way === 'one bulk command' ? SHORT : SHORT / 10)))(
-    '%i items, about %i in an answer: a late reader is online and equal in time',
-    async (count, batch) => {
-      const cluster = await frozen(WAYS[way](items(count)), { batchBytes: batchBytesFor(batch) });
-      const began = cluster.sim.now;
-      const reader = await cluster.reader('r1');
-      await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
-      expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
-      await cluster.untilEqual(reader, 2_000 + 10 * count - (cluster.sim.now - began));
-      expectInstalled(cluster, reader);
-      await cluster.expectEqual(count);
-    },
-    300_000,
-  );
-});
+describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])(
+  'a checkpoint of items written by %s',
+  (way) => {
+    it.each(
+      FROZEN.filter(([count]) => THOROUGH || count <= (way === 'one bulk command' ? SHORT : SHORT / 10)),
+    )(
+      '%i items, about %i in an answer: a late reader is online and equal in time',
+      async (count, batch) => {
+        const cluster = await frozen(WRITE_MODES[way](items(count)), { batchBytes: batchBytesFor(batch) });
+        const began = cluster.sim.now;
+        const reader = await cluster.reader('r1');
+        await cluster.sim.complete(reader.group.when.online({ timeoutMs: 60_000 }));
+        expect(cluster.sim.now - began).toBeLessThanOrEqual(5_000);
+        await cluster.untilEqual(reader, 2_000 + 10 * count - (cluster.sim.now - began));
+        expectInstalled(cluster, reader);
+        await cluster.expectEqual(count);
+      },
+      300_000,
+    );
+  },
+);

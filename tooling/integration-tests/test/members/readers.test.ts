@@ -75,11 +75,11 @@ describe('nodes that only read', () => {
     await cluster.untilLearners(1);
     expect(cluster.learners).toEqual(['r2']);
     const again = await cluster.boot('r1', READER);
-    const told = await cluster.sim.runUntil(
+    const reported = await cluster.sim.runUntil(
       () => again.group.status().trouble?.includes('removed') === true,
       20_000,
     );
-    expect(told, cluster.show()).toBe(true);
+    expect(reported, cluster.show()).toBe(true);
     cluster.kill('r1');
     cluster.wipe('r1');
     await cluster.boot('r1', READER);

@@ -8,7 +8,7 @@ import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import type { MemberCall } from '../../processes/collections-member.ts';
 import { freePorts } from '../../processes/ports.ts';
-import { hashOf, itemsOf, textsOf, type Way } from '../../src/four-collections.ts';
+import { hashOf, itemsOf, textsOf, type WriteMode } from '../../src/four-collections.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../processes/collections-member.ts');
 
@@ -49,7 +49,7 @@ class CollectionsMember {
 }
 
 /** The number of items before a process joins, and while it does. These take minutes, so they run only on request. */
-const ROWS: readonly (readonly [before: number, during: number, way: Way])[] = [
+const ROWS: readonly (readonly [before: number, during: number, way: WriteMode])[] = [
   [1, 0, 'one call'],
   [1_000, 500, 'single calls'],
   [10_000, 0, 'single calls'],

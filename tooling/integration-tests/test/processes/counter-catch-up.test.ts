@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { LocalCluster, type LocalNode } from '../../processes/local-cluster.ts';
 import { until } from '../../processes/until.ts';
 
-const PATIENCE = { timeoutMs: 20_000 };
+const LONG_TIMEOUT = { timeoutMs: 20_000 };
 
 /** Adds 0 to 199, one command each. The command that the machine rejects (adding 0) still takes an entry. */
 async function addAll({ group }: LocalNode): Promise<void> {
-  const adds = Array.from({ length: 200 }, (_, i) => group.execute(i, PATIENCE).catch(ignoreZero));
+  const adds = Array.from({ length: 200 }, (_, i) => group.execute(i, LONG_TIMEOUT).catch(ignoreZero));
   await Promise.all(adds);
 }
 
@@ -23,7 +23,7 @@ async function caughtUp(
   batchEntries: number,
 ): Promise<void> {
   const { index } = (await cluster.leader()).group.status().committed;
-  await node.group.when.reaches('applied', index, PATIENCE);
+  await node.group.when.reaches('applied', index, LONG_TIMEOUT);
   expect(node.machine.value).toBe(value);
   const sync = await until('it fetches no more', () => {
     const { sync: now } = node.group.status();

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Cluster, PATIENT } from '../../processes/cluster.ts';
+import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import type { NodeStatus } from '../../processes/cluster-node.ts';
 import { dribble, FOREIGN, open, send, TO_GROUP, TO_HTTP, TO_RESP } from '../../processes/garbage.ts';
 import { RespClient } from '../../processes/resp-client.ts';
@@ -9,14 +9,14 @@ import { RespClient } from '../../processes/resp-client.ts';
  * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request
  * gets twice as long. This is twice the time that nodes take on an idle machine.
  */
-const PATIENCE_MS = 12_000;
+const WAIT_TIMEOUT_MS = 12_000;
 
 let cluster: Cluster;
 let before: readonly NodeStatus[];
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
-  cluster = await Cluster.start({ timing: PATIENT });
+  cluster = await Cluster.start({ timing: SLOW_ELECTIONS });
   before = await cluster.agree();
 }, 30_000);
 
@@ -56,7 +56,7 @@ describe('garbage', () => {
       const address = node?.[port] ?? '';
       const treated = await Promise.all(
         Object.entries(payloads).map(async ([name, payload]) => {
-          const { answer, closed } = await send(address, payload, PATIENCE_MS);
+          const { answer, closed } = await send(address, payload, WAIT_TIMEOUT_MS);
           return { name, answer, closed };
         }),
       );
@@ -77,13 +77,13 @@ describe('garbage', () => {
     for (let i = 0; i < 40; i++) sockets.push(open(node.listen));
     for (const socket of sockets) socket.write('*2\r\n$3\r\nGE');
     const group = [
-      dribble(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * PATIENCE_MS),
-      dribble(node.listen, '', 2 * PATIENCE_MS),
+      dribble(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
+      dribble(node.listen, '', 2 * WAIT_TIMEOUT_MS),
     ];
-    const http = [dribble(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * PATIENCE_MS)];
+    const http = [dribble(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * WAIT_TIMEOUT_MS)];
     await nothingHappened();
-    for (const after of await Promise.all(group)) expect(after).toBeLessThan(PATIENCE_MS);
-    for (const after of await Promise.all(http)) expect(after).toBeLessThan(2 * PATIENCE_MS);
+    for (const after of await Promise.all(group)) expect(after).toBeLessThan(WAIT_TIMEOUT_MS);
+    for (const after of await Promise.all(http)) expect(after).toBeLessThan(2 * WAIT_TIMEOUT_MS);
     await nothingHappened();
   });
 

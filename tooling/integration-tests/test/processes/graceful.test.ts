@@ -1,6 +1,6 @@
 import { often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
-import { Cluster, PATIENT } from '../../processes/cluster.ts';
+import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const ROUNDS = often(2, 4);
@@ -8,7 +8,7 @@ const ROUNDS = often(2, 4);
 it('a leader that is told to stop hands over: no election timeout passes without a write', {
   timeout: 120_000,
 }, async () => {
-  await using cluster = await Cluster.start({ timing: PATIENT });
+  await using cluster = await Cluster.start({ timing: SLOW_ELECTIONS });
   await using load = new SteadyWrites(cluster);
   const gaps: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {
@@ -20,7 +20,7 @@ it('a leader that is told to stop hands over: no election timeout passes without
     await load.more(200);
     const { gapMs } = load.takeLongest();
     // Without a leadership transfer, the gap in writes would be longer.
-    expect(gapMs).toBeLessThan(PATIENT.electionMinMs);
+    expect(gapMs).toBeLessThan(SLOW_ELECTIONS.electionMinMs);
     gaps.push(gapMs);
     const next = await cluster.leader(cluster.others(leader));
     expect((await next.status()).term).toBe(term + 1);

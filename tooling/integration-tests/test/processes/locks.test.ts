@@ -74,11 +74,11 @@ it('a process that was stopped while it had a lock writes nothing when it goes o
       const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
       reporters.push({ place, child, lines });
     }
-    const said = new Map(reporters.map((each) => [each, lineOf(each)]));
+    const output = new Map(reporters.map((each) => [each, lineOf(each)]));
     const next = async (): Promise<Reporter> => {
-      const holder = await Promise.race([...said].map(([each, line]) => line.then(() => each)));
-      expect(await said.get(holder)).toBe('has the lock');
-      said.delete(holder);
+      const holder = await Promise.race([...output].map(([each, line]) => line.then(() => each)));
+      expect(await output.get(holder)).toBe('has the lock');
+      output.delete(holder);
       return holder;
     };
     const first = await next();

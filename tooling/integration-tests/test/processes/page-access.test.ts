@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHROMIUM, TestBrowser } from '../../processes/browser.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
-import { PageHand, textOf } from '../../processes/page-hand.ts';
+import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { PrefixProxy } from '../../processes/prefix-proxy.ts';
 import { until } from '../../processes/until.ts';
 
@@ -46,7 +46,7 @@ describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
   /** Exercises all of the dashboard's requests and actions, as a user who opens it at `url`. */
   async function works(url: string): Promise<void> {
     const page = await until('it is served', () => browser.page(url, known));
-    const hand = new PageHand(page);
+    const hand = new DashboardDriver(page);
     await hand.says('The only node is healthy');
     await hand.press('Unlock changes');
     expect(await hand.refused('Unlock', { Token: 'another-token' })).toMatch(/ is wrong/);

@@ -4,8 +4,8 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { CHROMIUM, TestBrowser } from '../../processes/browser.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
+import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
-import { PageHand, textOf } from '../../processes/page-hand.ts';
 import { killAll } from '../../processes/program.ts';
 import { until } from '../../processes/until.ts';
 
@@ -29,7 +29,7 @@ describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
     await new Operator(cluster).sees('n1 voter, n2 voter, n3 voter');
     const token = readFileSync(join(cluster.directory, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${first.http}/#token=${token}`);
-    const hand = new PageHand(page);
+    const hand = new DashboardDriver(page);
     await hand.says('All 3 nodes are healthy');
 
     const isLeader = async (id: string): Promise<boolean> =>

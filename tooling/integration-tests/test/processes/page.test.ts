@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
 import { barriersIn, CHROMIUM, TestBrowser } from '../../processes/browser.ts';
-import { PageHand, textOf } from '../../processes/page-hand.ts';
+import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
 import { RespClient } from '../../processes/resp-client.ts';
 import { StartPlace } from '../../processes/start-process.ts';
@@ -17,9 +17,9 @@ const isThorough = process.env.SMALTI_THOROUGH !== undefined;
 const pictures = process.env.SMALTI_PICTURES;
 
 /** Presses a node's button, and confirms the action. */
-async function strike(hand: PageHand, deed: string, id: string): Promise<void> {
-  await hand.press(`${deed} ${id}`);
-  await hand.answer(`${deed} ${id}`);
+async function strike(hand: DashboardDriver, action: string, id: string): Promise<void> {
+  await hand.press(`${action} ${id}`);
+  await hand.answer(`${action} ${id}`);
 }
 
 async function write(address: string, bytes: number): Promise<void> {
@@ -50,7 +50,7 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
     await place.ready(start);
     const token = readFileSync(join(place.data, 'admin.token'), 'utf8').trim();
     const page = await browser.page(`http://${place.http(1)}/#token=${token}`);
-    const hand = new PageHand(page);
+    const hand = new DashboardDriver(page);
     await hand.says('All 3 nodes are healthy');
     expect(page.url()).not.toContain(token);
     const leader = await textOf(page.locator('[data-condition="leader"] h3'));
@@ -79,7 +79,7 @@ describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
 });
 
 /** Appends a line to two values in turn, and expects every other byte to stay. */
-async function editValues(hand: PageHand, address: string): Promise<void> {
+async function editValues(hand: DashboardDriver, address: string): Promise<void> {
   const { page } = hand;
   const values = [
     ['windows', 'a\r\nb', '\r\n!'],
@@ -100,7 +100,7 @@ async function editValues(hand: PageHand, address: string): Promise<void> {
   await page.getByRole('link', { name: 'Cluster' }).click();
 }
 
-async function underLoad(hand: PageHand): Promise<void> {
+async function underLoad(hand: DashboardDriver): Promise<void> {
   const { page } = hand;
   // Take the checkpoint while the state is small.
   await hand.press('Take a checkpoint');
@@ -122,7 +122,7 @@ async function underLoad(hand: PageHand): Promise<void> {
 }
 
 async function everythingElse(
-  hand: PageHand,
+  hand: DashboardDriver,
   browser: TestBrowser,
   place: StartPlace,
   token: string,
@@ -156,7 +156,7 @@ async function everythingElse(
     hasTouch: true,
   } as const;
   const phone = await browser.page(`http://${place.http(3)}/#token=${token}`, small);
-  await new PageHand(phone).says('All 3 nodes are healthy');
+  await new DashboardDriver(phone).says('All 3 nodes are healthy');
   expect(await barriersIn(phone)).toEqual([]);
   expect(await phone.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390);
   await forPictures(phone, 15_000);

@@ -39,8 +39,8 @@ it('H5: a node that lost its disk comes back as another, catches up, and is coun
   await using alone = new Prober(leader, 'with one voter', 'must not be');
   await using uncounted = new Prober(wiped, 'with one voter', 'must not be');
   await until('the only voter has given up leading', async () => (await leader.status()).role !== 'leader');
-  const told = alone.writes.length + uncounted.writes.length;
-  await until('both were asked again', () => alone.writes.length + uncounted.writes.length > told + 4);
+  const reported = alone.writes.length + uncounted.writes.length;
+  await until('both were asked again', () => alone.writes.length + uncounted.writes.length > reported + 4);
   await alone.stop();
   await uncounted.stop();
   const answers = [...alone.writes, ...alone.reads, ...uncounted.writes, ...uncounted.reads];

@@ -83,10 +83,10 @@ describe('H35: a data directory that is not this node’s', () => {
       (await second.status()).refusals.find(({ code }) => code === 'WRONG_CLUSTER'),
     );
     expect(refused.detail).toMatch(/n1/);
-    const told = await until('the stranger knows', async () =>
+    const reported = await until('the stranger knows', async () =>
       (await first.status()).refusals.find(({ code }) => code === 'WRONG_CLUSTER'),
     );
-    expect(told.detail).toContain((await second.status()).cluster?.slice(0, 8) ?? 'a cluster');
+    expect(reported.detail).toContain((await second.status()).cluster?.slice(0, 8) ?? 'a cluster');
     await until('their logs tell it, too', () =>
       [first, second].every(({ said }) => said.includes('WRONG_CLUSTER')),
     );

@@ -1,12 +1,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { Cluster, PATIENT } from '../../processes/cluster.ts';
+import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
 it('a node with another key is refused, is told why, and disturbs nothing', { timeout: 60_000 }, async () => {
-  await using cluster = await Cluster.start({ timing: PATIENT });
+  await using cluster = await Cluster.start({ timing: SLOW_ELECTIONS });
   await using load = new Load(cluster.nodes, 2);
   const leader = await cluster.leader();
   const [member, place] = cluster.others(leader);

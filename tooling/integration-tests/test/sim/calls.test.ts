@@ -181,13 +181,13 @@ describe('what can be waited for', () => {
     void outcomeOf(leader.group.execute(50));
     expect(await sim.complete(changed)).not.toBe(leader.id);
     await sim.complete(offline);
-    const heir = await sim.complete(follower.group.when.leaderElected());
-    await sim.complete(other.group.when.leaderIs(heir));
-    await sim.complete(cluster.member(heir).group.execute(7));
+    const successor = await sim.complete(follower.group.when.leaderElected());
+    await sim.complete(other.group.when.leaderIs(successor));
+    await sim.complete(cluster.member(successor).group.execute(7));
     cluster.heal();
     const back = await sim.complete(reverted);
     expect(back.index).toBe(second.at.index);
-    await sim.complete(leader.group.when.leaderIs(heir));
+    await sim.complete(leader.group.when.leaderIs(successor));
     await sim.complete(leader.group.when.online());
     const never = await outcomeOf(sim.complete(leader.group.when.reaches('log', 9999, { timeoutMs: 100 })));
     expect(never.error?.code).toBe('TIMEOUT');

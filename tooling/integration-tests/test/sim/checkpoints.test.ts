@@ -89,8 +89,8 @@ describe('checkpoints of a group', () => {
       trouble: expect.stringContaining('diverged from the majority'),
       checkpoints: { diverged: expect.stringContaining('diverged from the majority') },
     });
-    const told = events.filter((event) => event.type === 'checkpoint');
-    expect(told).toMatchObject([{ stage: 'agreed' }, { stage: 'diverged', root: taken?.root }]);
+    const reported = events.filter((event) => event.type === 'checkpoint');
+    expect(reported).toMatchObject([{ stage: 'agreed' }, { stage: 'diverged', root: taken?.root }]);
     expect((await cluster.untilLeader()).id).not.toBe(odd.id);
     // The node continues as a replica, so the group still commits with one of the others down.
     const [one, other] = others as [TallyMember, TallyMember];
@@ -106,9 +106,9 @@ describe('checkpoints of a group', () => {
     cluster.isolate('n2');
     await cluster.sim.runFor(5_000);
     const waiting = group.checkpoints.take();
-    const told = expect(waiting).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
+    const reported = expect(waiting).rejects.toMatchObject({ code: 'GROUP_CLOSED' });
     await cluster.sim.complete(group.close());
-    await told;
+    await reported;
     const error = await new Promise((resolve) => {
       cluster.store('n2').put(new Map(), resolve);
       cluster.sim.runSync(cluster.sim.now + 100);

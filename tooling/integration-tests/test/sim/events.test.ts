@@ -37,8 +37,8 @@ describe('the events of a group', () => {
     cluster.heal();
     await sim.complete(leader.group.when.online());
     await sim.runFor(10);
-    const heir = leader.group.status().leader;
-    expect(seen.findLast(({ type }) => type === 'leader')).toMatchObject({ leader: heir });
+    const successor = leader.group.status().leader;
+    expect(seen.findLast(({ type }) => type === 'leader')).toMatchObject({ leader: successor });
     expect(seen.findLast(({ type }) => type === 'online')).toMatchObject({ online: true });
     const times = seen.map(({ time }) => time);
     expect(times).toEqual([...times].sort((a, b) => a - b));
@@ -59,8 +59,8 @@ describe('the events of a group', () => {
     await sim.runUntil(() => types(seen).includes('bonded'), 20_000);
     const { incarnation } = follower.group.status();
     const peer = { peer: follower.id, incarnation };
-    const told = seen.filter(({ type }) => type === 'unbonded' || type === 'bonded');
-    expect(told).toMatchObject([
+    const reported = seen.filter(({ type }) => type === 'unbonded' || type === 'bonded');
+    expect(reported).toMatchObject([
       { type: 'unbonded', ...peer, code: expect.any(String) },
       { type: 'bonded', ...peer },
     ]);
@@ -100,13 +100,13 @@ describe('the events of a group', () => {
   });
 
   it('tell that the machine has failed, and last of all that the node stops', async () => {
-    class Brittle extends CounterMachine {
+    class FailingMachine extends CounterMachine {
       override apply(command: number, context: Parameters<CounterMachine['apply']>[1]): number {
         if (command === 666) throw new Error('cannot go on');
         return super.apply(command, context);
       }
     }
-    const cluster = await new CounterCluster({ machine: () => new Brittle() }).ready();
+    const cluster = await new CounterCluster({ machine: () => new FailingMachine() }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
     const { seen, over } = listen(leader.group.events());

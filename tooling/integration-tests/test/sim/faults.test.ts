@@ -3,7 +3,7 @@ import { CounterMachine } from '../../src/counter.ts';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
 /** A machine that fails at 666. */
-class Brittle extends CounterMachine {
+class FailingMachine extends CounterMachine {
   broken = false;
 
   override apply(command: number, context: Parameters<CounterMachine['apply']>[1]): number {
@@ -102,10 +102,10 @@ describe('the disk of the leader', () => {
 
 describe('a machine that fails', () => {
   it('stops applying on its node alone: leadership moves, calls are told, and it goes on voting', async () => {
-    const cluster = await new CounterCluster({ machine: () => new Brittle() }).ready();
+    const cluster = await new CounterCluster({ machine: () => new FailingMachine() }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
-    (leader.machine as Brittle).broken = true;
+    (leader.machine as FailingMachine).broken = true;
     const { last } = leader.group.status().log;
     const waits = [
       outcomeOf<unknown>(leader.group.at(last + 5, () => {})),
@@ -141,7 +141,7 @@ describe('a machine that fails', () => {
   it('H47: fails on every node: there still is a leader that commits, and what comes after is applied once it is mended', async () => {
     let broken = true;
     const cluster = await new CounterCluster({
-      machine: () => Object.assign(new Brittle(), { broken }),
+      machine: () => Object.assign(new FailingMachine(), { broken }),
     }).ready();
     const { sim } = cluster;
     const first = await cluster.untilLeader();

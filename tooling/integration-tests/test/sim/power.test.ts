@@ -24,11 +24,11 @@ describe('on write-ahead logs', () => {
         before = clients.acknowledged.size;
         // Crash in the middle of disk activity. Each unsynced sector survives or is lost at random.
         for (const id of cluster.ids) cluster.crash(id);
-        const told = new Map(clients.acknowledged);
+        const reported = new Map(clients.acknowledged);
         for (const id of cluster.ids) await cluster.boot(id, { bootstrap: id === 'n1' });
         await cluster.untilLeader();
         for (const { group } of cluster.running) await sim.complete(group.query(undefined, 'strong'));
-        expect(clients.check(told), cluster.show()).toEqual([]);
+        expect(clients.check(reported), cluster.show()).toEqual([]);
       }
       clients.stop();
       await sim.complete(over);

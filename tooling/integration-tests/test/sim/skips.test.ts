@@ -30,16 +30,16 @@ describe('a command that no replica can apply', () => {
     const { leader, at, error } = await poisoned(cluster);
     const { sim } = cluster;
     expect(error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
-    const told: unknown[] = [];
+    const reported: unknown[] = [];
     const events = leader.group.events();
     void (async () => {
-      for await (const event of events) if (event.type === 'skip') told.push(event);
+      for await (const event of events) if (event.type === 'skip') reported.push(event);
     })().catch(() => {});
     const skipped = await sim.complete(leader.group.skip(at, { reason: REASON }));
     expect(skipped).toMatchObject({ entry: { index: at }, by: leader.id, reason: REASON });
     expect(skipped.at.index).toBeGreaterThan(at);
     await sim.runFor(1_000);
-    expect(told).toEqual([expect.objectContaining({ ...skipped })]);
+    expect(reported).toEqual([expect.objectContaining({ ...skipped })]);
     for (const { group } of cluster.running) {
       const { skipped: all, trouble, machineFailure } = group.status();
       expect(all).toEqual([skipped]);
@@ -255,8 +255,8 @@ describe('a skip is refused', () => {
     await cluster.again('n3');
     await cluster.untilLeader();
     await cluster.converge();
-    const told = await sim.complete(cluster.member('n3').group.execute(POISON, { timeoutMs: 30_000 }));
-    expect(told.result).toBe(1);
+    const reported = await sim.complete(cluster.member('n3').group.execute(POISON, { timeoutMs: 30_000 }));
+    expect(reported.result).toBe(1);
     cluster.kill('n3');
     const at = await cluster.untilFailed(['n1', 'n2']);
     const leader = await cluster.untilLeader();

@@ -32,7 +32,7 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
 
 const HOUR_MS = 3_600_000;
 /** The time until a leader whose clock has jumped learns the other clocks, in milliseconds. */
-const HEARD_MS = 1_000;
+const PROPAGATION_MS = 1_000;
 
 type LeaseMember = Member<Lease, string, boolean, LeaseMachine>;
 
@@ -48,7 +48,7 @@ function groupTime({ group }: LeaseMember): number {
 /** Makes all clocks jump, as after machines have slept, and waits until the leader knows. */
 async function jumpAll(cluster: LeaseCluster, ms: number): Promise<void> {
   for (const member of cluster.running) jump(member, ms);
-  await cluster.sim.runFor(HEARD_MS);
+  await cluster.sim.runFor(PROPAGATION_MS);
 }
 
 describe('group time', () => {
@@ -118,8 +118,8 @@ describe('group time', () => {
     await cluster.take(leader, 'b', HOUR_MS);
     cluster.crash(leader.id);
     for (const member of cluster.running) jump(member, 2 * HOUR_MS);
-    const heir = await cluster.untilLeader();
-    expect(await cluster.holds(heir, 'b')).toBe(false);
+    const successor = await cluster.untilLeader();
+    expect(await cluster.holds(successor, 'b')).toBe(false);
   });
 
   it('H18: follows clocks that are set one after the other while nothing happens', async () => {
@@ -145,17 +145,17 @@ describe('group time', () => {
     expect(await cluster.holds(leader, 'a')).toBe(false);
     await cluster.take(leader, 'b', 10_000);
     cluster.crash(leader.id);
-    const heir = await cluster.untilLeader();
-    expect(await cluster.holds(heir, 'a')).toBe(false);
-    expect(await cluster.holds(heir, 'b')).toBe(true);
-    await cluster.take(heir, 'c', 1);
+    const successor = await cluster.untilLeader();
+    expect(await cluster.holds(successor, 'a')).toBe(false);
+    expect(await cluster.holds(successor, 'b')).toBe(true);
+    await cluster.take(successor, 'c', 1);
     // No clock has reached group time yet, but group time keeps advancing.
     await cluster.sim.runFor(10_100);
-    expect(await cluster.holds(heir, 'b')).toBe(false);
+    expect(await cluster.holds(successor, 'b')).toBe(false);
     await cluster.boot(leader.id);
     await cluster.converge();
     cluster.expectEqual();
-    const { history } = heir.machine;
+    const { history } = successor.machine;
     for (const [i, { time }] of history.entries())
       expect(time).toBeGreaterThanOrEqual(history[i - 1]?.time ?? 0);
   });
@@ -265,10 +265,10 @@ describe('ticks', () => {
     cluster.isolate(leader.id);
     jump(leader, 150_000);
     const lost = leader.group.query('a', 'strong');
-    const heir = await cluster.sim.complete(
+    const successor = await cluster.sim.complete(
       cluster.others(leader)[0]?.group.when.leaderChanged() ?? Promise.reject(new Error('nobody')),
     );
-    expect(heir).not.toBe(leader.id);
+    expect(successor).not.toBe(leader.id);
     await cluster.untilLeader();
     cluster.heal();
     // By the new leader's clock the lease is valid. The old leader's clock was wrong, and its tick had no effect.
@@ -306,9 +306,9 @@ describe('ticks', () => {
       expect(
         await cluster.sim.runUntil(() => cluster.leader !== null && cluster.leader !== leader, 20_000),
       ).toBe(true);
-      const heir = await cluster.untilLeader();
+      const successor = await cluster.untilLeader();
       await cluster.sim.runFor(2_000);
-      expect(await cluster.holds(heir, 'a')).toBe(false);
+      expect(await cluster.holds(successor, 'a')).toBe(false);
       expect(leader.faults).toEqual([]);
     },
   );

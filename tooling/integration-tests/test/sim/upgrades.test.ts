@@ -4,12 +4,12 @@ import { SimCluster } from '../../src/sim-cluster.ts';
 import { UpgradeCluster, upgradeRun } from '../../src/upgrade-cluster.ts';
 
 async function say(cluster: UpgradeCluster, word: string, times: number): Promise<number[]> {
-  const said: number[] = [];
+  const output: number[] = [];
   for (let i = 0; i < times; i++) {
     const { group } = cluster.running[i % cluster.running.length] ?? cluster.member('n1');
-    said.push((await cluster.sim.complete(group.execute(word))).result);
+    output.push((await cluster.sim.complete(group.execute(word))).result);
   }
-  return said;
+  return output;
 }
 
 describe('a machine that is upgraded in place', () => {

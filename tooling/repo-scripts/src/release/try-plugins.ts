@@ -28,11 +28,11 @@ export async function tryPlugins(machine: Machine, env: NodeJS.ProcessEnv, versi
 /** Returns the number of cases in the plugin's suite. */
 async function tryPlugin(machine: Machine, env: NodeJS.ProcessEnv, folder: string): Promise<string> {
   await machine.run('npm', ['install', '--silent'], env, folder);
-  const said = await machine.run('npm', ['test'], env, folder);
+  const output = await machine.run('npm', ['test'], env, folder);
   await machine.run('npm', ['run', 'build'], env, folder);
-  const passed = /^\S* ?pass (\d+)$/m.exec(said)?.[1];
+  const passed = /^\S* ?pass (\d+)$/m.exec(output)?.[1];
   if (passed === undefined || passed === '0')
-    throw new Error(`no case ran in ${folder}:\n${said.slice(-4_000)}`);
+    throw new Error(`no case ran in ${folder}:\n${output.slice(-4_000)}`);
   return passed;
 }
 

@@ -30,12 +30,14 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
     writeFileSync(join(cwd, 'main.mjs'), thatStays(here));
     return start(cwd, { ...env, SMALTI_KEY: 'k'.repeat(32) });
   });
-  const said = await Promise.all(processes.map(({ answer }) => answer));
+  const output = await Promise.all(processes.map(({ answer }) => answer));
   // No process exits before all have read the value, because reads need two of the three.
   for (const { child } of processes) child.stdin?.end();
   const codes = await Promise.all(processes.map(({ exited }) => exited));
-  if (said.some((each) => each !== '{"name":"Ada"}') || codes.some((code) => code !== 0))
-    throw new Error(`the program of the README ended with ${codes.join(', ')}, and said: ${said.join('\n')}`);
+  if (output.some((each) => each !== '{"name":"Ada"}') || codes.some((code) => code !== 0))
+    throw new Error(
+      `the program of the README ended with ${codes.join(', ')}, and said: ${output.join('\n')}`,
+    );
 }
 
 /** Changes the program to print its final result and wait for a signal before it closes. */
@@ -56,17 +58,17 @@ interface Started {
 function start(cwd: string, env: NodeJS.ProcessEnv): Started {
   const child = spawn('node', ['main.mjs'], { cwd, env, timeout: LIMIT_MS });
   const exited = once(child, 'close').then(([code]) => code as number | null);
-  let said = '';
+  let output = '';
   const line = new Promise<string>((resolve) => {
     const add = (text: string): void => {
-      said += text;
-      const seen = /^seen (.*)\n/m.exec(said)?.[1];
+      output += text;
+      const seen = /^seen (.*)\n/m.exec(output)?.[1];
       if (seen !== undefined) resolve(seen);
     };
     child.stdout.setEncoding('utf8').on('data', add);
     child.stderr.setEncoding('utf8').on('data', add);
   });
-  return { child, answer: Promise.race([line, exited.then(() => said)]), exited };
+  return { child, answer: Promise.race([line, exited.then(() => output)]), exited };
 }
 
 async function freePort(): Promise<number> {

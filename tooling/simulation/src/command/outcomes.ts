@@ -5,7 +5,7 @@ import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 
 /** Plans dispatched per thread ahead of the next one to report. Some plans take ten times as long as others. */
-const AHEAD = 8;
+const MAX_SEEDS_AHEAD = 8;
 
 /** The outcome of a plan and the branches it covered. */
 export interface Ran {
@@ -32,7 +32,7 @@ export async function* outcomesOf(
   try {
     for (const plan of plans) {
       ahead.push(threads.run(plan));
-      if (ahead.length < AHEAD * jobs) continue;
+      if (ahead.length < MAX_SEEDS_AHEAD * jobs) continue;
       yield (await ahead.shift()) as Ran;
     }
     for (const ran of ahead) yield await ran;

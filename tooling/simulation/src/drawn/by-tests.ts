@@ -36,7 +36,7 @@ export interface CaughtByTest {
 }
 
 /** Time limits for tests. Test files that take longer are skipped. */
-interface Patience {
+interface TimeLimits {
   readonly eachMs: number;
   /** The total for all files. Files that execute the mutated code most often run first. */
   readonly allMs: number;
@@ -103,10 +103,10 @@ class Tests {
     this.#cache = new Cache(`tests-${folder.replaceAll('/', '-')}`);
   }
 
-  async find(change: Planted, patience: Patience): Promise<CaughtByTest | null> {
+  async find(change: Planted, timeLimits: TimeLimits): Promise<CaughtByTest | null> {
     this.#known ??= await this.#record();
     const sources = Object.fromEntries(mutated(change));
-    const records = this.#that(change, patience);
+    const records = this.#that(change, timeLimits);
     const [alone, together] = [
       records.filter(replacesModules),
       records.filter((each) => !replacesModules(each)),
@@ -144,7 +144,7 @@ class Tests {
     this.#runner.end();
   }
 
-  #that(change: Change, { eachMs, allMs }: Patience): readonly TestRecord[] {
+  #that(change: Change, { eachMs, allMs }: TimeLimits): readonly TestRecord[] {
     const source = readFileSync(join(ROOT, change.file), 'utf8');
     const place = placeOf(counted(change.file, source).places, changedIn(source, change));
     const hash = hashOf(change.file);

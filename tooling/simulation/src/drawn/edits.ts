@@ -54,7 +54,7 @@ function calls({ expression }: ExpressionStatement): boolean {
 }
 
 /** Returns true for a call that only writes a log message. */
-function isForPeople(expression: Expression): boolean {
+function isMessageText(expression: Expression): boolean {
   if (expression.type !== 'CallExpression') return false;
   const { callee } = expression;
   if (callee.type === 'Identifier') return callee.name === 'note';
@@ -158,7 +158,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
       const { expression } = node;
       const isNothing =
         expression.type === 'Literal' ||
-        isForPeople(expression) ||
+        isMessageText(expression) ||
         (expression.type === 'UnaryExpression' && expression.operator === 'void') ||
         (expression.type === 'CallExpression' && expression.callee.type === 'Super');
       if (isNothing) beQuiet(node);

@@ -16,7 +16,7 @@ let replaced: TestRequest['sources'] = {};
 /** Called before each test file is loaded. */
 let onBegin = (_test: string): void => {};
 
-class AsAsked {
+class RequestedOrder {
   readonly shard = (files: TestSpecification[]) => files;
   readonly sort = (files: TestSpecification[]) => files;
 }
@@ -33,7 +33,7 @@ const vitest = await createVitest(
     maxWorkers: 1,
     isolate: false,
     bail: 1,
-    sequence: { sequencer: AsAsked },
+    sequence: { sequencer: RequestedOrder },
     globals: true,
     reporters: [{ onTestModuleQueued: ({ moduleId }) => onBegin(relative(ROOT, moduleId)) }],
     // That cache is keyed by the file's contents on disk.

@@ -112,7 +112,7 @@ export const FAULTS: readonly Fault[] = [
 ];
 
 /** Long-lasting faults, which get their own runs: see `plan.ts`. */
-export const LASTING: readonly Fault[] = [slowMajority, slowLink];
+export const LONG_FAULTS: readonly Fault[] = [slowMajority, slowLink];
 
 /** Staged faults: sequences of events that rarely occur by chance. See `plan.ts`. */
 export const STAGED: readonly Fault[] = [
@@ -132,7 +132,7 @@ export const STAGED: readonly Fault[] = [
 ];
 
 /** Faults that need otherwise undamaged disks, and so rarely apply alongside the others: see `plan.ts`. */
-export const SOLITARY: readonly Fault[] = [
+export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   bitRot,
   olderDirectory,
   damagedState,
@@ -156,7 +156,7 @@ export const OF_PLUGINS: readonly Fault[] = [unrulyWay, wrongWays];
 export function faultOf(name: string): Fault {
   const fault = [
     ...FAULTS,
-    ...LASTING,
+    ...LONG_FAULTS,
     ...STAGED,
     ...OF_UPGRADES,
     ...OF_BUGS,

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
 /** Each new leader is soon isolated for a while, so successive leaders leave work unfinished. */
 export const coups: Fault = {
@@ -34,7 +34,7 @@ export const coups: Fault = {
         term = newest;
         world.sim.schedule(Number(reignMs), 'coup', () => exile(leader));
       }
-      world.sim.schedule(LOOK_MS, 'look for a leader', look);
+      world.sim.schedule(POLL_INTERVAL_MS, 'look for a leader', look);
     };
     const { leader } = world;
     if (leader !== null) exile(leader.id);

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** The probability that a connection is dropped between two checks. */
 const GIVEN_UP = 1 / 12;
 /** One in this many slow links is slow in both directions, so requests queue up too. */
@@ -44,7 +44,7 @@ export const crowdedLines: Fault = {
         const other = world.random.pick(world.ids);
         if (other !== id && world.random.chance(GIVEN_UP)) network.reset(other, id);
       }
-      world.sim.schedule(LOOK_MS, 'who catches up', look);
+      world.sim.schedule(POLL_INTERVAL_MS, 'who catches up', look);
     };
     crowd(String(target));
     look();

@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { bitsOfPart, rot } from './rotten-part.ts';
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /**
  * Corrupts a stopped node's starting checkpoint after its log was compacted. The node must participate without a state and
@@ -21,7 +21,7 @@ export const damagedState: Fault = {
     const look = (): void => {
       if (over) return;
       if (!damage(world, member, Number(particulars.bit)))
-        world.sim.schedule(LOOK_MS, 'look for a state', look);
+        world.sim.schedule(POLL_INTERVAL_MS, 'look for a state', look);
     };
     look();
     return () => {

@@ -1,11 +1,11 @@
 import type { DiskOperationKind, SimRandom } from '@smalti/simulator';
-import { drawTarget, type Fault, nothing, type Particulars, targetOf } from './fault.ts';
+import { drawTarget, type Fault, type FaultParams, nothing, targetOf } from './fault.ts';
 
 function failing(name: string, kinds: readonly DiskOperationKind[], most: number): Fault {
   return {
     name,
     weight: 0.7,
-    draw: (random: SimRandom, nodes: readonly string[]): Particulars => ({
+    draw: (random: SimRandom, nodes: readonly string[]): FaultParams => ({
       target: drawTarget(random, nodes),
       kind: random.pick(kinds),
       after: random.below(most),

@@ -3,7 +3,7 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
 /** The parameters of one occurrence of a fault, sampled with the plan. They are plain values, so that a plan can be printed. */
-export type Particulars = Readonly<Record<string, string | number | boolean | readonly string[]>>;
+export type FaultParams = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 /** A kind of fault that the simulator can inject. */
 export interface Fault {
@@ -14,14 +14,14 @@ export interface Fault {
   /** The range of the fault's duration in milliseconds. By default there is nothing to undo. */
   readonly lasts?: readonly [min: number, max: number];
   /** @param nodes the cluster's nodes. The name `leader` is valid too, and means the leader at injection time. */
-  draw(random: SimRandom, nodes: readonly string[]): Particulars;
+  draw(random: SimRandom, nodes: readonly string[]): FaultParams;
   /**
    * Injects the fault.
    *
    * @returns a function that undoes it, called at the latest when the cluster heals; null if the fault does not apply
    * now.
    */
-  strike(world: World, particulars: Particulars): (() => void) | null;
+  strike(world: World, particulars: FaultParams): (() => void) | null;
 }
 
 /** Picks a random node, with a bias towards the leader. */
@@ -30,7 +30,7 @@ export function drawTarget(random: SimRandom, nodes: readonly string[]): string 
 }
 
 /** Resolves the target to a member, or to a substitute if that member has not been started yet. */
-export function targetOf(world: World, { target }: Particulars): Member {
+export function targetOf(world: World, { target }: FaultParams): Member {
   if (target === 'leader') return world.leader ?? world.member('n1');
   const member = world.member(String(target));
   const { nodes } = world.settings;

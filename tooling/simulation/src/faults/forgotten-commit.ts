@@ -1,12 +1,12 @@
 import type { SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
-import { nothing, type Particulars } from './fault.ts';
+import { type FaultParams, nothing } from './fault.ts';
 
-const LOOK_MS = 0.5;
-const PATIENCE_MS = 1_500;
+const POLL_INTERVAL_MS = 0.5;
+const WAIT_TIMEOUT_MS = 1_500;
 
-export function drawForgetting(random: SimRandom, nodes: readonly string[]): Particulars {
+export function drawForgetting(random: SimRandom, nodes: readonly string[]): FaultParams {
   return { order: random.shuffle(nodes), forMs: Math.round(random.between(1_000, 4_000)) };
 }
 
@@ -14,14 +14,14 @@ export function drawForgetting(random: SimRandom, nodes: readonly string[]): Par
  * Picks the voter that will lose an entry: the first in the given order. Null unless all voters are up and its disk may
  * be lost.
  */
-export function forgetterOf(world: World, particulars: Particulars): Member | null {
+export function forgetterOf(world: World, particulars: FaultParams): Member | null {
   const { voters } = world;
   const [first] = followersOf(world, particulars);
   const isAble = voters.length > 2 && voters.every((id) => world.member(id).live !== null);
   return first !== undefined && isAble && world.budget.spend(first) ? world.member(first) : null;
 }
 
-function followersOf({ leader, voters }: World, { order }: Particulars): readonly string[] {
+function followersOf({ leader, voters }: World, { order }: FaultParams): readonly string[] {
   if (leader === null) return [];
   return (order as readonly string[]).filter((id) => id !== leader.id && voters.includes(id));
 }
@@ -37,7 +37,7 @@ function followersOf({ leader, voters }: World, { order }: Particulars): readonl
 export function forgetCommit(
   world: World,
   voter: Member,
-  particulars: Particulars,
+  particulars: FaultParams,
   forget: () => void,
 ): () => void {
   const { sim, truth, voters } = world;
@@ -57,7 +57,7 @@ export function forgetCommit(
     const missed = Math.max(...behind.map((id) => truth.mirror(id).last));
     const holds = truth.mirror(voter.id).durableTerms.length - 1 > missed && truth.end > missed;
     if (!holds) {
-      if (sim.now - began < PATIENCE_MS) sim.schedule(LOOK_MS, 'look for a commit', look);
+      if (sim.now - began < WAIT_TIMEOUT_MS) sim.schedule(POLL_INTERVAL_MS, 'look for a commit', look);
       else end();
       return;
     }

@@ -3,7 +3,7 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** The timeout of an operator's request, and how much longer the request may still take effect, in milliseconds. */
 const TIMEOUT_MS = 2_000;
 const AFTERWARDS_MS = 4_000;
@@ -38,7 +38,7 @@ export const lateJoiner: Fault = {
     };
     const once = (isMember: boolean, act: () => void): void => {
       if (isNamed(world, member) === isMember) act();
-      else later(LOOK_MS, 'look who is a member', () => once(isMember, act));
+      else later(POLL_INTERVAL_MS, 'look who is a member', () => once(isMember, act));
     };
     const isAway = (): void => {
       if (restarts === true) startAgain(world, member);

@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /**
  * Replaces the machines one by one. Each node moves with its directory to a new address, as soon as the configuration has the
@@ -24,7 +24,7 @@ export const moving: Fault = {
         world.move(member);
         rested = now + Number(pauseMs);
       }
-      if (waiting.length > 0) world.sim.schedule(LOOK_MS, 'look who moves next', look);
+      if (waiting.length > 0) world.sim.schedule(POLL_INTERVAL_MS, 'look who moves next', look);
     };
     look();
     return () => {

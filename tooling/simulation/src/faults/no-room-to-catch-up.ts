@@ -1,6 +1,6 @@
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 /** The disk of a node that is catching up is full for a while, whether it is writing chunks, entries or the installed state. */
 export const noRoomToCatchUp: Fault = {
@@ -18,7 +18,7 @@ export const noRoomToCatchUp: Fault = {
       if (over) return;
       const member = world.members.find(({ live }) => live?.status().sync?.session != null);
       if (member === undefined) {
-        world.sim.schedule(LOOK_MS, 'look who catches up', look);
+        world.sim.schedule(POLL_INTERVAL_MS, 'look who catches up', look);
         return;
       }
       const { disk } = member.sim;

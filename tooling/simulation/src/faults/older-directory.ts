@@ -3,8 +3,8 @@ import type { World } from '../world/world.ts';
 import { type Fault, nothing } from './fault.ts';
 import { drawForgetting, forgetCommit, forgetterOf } from './forgotten-commit.ts';
 
-const LOOK_MS = 100;
-const PATIENCE_MS = 10_000;
+const POLL_INTERVAL_MS = 100;
+const WAIT_TIMEOUT_MS = 10_000;
 /** After this long connected to all other voters, they have persisted the generation of the node's directory. */
 const KNOWN_MS = 1_500;
 
@@ -55,7 +55,7 @@ function whenKnown(world: World, member: Member, known: () => void): void {
     if (!isKnown || process !== member.sim.process) since = sim.now;
     process = member.sim.process;
     if (sim.now - since >= KNOWN_MS) known();
-    else if (sim.now - began < PATIENCE_MS) sim.schedule(LOOK_MS, 'look who knows a node', look);
+    else if (sim.now - began < WAIT_TIMEOUT_MS) sim.schedule(POLL_INTERVAL_MS, 'look who knows a node', look);
   };
   look();
 }

@@ -29,8 +29,8 @@ export const refusedWrite: Fault = {
     const end = disk.onOperation((operation, stage) => {
       // A segment's header is written first; then the second file names the segment.
       const isHead = operation.offset === 0;
-      const isMeant = isHead === (what !== 'entries') && SEGMENT.test(operation.path);
-      if (stage !== 'submitted' || operation.kind !== 'write' || !isMeant || member.live === null) return;
+      const isTarget = isHead === (what !== 'entries') && SEGMENT.test(operation.path);
+      if (stage !== 'submitted' || operation.kind !== 'write' || !isTarget || member.live === null) return;
       end();
       world.tell(`${member.id} is refused room that it has, by a ${kind}: ${what}`);
       const path = what === 'name' ? operation.path.replace(SEGMENT, SECOND_FILE) : operation.path;

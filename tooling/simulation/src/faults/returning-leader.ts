@@ -1,15 +1,15 @@
 import type { SimProcess } from '@smalti/simulator';
-import type { LeaderNews } from '../observe/truth.ts';
+import type { LeaderContact } from '../observe/truth.ts';
 import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
-const LOOK_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** Shorter than any message delay. */
 const AT_ONCE_MS = 0.05;
 /** Other faults also cut and heal links, so the partition is reapplied at this interval. */
 const SPLIT_MS = 100;
 /** After this long without progress, the scenario waits for another opportunity. */
-const PATIENCE_MS = 5_000;
+const STALL_TIMEOUT_MS = 5_000;
 
 /**
  * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites that entry
@@ -24,7 +24,7 @@ export const returningLeader: Fault = {
     // Two instances of this scenario would interfere with each other.
     if (plotted.has(world)) return null;
     plotted.add(world);
-    const plot = new Plot(world);
+    const plot = new Scenario(world);
     return () => {
       plot.end();
       plotted.delete(world);
@@ -37,9 +37,9 @@ const plotted = new WeakSet<World>();
 /** Returns whether two nodes can still reach each other. */
 type Lines = (a: string, b: string) => boolean;
 
-class Plot {
+class Scenario {
   readonly #world: World;
-  readonly #listener = (news: LeaderNews): void => this.#hear(news);
+  readonly #listener = (news: LeaderContact): void => this.#hear(news);
   /** The leader that will return, and the joint configuration that it has left. */
   #first: { readonly id: string; readonly joint: number } | null = null;
   #successor: { readonly id: string; readonly term: number } | null = null;
@@ -65,7 +65,7 @@ class Plot {
     this.#forget();
   }
 
-  #hear({ node, term, change }: LeaderNews): void {
+  #hear({ node, term, change }: LeaderContact): void {
     const { truth, sim } = this.#world;
     if (this.#first === null) {
       if (change === null || change.configuration.outgoing.length > 0) return;
@@ -118,10 +118,10 @@ class Plot {
         const gone = this.#successor?.id;
         this.#split((a, b) => (a === id || b === id) && a !== gone && b !== gone);
       }
-      if (sim.now > this.#since + PATIENCE_MS) this.#forget();
+      if (sim.now > this.#since + STALL_TIMEOUT_MS) this.#forget();
       else if (this.#lines !== null && sim.now > this.#splitAt + SPLIT_MS) this.#split(this.#lines);
     }
-    sim.schedule(LOOK_MS, 'look who leads', () => this.#look());
+    sim.schedule(POLL_INTERVAL_MS, 'look who leads', () => this.#look());
   }
 
   #forget(): void {

@@ -5,7 +5,7 @@ import type { Fault } from './fault.ts';
 import { bitsOfPack, bitsOfPart, rot } from './rotten-part.ts';
 
 /** Faults that can hit a fetched checkpoint just before it is installed. */
-const TROUBLES = {
+const INSTALL_FAULTS = {
   /** The root, or the chunks below it, must be fetched again. */
   'its root rots': (member: Member, _: World, root: PartName) => {
     rot(member, bitsOfPart(member.sim.disk, root, 1));
@@ -31,20 +31,20 @@ export const troubleAtInstall: Fault = {
   name: 'trouble at an install',
   lasts: [4_000, 12_000],
   draw: (random) => ({
-    what: random.pick(Object.keys(TROUBLES)),
+    what: random.pick(Object.keys(INSTALL_FAULTS)),
     times: 1 + random.below(4),
   }),
   strike: (world, { what, times }) => {
     let left = Number(times);
-    const befall = (member: Member, root: PartName): void => {
+    const inject = (member: Member, root: PartName): void => {
       if (left === 0 || !world.budget.rot(member.id)) return;
       left -= 1;
       world.tell(`${member.id} is about to install a checkpoint: ${what}`);
-      TROUBLES[what as keyof typeof TROUBLES](member, world, root);
+      INSTALL_FAULTS[what as keyof typeof TROUBLES](member, world, root);
     };
-    world.traps.fetchers.add(befall);
+    world.traps.fetchers.add(inject);
     return () => {
-      world.traps.fetchers.delete(befall);
+      world.traps.fetchers.delete(inject);
     };
   },
 };

@@ -23,8 +23,9 @@ export const unreadableFile: Fault = {
     const path = paths[Math.floor(Number(where) * paths.length)];
     const { budget } = world;
     // Losing any other file puts all of a node's data in doubt.
-    const isBorne = path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
-    if (!isBorne) return null;
+    const isWithinBudget =
+      path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
+    if (!isWithinBudget) return null;
     disk.fail({ kind: 'read', path, after: Number(after), times: Number(times) });
     world.tell(`${path} of ${member.id} cannot be read`);
     member.excused = true;

@@ -24,9 +24,11 @@ export const agreedByAMajority: WatchMaker = (truth) => {
       const { key } = truth.mirror(node);
       if (key !== null) noted(anchor.index, root).add(key);
       if (!isAgreed) return;
-      const said = agreed.get(`${anchor.index} ${root}`) ?? [];
+      const output = agreed.get(`${anchor.index} ${root}`) ?? [];
       if (
-        !said.some(({ index, term }) => truth.committed[index] === term || truth.mayBeCommitted(index, term))
+        !output.some(
+          ({ index, term }) => truth.committed[index] === term || truth.mayBeCommitted(index, term),
+        )
       )
         truth.violate(
           name,

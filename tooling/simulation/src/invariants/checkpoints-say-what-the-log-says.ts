@@ -24,10 +24,10 @@ export const checkpointsSayWhatTheLogSays: WatchMaker = (truth) => {
       }
     },
     kept: (node, { anchor: { index, term }, root }) => {
-      const said = truth.checkpoints.headers.get(root);
+      const output = truth.checkpoints.headers.get(root);
       const is = known.get(entryName(index, term));
-      if (said === undefined || is === undefined) return;
-      const { time, machine } = said;
+      if (output === undefined || is === undefined) return;
+      const { time, machine } = output;
       if (time !== is.stamp)
         truth.violate(
           name,

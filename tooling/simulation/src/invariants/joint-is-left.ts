@@ -1,6 +1,6 @@
 import { type Configuration, memberId } from '@smalti/core';
 import { describe, isMajority } from '../observe/configurations.ts';
-import type { Sound, WatchMaker } from '../observe/watch.ts';
+import type { HealthySince, WatchMaker } from '../observe/watch.ts';
 
 /** The time allowed until the joint configuration commits, in milliseconds: many round trips. */
 const LIMIT_MS = 2_000;
@@ -47,7 +47,7 @@ export const jointIsLeft: WatchMaker = (truth) => {
     },
   };
 
-  function reaches(node: string, configuration: Configuration, sound: Sound): boolean {
+  function reaches(node: string, configuration: Configuration, sound: HealthySince): boolean {
     return isMajority(configuration, (key) => {
       const id = memberId(key);
       return truth.mirror(id).key === key && (id === node || sound.between(node, id) <= truth.now);

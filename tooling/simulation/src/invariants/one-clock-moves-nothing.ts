@@ -2,14 +2,14 @@ import { type Configuration, keyOf, type Member } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /** How long a leader may rely on a reported clock reading, since processes can pause and messages can be late. */
-const HEARD_MS = 15_000;
+const MAX_READING_AGE_MS = 15_000;
 /**
  * Entries are timestamped before they are written, and a slow disk delays them. Clock errors here are minutes, so this
  * slack is safe.
  */
 const WAITED_MS = 10_000;
 
-interface Told {
+interface ClockReport {
   readonly at: number;
   /** How far the wall clock is ahead of simulation time. */
   readonly ahead: number;
@@ -22,22 +22,22 @@ interface Told {
 export const oneClockMovesNothing: WatchMaker = (truth) => {
   const name = 'one clock moves nothing';
   /** The reported clock readings by incarnation, newest last. */
-  const told = new Map<string, Told[]>();
+  const reported = new Map<string, ClockReport[]>();
   /**
    * The furthest that group time has ever been ahead of simulation time. A node that saw it remembers it, whatever is
    * written later.
    */
   let most = Number.NEGATIVE_INFINITY;
   /** Returns the readings of an incarnation that are still valid. */
-  const toldBy = (key: string): Told[] => {
-    const all = told.get(key) ?? [];
-    told.set(key, all);
-    const oldest = truth.now - HEARD_MS;
+  const reportsOf = (key: string): ClockReport[] => {
+    const all = reported.get(key) ?? [];
+    reported.set(key, all);
+    const oldest = truth.now - MAX_READING_AGE_MS;
     while (all[0] !== undefined && all[0].at <= oldest) all.shift();
     return all;
   };
   const aheadOf = (key: string): number =>
-    toldBy(key).reduce((most, { ahead }) => Math.max(most, ahead), Number.NEGATIVE_INFINITY);
+    reportsOf(key).reduce((most, { ahead }) => Math.max(most, ahead), Number.NEGATIVE_INFINITY);
   /** Returns the offset reached by enough other voters to form a majority with the leader. */
   const reached = (members: readonly Member[], leader: string): number => {
     if (members.length === 0) return Number.POSITIVE_INFINITY;
@@ -55,7 +55,7 @@ export const oneClockMovesNothing: WatchMaker = (truth) => {
       if (!('clock' in body) || body.clock === undefined) return;
       const { key } = truth.mirror(from);
       if (key === null) return;
-      toldBy(key).push({ at: truth.now, ahead: body.clock - truth.now });
+      reportsOf(key).push({ at: truth.now, ahead: body.clock - truth.now });
     },
     wrote: (node, { entries = [] }) => {
       const mirror = truth.mirror(node);

@@ -67,8 +67,9 @@ export const statusIsTrue: WatchMaker = (truth) => {
       return `its log begins with ${log.first}, not ${mirror.base.index + 1}`;
     if (log.last !== mirror.last && !full.has(node)) return `its log ends at ${log.last}, not ${mirror.last}`;
     const members = membersOf(configuration).map(keyOf).sort().join();
-    const told = status.members.map(({ id, incarnation }) => `${id}@${incarnation}`).sort();
-    if (told.join() !== members && !full.has(node)) return `members are ${told.join()}, and not ${members}`;
+    const reported = status.members.map(({ id, incarnation }) => `${id}@${incarnation}`).sort();
+    if (reported.join() !== members && !full.has(node))
+      return `members are ${reported.join()}, and not ${members}`;
     if (status.voter !== votes(configuration, key) && !full.has(node))
       return `it is ${status.voter ? 'a' : 'no'} voter`;
     const newest = truth.programs.get(node);

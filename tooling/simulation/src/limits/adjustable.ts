@@ -23,17 +23,17 @@ export function adjustable(url: string, code: string): string {
   const limits = LIMITS[file];
   if (limits === undefined) return code;
   let changed = code;
-  const told: string[] = [];
+  const reported: string[] = [];
   for (const constant of constantsOf(limits)) {
     const pieces = changed.split(new RegExp(`^((?:export )?)const (?=${constant}\\b)`, 'm'));
     // This is a different source with the same name.
     if (pieces.length === 1) continue;
     changed = `${pieces[0]}${pieces[1]}let   ${pieces[2]}`;
     const set = `(value) => { ${constant} = value; }`;
-    told.push(`.set('${file}:${constant}', { original: ${constant}, set: ${set} })`);
+    reported.push(`.set('${file}:${constant}', { original: ${constant}, set: ${set} })`);
   }
-  if (told.length === 0) return code;
-  return `${changed}\n(globalThis.${REGISTRY} ??= new Map())${told.join('')};\n`;
+  if (reported.length === 0) return code;
+  return `${changed}\n(globalThis.${REGISTRY} ??= new Map())${reported.join('')};\n`;
 }
 
 /** Returns the catalogued limits that were not found in any source, because they were renamed or moved. */

@@ -17,10 +17,10 @@ export interface Hunted {
 const STUCK_MS = 900_000;
 
 /** Runs seeds against a planted bug in a child process. */
-export function hunt(mutant: Mutant, mostSeeds: number, first = 1): Promise<Hunted> {
+export function hunt(mutant: Mutant, maxSeeds: number, first = 1): Promise<Hunted> {
   return new Promise((resolve, reject) => {
     const script = join(import.meta.dirname, 'try-mutant.ts');
-    const child = spawn(process.execPath, [script, mutant.id, String(mostSeeds), String(first)], {
+    const child = spawn(process.execPath, [script, mutant.id, String(maxSeeds), String(first)], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let seeds = 0;
@@ -38,9 +38,9 @@ export function hunt(mutant: Mutant, mostSeeds: number, first = 1): Promise<Hunt
     watch();
     createInterface({ input: child.stdout }).on('line', (line) => {
       watch();
-      const said = JSON.parse(line) as { readonly seed: number; readonly violation: Violation | null };
-      seeds = said.seed - first + 1;
-      by = said.violation?.invariant ?? null;
+      const output = JSON.parse(line) as { readonly seed: number; readonly violation: Violation | null };
+      seeds = output.seed - first + 1;
+      by = output.violation?.invariant ?? null;
     });
     child.stderr.on('data', (data: Buffer) => {
       errors += data.toString();

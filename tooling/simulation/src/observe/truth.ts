@@ -13,7 +13,7 @@ import {
 import type { GroupStatus } from '@smalti/raft';
 import type { AppliedAt, KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { Trail } from '../world/kv-snapshot.ts';
-import type { Heard } from '../world/liar.ts';
+import type { ObservedMessage } from '../world/liar.ts';
 import { BOUNDS, type Bounds } from '../world/settings.ts';
 import { Checkpoints } from './checkpoints.ts';
 import { ClientSessions } from './client-sessions.ts';
@@ -23,7 +23,7 @@ import { type Asked, Leases, type LeaseTerms } from './leases.ts';
 import { marksIn } from './marks.ts';
 import { type LogNow, Mirror } from './mirror.ts';
 import { lastOf, type Place, Skips } from './skips.ts';
-import type { Rest, Sent, Sound, Told, WatchMaker } from './watch.ts';
+import type { ClientResponse, HealthySince, Sent, SettledNode, WatchMaker } from './watch.ts';
 
 const SKIPPED = 'what is skipped was applied by nobody';
 
@@ -35,7 +35,7 @@ export interface Violation {
 }
 
 /** An action that a leader has just taken. */
-export interface LeaderNews {
+export interface LeaderContact {
   readonly node: string;
   readonly term: number;
   /** The configuration it wrote, or null if it has just become leader. */
@@ -75,22 +75,22 @@ export class Truth {
   withoutRoom = 0;
   violation: Violation | null = null;
   /** Called synchronously when a node becomes leader or a leader writes a configuration, for faults that target that moment. */
-  readonly listeners = new Set<(news: LeaderNews) => void>();
+  readonly listeners = new Set<(news: LeaderContact) => void>();
   /** The limits that the nodes were configured with. */
   bounds: Bounds = BOUNDS;
   readonly #now: () => number;
   readonly #tell: (what: string) => void;
   readonly #hooks: Hooks;
 
-  /** @param tell receives the events that belong in the timeline. */
+  /** @param report receives the events that belong in the timeline. */
   constructor(
     nodes: readonly string[],
     now: () => number,
     makers: readonly WatchMaker[],
-    tell: (what: string) => void,
+    report: (what: string) => void,
   ) {
     this.#now = now;
-    this.#tell = tell;
+    this.#tell = report;
     for (const node of nodes) this.mirrors.set(node, new Mirror(this.committed));
     this.#hooks = hooksOf(makers.map((make) => make(this)));
   }
@@ -328,7 +328,7 @@ export class Truth {
   #rely(node: string, entry: Place): void {
     if (this.skips.isSkipped(entry))
       this.violate(SKIPPED, `${node} is relied on with entry ${entry.index}, which is skipped`);
-    for (const tell of this.skips.reliedOn(entry)) tell();
+    for (const report of this.skips.reliedOn(entry)) report();
   }
 
   /** Records that a node's machine failed on a command. */
@@ -340,9 +340,9 @@ export class Truth {
     for (const hook of this.#hooks.meets) hook(node, last);
   }
 
-  acknowledged(node: string, told: Told): void {
+  acknowledged(node: string, reported: ClientResponse): void {
     this.reliesOn(node);
-    for (const hook of this.#hooks.acknowledged) hook(node, told);
+    for (const hook of this.#hooks.acknowledged) hook(node, reported);
   }
 
   refused(node: string, command: KvCommand): void {
@@ -356,7 +356,7 @@ export class Truth {
   }
 
   /** Records a message that a node's provider received from a peer's sync session. */
-  heard(node: string, peer: string, { type, nonce, at, root, release = false }: Heard): void {
+  heard(node: string, peer: string, { type, nonce, at, root, release = false }: ObservedMessage): void {
     if (type !== 'lease' || nonce === undefined || at === undefined || root === undefined) return;
     this.leased(node, { peer, nonce, at, root }, release);
   }
@@ -380,7 +380,7 @@ export class Truth {
     for (const hook of this.#hooks.looked) hook(node, has);
   }
 
-  stands(node: string, status: GroupStatus, sound: Sound, ready: boolean | null = null): void {
+  stands(node: string, status: GroupStatus, sound: HealthySince, ready: boolean | null = null): void {
     for (const hook of this.#hooks.stands) hook(node, status, sound, ready);
   }
 
@@ -388,7 +388,7 @@ export class Truth {
     for (const hook of this.#hooks.online) hook(node, status);
   }
 
-  rests(node: string, rest: Rest): void {
+  rests(node: string, rest: SettledNode): void {
     for (const hook of this.#hooks.rests) hook(node, rest);
   }
 

@@ -30,7 +30,7 @@ export interface Reset {
 }
 
 /** Since when components have been healthy, as seen by the simulator; infinity if they are not. */
-export interface Sound {
+export interface HealthySince {
   ofNode(node: string): number;
   /** Considers only the link between two nodes. */
   ofLine(a: string, b: string): number;
@@ -41,7 +41,7 @@ export interface Sound {
 }
 
 /** A node at the end of a run, when all requests are answered and all nodes have caught up. */
-export interface Rest {
+export interface SettledNode {
   readonly status: GroupStatus;
   /** The number of unreleased leases in its checkpoint store. */
   readonly leases: number;
@@ -50,7 +50,7 @@ export interface Rest {
 }
 
 /** The response that a client received. */
-export interface Told {
+export interface ClientResponse {
   readonly command: KvCommand;
   readonly result: KvResult;
   readonly at: Cursor;
@@ -85,11 +85,11 @@ export interface Watch {
   /** Called periodically for each running node. @param has returns whether its store has a chunk. */
   looked?(node: string, has: (part: PartName) => boolean): void;
   /** Called periodically with a running node's status. @param ready null if its readiness is not tracked. */
-  stands?(node: string, status: GroupStatus, sound: Sound, ready: boolean | null): void;
+  stands?(node: string, status: GroupStatus, sound: HealthySince, ready: boolean | null): void;
   /** A node whose readiness is tracked has just come online. */
   online?(node: string, status: GroupStatus): void;
   /** The run is over, and the node is still running. */
-  rests?(node: string, rest: Rest): void;
+  rests?(node: string, rest: SettledNode): void;
   /** A write and all later ones were rejected for lack of space. */
   refusedRoom?(node: string): void;
   /** A log that rejected a write has space again. */
@@ -106,7 +106,7 @@ export interface Watch {
   /** A machine is applying the command at this index. `applied` follows once it is known that all nodes apply it. */
   applying?(node: string, index: number): void;
   /** A client's command was acknowledged as applied. */
-  acknowledged?(node: string, told: Told): void;
+  acknowledged?(node: string, reported: ClientResponse): void;
   /** A client's command was reported as not applied, and must never be. */
   refused?(node: string, command: KvCommand): void;
   /** A stale read was answered from the state at `index`. `ageMs` is its maximum age, or infinity if unknown. */

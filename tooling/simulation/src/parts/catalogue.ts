@@ -4,7 +4,7 @@ import { othersCheckpoints, ownCheckpoints } from './checkpoints/directories.ts'
 import { closedCheckpoints, failedCheckpoints, fullCheckpoints } from './checkpoints/endings.ts';
 import { checkpointHistory, readWhileDropped } from './checkpoints/histories.ts';
 import { checkpointMistakes } from './checkpoints/mistakes.ts';
-import type { Errand } from './errand.ts';
+import type { ComponentScenario } from './component-scenario.ts';
 import { failedDisk, fullDisk } from './logs/bad-disks.ts';
 import { closedProbe, closedStore } from './logs/closings.ts';
 import { damagedLogs, rottenLogs } from './logs/damage.ts';
@@ -15,7 +15,7 @@ import { mixedCopies } from './logs/mixed-copies.ts';
 import { doubtfulEnd, logNonsense, strangePromises, strangeSegment } from './logs/nonsense.ts';
 
 /** All scenarios that use a product component on its own. */
-export const ERRANDS: readonly Errand[] = [
+export const COMPONENT_SCENARIOS: readonly ComponentScenario[] = [
   logHistory,
   closedStore,
   closedProbe,
@@ -44,12 +44,12 @@ export const ERRANDS: readonly Errand[] = [
 ];
 
 /** Picks a scenario at random, by weight. */
-export function drawErrand(random: SimRandom): Errand {
+export function drawComponentScenario(random: SimRandom): ComponentScenario {
   let left = random.between(
     0,
-    ERRANDS.reduce((sum, { weight = 1 }) => sum + weight, 0),
+    COMPONENT_SCENARIOS.reduce((sum, { weight = 1 }) => sum + weight, 0),
   );
-  const drawn = ERRANDS.find(({ weight = 1 }) => {
+  const drawn = COMPONENT_SCENARIOS.find(({ weight = 1 }) => {
     left -= weight;
     return left < 0;
   });

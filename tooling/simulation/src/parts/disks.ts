@@ -1,10 +1,15 @@
 import type { DiskFile } from '@smalti/core';
-import type { LoneProgram } from './lone-program.ts';
+import type { StandaloneProgram } from './standalone-program.ts';
 
 /** Modifies files while no process has them open, as other programs, operators and bad disks do. */
 
 /** Writes bytes at an offset, creating the file if needed and keeping the surrounding data. */
-export function overwrite({ node, sim }: LoneProgram, path: string, offset: number, bytes: Uint8Array): void {
+export function overwrite(
+  { node, sim }: StandaloneProgram,
+  path: string,
+  offset: number,
+  bytes: Uint8Array,
+): void {
   const mode = node.disk.paths().includes(path) ? 'existing' : 'create';
   const file = sim.call<DiskFile>((done) => node.disk.open(path, mode, done));
   sim.call<void>((done) => file.writeAndSync(offset, bytes, done));
@@ -13,13 +18,13 @@ export function overwrite({ node, sim }: LoneProgram, path: string, offset: numb
 }
 
 /** Replaces the file's contents. */
-export function replace(program: LoneProgram, path: string, bytes: Uint8Array): void {
+export function replace(program: StandaloneProgram, path: string, bytes: Uint8Array): void {
   if (program.node.disk.paths().includes(path)) program.node.disk.remove(path);
   overwrite(program, path, 0, bytes);
 }
 
 /** Truncates the file to this length. */
-export function shorten({ node, sim }: LoneProgram, path: string, length: number): void {
+export function shorten({ node, sim }: StandaloneProgram, path: string, length: number): void {
   const file = sim.call<DiskFile>((done) => node.disk.open(path, 'existing', done));
   sim.call<void>((done) => file.truncate(length, done));
   sim.call<void>((done) => file.sync(done));

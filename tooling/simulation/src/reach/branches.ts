@@ -42,7 +42,7 @@ export function branchesOf(path: string, source: string): readonly Branch[] {
   /** Function names by start offset. */
   const names = new Map<number, string>();
 
-  const said = ({ start, end }: Span): string => source.slice(start, end);
+  const output = ({ start, end }: Span): string => source.slice(start, end);
   const add = ({ start, end, type }: Piece, text: string): void => {
     const kind = type === 'BlockStatement' ? 'block' : type.endsWith('Statement') ? 'statement' : 'value';
     found.push({ start, end, kind, text });
@@ -51,22 +51,22 @@ export function branchesOf(path: string, source: string): readonly Branch[] {
     found.push({ start, end, kind: 'rest', text });
   };
   const name = (key: Span, value: Span | null): void => {
-    if (value !== null) names.set(value.start, said(key));
+    if (value !== null) names.set(value.start, output(key));
   };
   const body = (of: Span & { readonly body: Piece | null }): void => {
     if (of.body === null) return;
     const called = names.get(of.start);
     if (called !== undefined) functions.push({ start: of.start, end: of.end, name: called });
-    add(of.body, said(of));
+    add(of.body, output(of));
   };
   const list = (statements: readonly Statement[], end: number): void => {
     for (const [i, statement] of statements.entries()) {
       const next = statements[i + 1];
       if (next !== undefined && statement.type === 'IfStatement' && isGuard(statement))
-        rest(next.start, end, `after ${said(statement)} ${source.slice(next.start, end)}`);
+        rest(next.start, end, `after ${output(statement)} ${source.slice(next.start, end)}`);
     }
   };
-  const loop = (of: Span & { readonly body: Piece }): void => add(of.body, said(of));
+  const loop = (of: Span & { readonly body: Piece }): void => add(of.body, output(of));
 
   new Visitor({
     MethodDefinition: ({ key, value }) => name(key, value),
@@ -84,15 +84,15 @@ export function branchesOf(path: string, source: string): readonly Branch[] {
     BlockStatement: ({ body: statements, end }) => list(statements, end - 1),
     IfStatement({ start, consequent, alternate }) {
       const head = source.slice(start, consequent.start);
-      add(consequent, head + said(consequent));
-      if (alternate !== null) add(alternate, `${head}… else ${said(alternate)}`);
+      add(consequent, head + output(consequent));
+      if (alternate !== null) add(alternate, `${head}… else ${output(alternate)}`);
     },
     ConditionalExpression({ test, consequent, alternate }) {
-      add(consequent, `${said(test)} ? ${said(consequent)}`);
-      add(alternate, `${said(test)} ? … : ${said(alternate)}`);
+      add(consequent, `${output(test)} ? ${output(consequent)}`);
+      add(alternate, `${output(test)} ? … : ${output(alternate)}`);
     },
     LogicalExpression(node) {
-      if (node.operator !== '??' || !isValue(node.right)) add(node.right, said(node));
+      if (node.operator !== '??' || !isValue(node.right)) add(node.right, output(node));
     },
     ForStatement: loop,
     ForOfStatement: loop,
@@ -103,7 +103,7 @@ export function branchesOf(path: string, source: string): readonly Branch[] {
       if (first !== undefined) rest(first.start, end, source.slice(start, end));
       list(consequent, end);
     },
-    CatchClause: (node) => add(node.body, said(node)),
+    CatchClause: (node) => add(node.body, output(node)),
   }).visit(program);
   return inOrder(source, found, functions);
 }

@@ -89,8 +89,8 @@ function* missedLines(missed: readonly Missed[]): Generator<string> {
 
 function rowOf(folder: string, share: Share, kept: number | undefined): string {
   const { all, unreachable } = share;
-  const said = [enteredOf(share), percentOf(share), ...(kept === undefined ? [] : [kept])];
-  return row(folder, [String(all), String(unreachable), ...said.map((each) => `${each.toFixed(1)} %`)]);
+  const output = [enteredOf(share), percentOf(share), ...(kept === undefined ? [] : [kept])];
+  return row(folder, [String(all), String(unreachable), ...output.map((each) => `${each.toFixed(1)} %`)]);
 }
 
 function row(name: string, columns: readonly string[]): string {

@@ -16,8 +16,8 @@ export function marked(path: string, source: string, branches: readonly Branch[]
   const names = branches.map((_, i) => nameOf(i));
   const clear = names.map((name) => `${name} = 0`).join();
   const take = `() => { const entered = [${names}]; ${clear}; return entered; }`;
-  const told = `(globalThis.${MARKS} ??= {})[${JSON.stringify(path)}] = ${take}`;
-  return `var ${clear}; ${told};${withInsertions(source, branches.map(insertionOf))}`;
+  const reported = `(globalThis.${MARKS} ??= {})[${JSON.stringify(path)}] = ${take}`;
+  return `var ${clear}; ${reported};${withInsertions(source, branches.map(insertionOf))}`;
 }
 
 function nameOf(branch: number): string {

@@ -7,13 +7,13 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
 /** The polling intervals in milliseconds. The operator polls slowly unless a machine has failed. */
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 const REST_MS = 250;
 const TIMEOUT_MS = 2_000;
 /** The candidates for a run's maximum pause between two node restarts, in milliseconds. */
 const PAUSES = [100, 500, 2_000] as const;
 /** The probability of each optional action per poll. At the end of a run they are always taken. */
-const MENDS = 0.002;
+const OPTIONAL_ACTION_PROBABILITY = 0.002;
 const SKIPS = 0.2;
 /** The probability of requesting a checkpoint between the command and its skip. */
 const TAKES = 0.3;
@@ -54,7 +54,7 @@ export class Operator {
   begin(): void {
     const { sim } = this.#world;
     const look = (): void => {
-      sim.schedule(this.#act() ? LOOK_MS : REST_MS, 'operator', look);
+      sim.schedule(this.#act() ? POLL_INTERVAL_MS : REST_MS, 'operator', look);
     };
     look();
   }
@@ -96,9 +96,9 @@ export class Operator {
 
   #isToBeMended(at: Place): boolean {
     const { truth, settings } = this.#world;
-    if (settings.poison?.mends === true && this.#random.chance(MENDS)) return true;
+    if (settings.poison?.mends === true && this.#random.chance(OPTIONAL_ACTION_PROBABILITY)) return true;
     // A node has applied the command, so deploying a fixed program is ultimately the only remedy.
-    return truth.skips.appliersOf(at).size > 0 && this.#happens(MENDS);
+    return truth.skips.appliersOf(at).size > 0 && this.#happens(OPTIONAL_ACTION_PROBABILITY);
   }
 
   #mend(member: Member): void {

@@ -1,8 +1,8 @@
 import { SimRandom } from '@smalti/simulator';
-import { FAULTS, LASTING, SOLITARY, STAGED } from '../faults/catalogue.ts';
+import { EXCLUSIVE_FAULTS, FAULTS, LONG_FAULTS, STAGED } from '../faults/catalogue.ts';
 import { confusedNode } from '../faults/confused-node.ts';
 import { crowdedLines } from '../faults/crowded-lines.ts';
-import type { Fault, Particulars } from '../faults/fault.ts';
+import type { Fault, FaultParams } from '../faults/fault.ts';
 import { oldProgram } from '../faults/old-program.ts';
 import { otherStrategies } from '../faults/other-strategies.ts';
 import { slowLeader } from '../faults/slow-leader.ts';
@@ -12,7 +12,7 @@ import { unrulyWay } from '../faults/unruly-way.ts';
 import { wrongWays } from '../faults/wrong-ways.ts';
 import { drawBounds, drawLimits, forgetsClients } from '../limits/draw.ts';
 import { WORKLOADS } from '../workloads/catalogue.ts';
-import type { Habits } from '../world/kv-machine.ts';
+import type { MachineQuirks } from '../world/kv-machine.ts';
 import {
   BOUNDS,
   type CheckpointSettings,
@@ -26,7 +26,7 @@ export interface PlannedFault {
   /** Milliseconds after the cluster was ready. */
   readonly at: number;
   readonly fault: string;
-  readonly particulars: Particulars;
+  readonly particulars: FaultParams;
   /** Milliseconds until the fault is undone; 0 if there is nothing to undo. */
   readonly forMs: number;
 }
@@ -67,7 +67,7 @@ function drawCheckpoints(random: SimRandom, nodes: number): CheckpointSettings {
 const WITHOUT_CHECKPOINTS = 1 / 12;
 
 /** The fraction of runs with a node that prefers not to lead. */
-const RELUCTANT = 1 / 4;
+const RELUCTANT_LEADER_FRACTION = 1 / 4;
 
 /** The fraction of runs with a rolling upgrade. */
 const UPGRADES = 1 / 4;
@@ -88,9 +88,13 @@ function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readon
 /** The fraction of runs with a persistently slow majority or link. */
 const SLOW = 1 / 4;
 
-function drawLasting(random: SimRandom, nodes: readonly string[], lengthMs: number): readonly PlannedFault[] {
+function drawLongFaults(
+  random: SimRandom,
+  nodes: readonly string[],
+  lengthMs: number,
+): readonly PlannedFault[] {
   if (!random.chance(SLOW)) return [];
-  const fault = random.pick(LASTING);
+  const fault = random.pick(LONG_FAULTS);
   const particulars = fault.draw(random, nodes);
   const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
   return [{ at: Math.round(random.between(0, lengthMs / 2)), fault: fault.name, particulars, forMs }];
@@ -137,8 +141,8 @@ function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: n
 }
 
 /** The fraction of runs with one of the faults that need undamaged disks, and how many times it occurs. */
-const IS_SOLITARY = 1 / 4;
-const SOLITARY_TIMES = 3;
+const EXCLUSIVE_FRACTION = 1 / 4;
+const EXCLUSIVE_TIMES = 3;
 
 /** The fraction of runs whose links are repeatedly saturated while a node catches up. */
 const CROWDED = 1 / 4;
@@ -146,14 +150,14 @@ const CROWDED = 1 / 4;
 /** Divides the run into equal periods and plans the fault once in each, at a random time. */
 function drawOften(
   random: SimRandom,
-  { name: fault, draw: particularsOf, lasts = [0, 0] }: Fault,
+  { name: fault, draw: paramsOf, lasts = [0, 0] }: Fault,
   times: number,
   { nodes, lengthMs }: { readonly nodes: readonly string[]; readonly lengthMs: number },
 ): readonly PlannedFault[] {
   return Array.from({ length: times }, (_, i) => ({
     at: Math.round(((i + random.next()) * lengthMs) / times),
     fault,
-    particulars: particularsOf(random, nodes),
+    particulars: paramsOf(random, nodes),
     forMs: Math.round(random.between(...lasts)),
   }));
 }
@@ -170,7 +174,7 @@ function drawPoison(random: SimRandom, nodes: number): PoisonSettings | null {
   return { nodes: alone ? [random.pick(founders)] : idsOf({ nodes, others: OTHERS }), mends };
 }
 
-function drawHabits(random: SimRandom): Habits {
+function drawQuirks(random: SimRandom): MachineQuirks {
   return { alarms: random.chance(0.5), batches: random.chance(0.5) };
 }
 
@@ -212,11 +216,11 @@ const WRONG_TIMES = 2;
 /** All strategies may fail at once. Retry them soon, because runs are short. */
 const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
 /** The fraction of those runs whose nodes soon abandon a session that only claims to make progress. */
-const IMPATIENT = 1 / 4;
+const LOW_CREDIT_FRACTION = 1 / 4;
 const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT_FACTOR': 1 };
 
 /** The faults allowed when all disks are needed: none of them destroys or corrupts a disk. */
-const BEARABLE: ReadonlySet<string> = new Set([
+const DISK_PRESERVING_FAULTS: ReadonlySet<string> = new Set([
   'slow network',
   'slow peer',
   'loss',
@@ -248,7 +252,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const founding = new SimRandom(`founding ${seed}`).pick(FOUNDING);
   const isAlone = founding === 'alone';
   const founders = idsOf({ nodes, others: 0 });
-  const lasting = isAlone ? [] : drawLasting(new SimRandom(`lasting ${seed}`), founders, lengthMs);
+  const lasting = isAlone ? [] : drawLongFaults(new SimRandom(`lasting ${seed}`), founders, lengthMs);
   const run = { nodes: founders, lengthMs };
   const crowd = new SimRandom(`crowded ${seed}`);
   const crowded = crowd.chance(CROWDED) && !isAlone ? drawOften(crowd, crowdedLines, 4, run) : [];
@@ -266,16 +270,18 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const plugins = { first: others.chance(0.5), choose: others.pick(['first', 'cheapest'] as const) };
   const unruly = hasPlugins ? drawOften(others, unrulyWay, UNRULY_TIMES, run) : [];
   const wrong = hasPlugins ? drawOften(others, wrongWays, WRONG_TIMES, run) : [];
-  const patience = { ...SHORT_PAUSES, ...(others.chance(IMPATIENT) ? LITTLE_CREDIT : {}) };
+  const sessionLimits = { ...SHORT_PAUSES, ...(others.chance(LOW_CREDIT_FRACTION) ? LITTLE_CREDIT : {}) };
   const lone = new SimRandom(`solitary ${seed}`);
-  const isSolitary = !isAlone && !isQuiet && lone.chance(IS_SOLITARY);
-  const solitary = isSolitary ? drawOften(lone, lone.pick(SOLITARY), SOLITARY_TIMES, run) : [];
-  const isSpared = isQuiet || isSolitary;
+  const isExclusive = !isAlone && !isQuiet && lone.chance(EXCLUSIVE_FRACTION);
+  const exclusive = isExclusive ? drawOften(lone, lone.pick(EXCLUSIVE_FAULTS), EXCLUSIVE_TIMES, run) : [];
+  const isSpared = isQuiet || isExclusive;
   const rolling = new SimRandom(`other strategies ${seed}`);
   const isRolled = !isAlone && !isSpared && rolling.chance(OTHER_STRATEGIES);
   const rolled = isRolled ? drawOften(rolling, otherStrategies, OTHER_STRATEGIES_TIMES, run) : [];
   const reluctance = new SimRandom(`reluctant ${seed}`);
-  const reluctant = reluctance.chance(RELUCTANT) ? { reluctant: reluctance.pick(founders) } : {};
+  const reluctant = reluctance.chance(RELUCTANT_LEADER_FRACTION)
+    ? { reluctant: reluctance.pick(founders) }
+    : {};
   const staged = isAlone || isSpared ? [] : drawStaged(seed, idsOf({ nodes, others: OTHERS }), lengthMs);
   // With a small leader window, a lagging node has to sync from the lying peers.
   const isSurrounded = staged.some(({ fault }) => fault === surrounded.name);
@@ -308,11 +314,11 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
       crowded: crowded.length > 0,
       isSurrounded,
     }),
-    limits: hasPlugins ? { ...limits, ...patience } : limits,
+    limits: hasPlugins ? { ...limits, ...sessionLimits } : limits,
     ...(hasPlugins ? { plugins } : {}),
     quiet: isQuiet,
     succeeds: new SimRandom(`successor ${seed}`).chance(SUCCEEDED),
-    habits: drawHabits(new SimRandom(`habits ${seed}`)),
+    habits: drawQuirks(new SimRandom(`habits ${seed}`)),
     ...(new SimRandom(`all logs ${seed}`).chance(WITHOUT_CHECKPOINTS)
       ? {}
       : { checkpoints: drawCheckpoints(new SimRandom(`checkpoints ${seed}`), nodes + OTHERS) }),
@@ -321,7 +327,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   };
   const ids = idsOf(settings);
   const on = FAULTS.filter(({ name }) =>
-    isAlone ? WITHIN_REACH.has(name) : random.chance(0.5) && (!isSpared || BEARABLE.has(name)),
+    isAlone ? WITHIN_REACH.has(name) : random.chance(0.5) && (!isSpared || DISK_PRESERVING_FAULTS.has(name)),
   );
   const total = on.reduce((sum, { weight = 1 }) => sum + weight, 0);
   const everyMs = random.between(300, 2_500);
@@ -329,7 +335,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     upgrade,
     lasting,
     staged,
-    solitary,
+    exclusive,
     crowded,
     unheard,
     old,

@@ -5,7 +5,7 @@ import { faultOf } from '../faults/catalogue.ts';
 import { INVARIANTS } from '../invariants/catalogue.ts';
 import { setLimits } from '../limits/adjustable.ts';
 import type { Violation } from '../observe/truth.ts';
-import type { Rest, WatchMaker } from '../observe/watch.ts';
+import type { SettledNode, WatchMaker } from '../observe/watch.ts';
 import { workloadOf } from '../workloads/catalogue.ts';
 import { Clients } from '../workloads/clients.ts';
 import { kvHistoryModel, withoutUnseen } from '../workloads/kv-history.ts';
@@ -72,13 +72,13 @@ export interface Outcome {
 const READY_MS = 30_000;
 /** The time for in-flight work to drain once all nodes have caught up. */
 const REST_MS = 500;
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** Heartbeats and their responses may be queued at any time. */
 const HEARTBEATS_BYTES = 4_096;
 /** Many times more than any run needs. */
 const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
-const LIVELY_MS = 10 * TIMING.electionMaxMs;
+const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
 /** The time allowed for the operator to resolve machine failures, and how long a poison command may still be in flight. */
 const OPERATED_MS = 40_000;
 const POISON_MS = 3_000;
@@ -170,7 +170,7 @@ class Run {
       });
     }
     const isOver = (): boolean => closing.every(({ condition }) => condition === 'down');
-    await this.#until('every node has closed', LIVELY_MS, isOver);
+    await this.#until('every node has closed', LIVENESS_TIMEOUT_MS, isOver);
   }
 
   /** Recovers a new cluster from one surviving node, and checks that no data is missing. */
@@ -248,7 +248,7 @@ class Run {
       // This comes last because it restarts the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
     }
-    sim.schedule(LOOK_MS, 'look', () => this.#look());
+    sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
   }
 
   #strike({ fault, particulars, forMs }: PlannedFault): void {
@@ -282,7 +282,7 @@ class Run {
     const agreed = 'a checkpoint is agreed, and every state is right';
     if (!(await this.#until(agreed, this.#agreeMs, () => this.#haveAgreed(healed)))) return;
     const bytes = truth.end * 200;
-    const limitMs = LIVELY_MS + (3 * bytes) / this.#plan.settings.bytesPerMs;
+    const limitMs = LIVENESS_TIMEOUT_MS + (3 * bytes) / this.#plan.settings.bytesPerMs;
     if (
       !(await this.#until('no call is open', this.#clients.timeoutMs + 3_500, () => this.#clients.open === 0))
     )
@@ -292,20 +292,23 @@ class Run {
     // With all faults healed, a duplicate of a node must be rejected.
     for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
     const alone = (): boolean => this.#world.copies.every(({ over }) => over);
-    if (!(await this.#until('every copy of a directory that is in use has stopped', LIVELY_MS, alone)))
+    if (
+      !(await this.#until('every copy of a directory that is in use has stopped', LIVENESS_TIMEOUT_MS, alone))
+    )
       return;
     const raised = 'the version that every member knows is in force';
     if (!(await this.#until(raised, limitMs, () => this.#isRaised()))) return;
     if (!(await this.#until('every member takes a write', limitMs, () => this.#haveWritten(healed)))) return;
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
     for (const { id } of this.#expected) this.#world.liars.get(id)?.guest.ask();
-    if (!(await this.#until('nothing is held for anybody', LIVELY_MS, () => this.#isEmpty()))) return;
+    if (!(await this.#until('nothing is held for anybody', LIVENESS_TIMEOUT_MS, () => this.#isEmpty())))
+      return;
     for (const key of this.#clients.keys.all) {
       for (const member of this.#expected) this.#clients.read(key, member);
     }
     if (!(await this.#until('the last reads are answered', 5_000, () => this.#clients.open === 0))) return;
     const isWhole = (): boolean => this.#world.quiet?.isWhole !== false;
-    if (!(await this.#until('the quiet group answers', LIVELY_MS, isWhole))) return;
+    if (!(await this.#until('the quiet group answers', LIVENESS_TIMEOUT_MS, isWhole))) return;
     if (!(await this.#until('nobody is busy any more', limitMs, () => this.#isIdle()))) return;
     await this.#rest();
   }
@@ -328,11 +331,11 @@ class Run {
     const end = sim.now + REST_MS;
     await this.#drive(() => sim.now > end);
     // An automatic membership change may have started another catch-up in the meantime.
-    await this.#until('nobody is busy once more', LIVELY_MS, () => this.#isIdle());
+    await this.#until('nobody is busy once more', LIVENESS_TIMEOUT_MS, () => this.#isIdle());
     let open = 0;
     for (const { id, live, checkpoints } of this.#expected) {
       if (live === null) continue;
-      const read: Rest['read'] = (part, done) => {
+      const read: SettledNode['read'] = (part, done) => {
         open += 1;
         checkpoints?.get(part, (_, bytes) => {
           open -= 1;
@@ -354,7 +357,8 @@ class Run {
       const { failures } = this.#world.truth.skips;
       const accepted = (): boolean => this.#clients.acknowledgedAt > quiet + 100;
       const failed = (): boolean => this.#world.truth.skips.failures > failures;
-      if (!(await this.#until('a write is accepted', LIVELY_MS, () => accepted() || failed()))) return false;
+      if (!(await this.#until('a write is accepted', LIVENESS_TIMEOUT_MS, () => accepted() || failed())))
+        return false;
       if (accepted()) return true;
     }
   }
@@ -370,7 +374,7 @@ class Run {
 
   /** An open checkpoint may have to be abandoned first. Then the next one, and possibly one more, is created slowly. */
   get #agreeMs(): number {
-    return 2 * (this.#plan.settings.checkpoints?.abandonMs ?? 0) + LIVELY_MS;
+    return 2 * (this.#plan.settings.checkpoints?.abandonMs ?? 0) + LIVENESS_TIMEOUT_MS;
   }
 
   /** Returns true once a checkpoint newer than `since` is agreed and no node has a corrupt state. Writes continue until then. */

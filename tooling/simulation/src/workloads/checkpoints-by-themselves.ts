@@ -25,10 +25,10 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { SimRandom, simHasher } from '@smalti/simulator';
 import { readChanged } from '../parts/changed-bytes.ts';
+import { ChunkStore, type ReadCheckpoint } from '../parts/cutting/chunk-store.ts';
 import { COUNTERFEITS, counterfeit } from '../parts/cutting/counterfeits.ts';
 import { impossible } from '../parts/cutting/impossible.ts';
 import { exchangeMessages } from '../parts/cutting/messages.ts';
-import { type ReadCheckpoint, Shelf } from '../parts/cutting/shelf.ts';
 import type { Workload } from './workload.ts';
 
 /** The fraction of runs with this workload. */
@@ -47,7 +47,7 @@ export const checkpointsByThemselves: Workload = {
   everyMs: [500, 2_000],
   act: ({ world: { truth }, random }) => {
     try {
-      random.pick(WAYS)(random);
+      random.pick(SCENARIOS)(random);
     } catch (error) {
       const { name, message } = error as Error;
       truth.violate('checkpoints are kept by anybody', `${name}: ${message}`);
@@ -93,8 +93,8 @@ function keep(random: SimRandom): void {
   ]);
   const after: Sections = new Map([...before].map(([name, items]) => [name, later(items, random)]));
   // Chunking gives the same result on any platform and with any step size.
-  const from = new Shelf(random.chance(0.2) && !isLong ? simHasher : nodeHasher);
-  const to = new Shelf(nodeHasher);
+  const from = new ChunkStore(random.chance(0.2) && !isLong ? simHasher : nodeHasher);
+  const to = new ChunkStore(nodeHasher);
   const header = headerOf(random, isLong ? LARGE : SMALL);
   const old = cutInto(to, header, before);
   const isOld = whatIsBelow(to);
@@ -103,16 +103,17 @@ function keep(random: SimRandom): void {
   judge(from.read(cut), header, after);
   judge(to.read(cut), header, after);
   judge(to.read(old), header, before);
-  if (cutInto(new Shelf(nodeHasher), header, after) !== cut) throw new Error('equal states have other names');
+  if (cutInto(new ChunkStore(nodeHasher), header, after) !== cut)
+    throw new Error('equal states have other names');
 }
 
 /** Returns a test for the chunks now on a shelf. It holds only complete checkpoints, so their subtrees are present too. */
-function whatIsBelow(shelf: Shelf): (name: PartName) => boolean {
+function whatIsBelow(shelf: ChunkStore): (name: PartName) => boolean {
   const names = new Set(shelf.names);
   return (name) => names.has(name);
 }
 
-function cutInto(shelf: Shelf, header: CheckpointHeader, sections: Sections, bytes?: number): PartName {
+function cutInto(shelf: ChunkStore, header: CheckpointHeader, sections: Sections, bytes?: number): PartName {
   const sources = new Map([...sections].map(([name, items]) => [name, itemSource(items)]));
   return shelf.cut(header, sources, bytes).name;
 }
@@ -136,7 +137,7 @@ function judge(
 /** A reader must identify the invalid chunk of a buggy program's checkpoint, and a fetcher usually must too. */
 function refuseCounterfeit(random: SimRandom): void {
   const what = random.pick(Object.keys(COUNTERFEITS));
-  const shelf = new Shelf(nodeHasher);
+  const shelf = new ChunkStore(nodeHasher);
   const make = COUNTERFEITS[what] as (typeof COUNTERFEITS)[string];
   const { root, wrong, looksRight } = counterfeit(make, headerOf(random), shelf);
   const blamed = (work: () => unknown): PartName | null => {
@@ -150,17 +151,17 @@ function refuseCounterfeit(random: SimRandom): void {
   };
   const read = blamed(() => shelf.read(root));
   if (read !== wrong) throw new Error(`${what}: ${read} is blamed, and not ${wrong}`);
-  const fetched = blamed(() => new Shelf(nodeHasher).fetch(root, shelf, random, () => false));
+  const fetched = blamed(() => new ChunkStore(nodeHasher).fetch(root, shelf, random, () => false));
   if (fetched !== (looksRight ? null : wrong)) throw new Error(`${what}: ${fetched} is blamed as it comes`);
   if (blamed(() => shelf.read(wrong)) !== wrong) throw new Error(`${what} is taken for a root`);
-  if (blamed(() => new Shelf(nodeHasher).read(root)) !== root)
+  if (blamed(() => new ChunkStore(nodeHasher).read(root)) !== root)
     throw new Error('a root is read that is not there');
 }
 
 /** Checks the checkpoint encodings against corrupted bytes. */
 function refuseChanged(random: SimRandom): void {
   const { format, ...header } = headerOf(random);
-  const top = new Shelf(nodeHasher).put(random.bytes(8));
+  const top = new ChunkStore(nodeHasher).put(random.bytes(8));
   const outcome: CheckpointOutcome = { verdict: 'agreed', marker: header.anchor.index, root: top };
   const sections = ['machine', 'sessions'].map((name) => ({ name, top, items: 1, bytes: 100 }));
   readChanged({ encode: encodeFormat, decode: decodeFormat }, format, random);
@@ -184,7 +185,7 @@ function refuseImpossible(random: SimRandom): void {
 
 /** Serves a checkpoint to others over the program's own transport. */
 function serve(random: SimRandom): void {
-  exchangeMessages(new Shelf(nodeHasher).put(random.bytes(8)), random);
+  exchangeMessages(new ChunkStore(nodeHasher).put(random.bytes(8)), random);
 }
 
-const WAYS = [keep, keep, refuseCounterfeit, refuseCounterfeit, refuseChanged, refuseImpossible, serve];
+const SCENARIOS = [keep, keep, refuseCounterfeit, refuseCounterfeit, refuseChanged, refuseImpossible, serve];

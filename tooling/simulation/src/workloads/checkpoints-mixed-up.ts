@@ -2,7 +2,7 @@ import type { SmaltiError } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { DirectoryCopy } from '../world/directory-copy.ts';
 import type { Member } from '../world/member.ts';
-import { MIXED_UP, mixUp, tellOfLaterReleases } from '../world/mix-ups.ts';
+import { appendFutureRecords, MIXED_UP, mixUp } from '../world/mix-ups.ts';
 import type { World } from '../world/world.ts';
 import type { Workload } from './workload.ts';
 
@@ -38,8 +38,8 @@ export const checkpointsMixedUp: Workload = {
 };
 
 function isWhole({ truth }: World, { id, live, excused, sim: { disk } }: Member): boolean {
-  const isSpoilt = truth.mirror(id).damaged || truth.checkpoints.rotten.has(id) || excused;
-  return live !== null && !isSpoilt && disk.plannedFaults === 0;
+  const isDamaged = truth.mirror(id).damaged || truth.checkpoints.rotten.has(id) || excused;
+  return live !== null && !isDamaged && disk.plannedFaults === 0;
 }
 
 /**
@@ -51,7 +51,7 @@ export async function tryCopy(world: World, member: Member, what: string | null)
   try {
     const stores = await copy.open();
     if (what === null) {
-      const last = await tellOfLaterReleases(stores);
+      const last = await appendFutureRecords(stores);
       const error = await copy.start();
       if (error !== null) throw error;
       if (!(await copy.applies(last))) throw new Error(`it does not apply entry ${last}`);

@@ -8,7 +8,7 @@ import { Keys } from './keys.ts';
 import type { KvAsked } from './kv-history.ts';
 
 /** How much longer a client waits for a node that does not even report a timeout. */
-const PATIENCE_MS = 500;
+const GRACE_MS = 500;
 const SWEEP_MS = 250;
 /** The fraction of clients that look up the outcome of a call whose result was unknown. */
 const ASKING = 0.7;
@@ -259,7 +259,7 @@ export class Clients {
   }
 
   #wait(member: Member, forget: () => void): Call {
-    const until = this.world.sim.now + this.timeoutMs + PATIENCE_MS;
+    const until = this.world.sim.now + this.timeoutMs + GRACE_MS;
     const call: Call = { node: member.id, process: member.sim.process, until, settled: false, forget };
     this.#calls.add(call);
     return call;

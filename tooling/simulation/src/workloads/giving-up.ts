@@ -1,7 +1,7 @@
 import type { Clients } from './clients.ts';
 
 /** The options with which a caller can cancel a call. */
-interface Patience {
+interface CancelOptions {
   readonly signal?: AbortSignal;
 }
 
@@ -9,7 +9,7 @@ interface Patience {
 const AT_ONCE = 0.1;
 
 /** Makes a `share` of callers cancel within `withinMs`, whether or not they have a response. */
-export function givingUp({ random, world }: Clients, share: number, withinMs: number): Patience {
+export function givingUp({ random, world }: Clients, share: number, withinMs: number): CancelOptions {
   if (!random.chance(share)) return {};
   const controller = new AbortController();
   if (random.chance(AT_ONCE)) controller.abort();

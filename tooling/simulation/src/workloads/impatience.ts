@@ -2,7 +2,7 @@ import { givingUp } from './giving-up.ts';
 import type { Workload } from './workload.ts';
 
 /** How long impatient clients wait, in milliseconds. */
-const PATIENCE_MS = 60;
+const SHORT_TIMEOUT_MS = 60;
 
 /** Clients that cancel before they get a response, or before they call. */
 export const impatience: Workload = {
@@ -10,13 +10,16 @@ export const impatience: Workload = {
   everyMs: [100, 800],
   act: (clients) => {
     const { random } = clients;
-    const patience = givingUp(clients, 1, PATIENCE_MS);
-    if (random.chance(0.4)) clients.read(undefined, undefined, patience.signal);
-    else clients.send((commands, options, group) => group.executeMany(commands, { ...options, ...patience }));
+    const cancellation = givingUp(clients, 1, SHORT_TIMEOUT_MS);
+    if (random.chance(0.4)) clients.read(undefined, undefined, cancellation.signal);
+    else
+      clients.send((commands, options, group) =>
+        group.executeMany(commands, { ...options, ...cancellation }),
+      );
     if (random.chance(0.1))
       clients
         .node()
-        ?.live?.checkpoints.take(patience.signal)
+        ?.live?.checkpoints.take(cancellation.signal)
         .catch(() => {});
   },
 };

@@ -1,7 +1,7 @@
 import type { SimRandom } from '@smalti/simulator';
 
 /** The numbers of permanent keys and of temporary keys. */
-const LASTING = 8;
+const PERMANENT_KEYS = 8;
 const PASSING = 12;
 const PASSING_MS = 4_000;
 
@@ -49,7 +49,7 @@ export class Keys {
     if (Number(generation) !== this.#generationOf(name)) return;
     this.#generations.set(name, this.#generationOf(name) + 1);
     this.#retired.push(key);
-    if (this.#retired.length > LASTING) this.#retired.shift();
+    if (this.#retired.length > PERMANENT_KEYS) this.#retired.shift();
   }
 
   #generationOf(name: string): number {
@@ -57,7 +57,7 @@ export class Keys {
   }
 
   #lasting(): string {
-    return `lasting-${this.#random.below(LASTING)}`;
+    return `lasting-${this.#random.below(PERMANENT_KEYS)}`;
   }
 
   #passing(): string {

@@ -1,6 +1,6 @@
 import { SimRandom } from '@smalti/simulator';
-import { drawErrand } from '../parts/catalogue.ts';
-import { LoneProgram } from '../parts/lone-program.ts';
+import { drawComponentScenario } from '../parts/catalogue.ts';
+import { StandaloneProgram } from '../parts/standalone-program.ts';
 import type { Workload } from './workload.ts';
 
 /** The fraction of runs with this workload. */
@@ -12,8 +12,8 @@ export const lonePrograms: Workload = {
   onlyIf: ({ seed }) => new SimRandom(`lone programs ${seed}`).chance(SHARE),
   everyMs: [1_000, 4_000],
   act: ({ world: { settings, sim, truth } }) => {
-    const program = new LoneProgram(`lone program ${settings.seed} ${sim.now}`);
-    const { name, run } = drawErrand(program.random);
+    const program = new StandaloneProgram(`lone program ${settings.seed} ${sim.now}`);
+    const { name, run } = drawComponentScenario(program.random);
     const work = async (): Promise<void> => run(program);
     work().catch((error: Error) =>
       truth.violate('a part by itself keeps its word', `${name}: ${error.message}`),

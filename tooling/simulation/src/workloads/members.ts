@@ -155,7 +155,7 @@ function ask(clients: Clients, changes: readonly MemberChange[], force = false):
   if (!world.budget.mayLeave(leavers)) return;
   const over = world.budget.leave(leavers);
   clients.changes.asked += 1;
-  world.tell(`wished: ${changes.map(said).join(', ')}${force ? ', by force' : ''}`);
+  world.tell(`wished: ${changes.map(output).join(', ')}${force ? ', by force' : ''}`);
   // The change may still take effect after the request has timed out.
   world.sim.schedule(TIMEOUT_MS + AFTERWARDS_MS, 'a wish is over', over);
   group.members.change(changes, { timeoutMs: TIMEOUT_MS, force, ...givingUp(clients, 0.1, TIMEOUT_MS) }).then(
@@ -166,6 +166,6 @@ function ask(clients: Clients, changes: readonly MemberChange[], force = false):
   );
 }
 
-function said(change: MemberChange): string {
+function output(change: MemberChange): string {
   return `${change.type} ${change.type === 'add' ? change.member.id : change.node}`;
 }

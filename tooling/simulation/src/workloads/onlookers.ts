@@ -5,7 +5,7 @@ import { givingUp } from './giving-up.ts';
 import type { Workload } from './workload.ts';
 
 type Live = Group<KvCommand, string, KvResult>;
-type Look = (
+type Inspection = (
   group: Live,
   clients: Clients,
   options: { readonly timeoutMs: number; readonly signal?: AbortSignal },
@@ -27,14 +27,14 @@ export const onlookers: Workload = {
     const { random } = clients;
     const timeoutMs = random.pick([20, 500, 5_000]);
     random
-      .pick(LOOKS)(group, clients, { timeoutMs, ...givingUp(clients, GIVING_UP, timeoutMs) })
+      .pick(INSPECTIONS)(group, clients, { timeoutMs, ...givingUp(clients, GIVING_UP, timeoutMs) })
       .catch(() => {});
   },
 };
 
 const POSITIONS = ['log', 'committed', 'applied'] as const;
 
-const LOOKS: readonly Look[] = [
+const INSPECTIONS: readonly Inspection[] = [
   ({ when }, _, options) => when.leaderElected(options),
   ({ when }, _, options) => when.leaderChanged(options),
   ({ when }, { random, world }, options) => when.leaderIs(random.pick(world.members).id as never, options),

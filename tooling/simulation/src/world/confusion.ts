@@ -2,25 +2,25 @@ import { type Index, joinFrames, readFrames, type Term } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import { decodeMessage, encodeMessage, type GroupMessage } from '@smalti/wire';
 
-type Of<Type extends GroupMessage['type']> = Extract<GroupMessage, { readonly type: Type }>;
-type Leading = Of<'append'> | Of<'catch-up'>;
+type MessageOf<Type extends GroupMessage['type']> = Extract<GroupMessage, { readonly type: Type }>;
+type LeaderMessage = MessageOf<'append'> | MessageOf<'catch-up'>;
 
 const further = (index: Index, by: number): Index => (index + by) as Index;
 const later = (term: Term, by: number): Term => (term + by) as Term;
 
 /** Omits one entry. */
-function withGap<Message extends Leading>(message: Message): Message | null {
+function withGap<Message extends LeaderMessage>(message: Message): Message | null {
   const entries = readFrames(message.entries);
   return entries.length < 2 ? null : { ...message, entries: joinFrames(entries.slice(1)) };
 }
 
-const OF_APPENDS: readonly ((message: Of<'append'>) => Of<'append'> | null)[] = [
+const APPEND_CORRUPTIONS: readonly ((message: MessageOf<'append'>) => MessageOf<'append'> | null)[] = [
   withGap,
   (message) => ({ ...message, prev: { ...message.prev, term: later(message.term, 1) } }),
 ];
 
 /** Each variant makes an impossible or self-contradictory claim about the committed entries. */
-const OF_CATCH_UPS: readonly ((message: Of<'catch-up'>) => Of<'catch-up'> | null)[] = [
+const CATCH_UP_CORRUPTIONS: readonly ((message: MessageOf<'catch-up'>) => MessageOf<'catch-up'> | null)[] = [
   withGap,
   (message) => ({ ...message, ticket: 0 }),
   (message) => ({ ...message, position: { ...message.position, index: further(message.leaderCommit, 1) } }),
@@ -52,7 +52,7 @@ const OF_CATCH_UPS: readonly ((message: Of<'catch-up'>) => Of<'catch-up'> | null
 ];
 
 /** Sync messages that no strategy on any node can decode. */
-const OF_WAYS: readonly ((message: Of<'sync'>) => Of<'sync'>)[] = [
+const SYNC_CORRUPTIONS: readonly ((message: MessageOf<'sync'>) => MessageOf<'sync'>)[] = [
   (message) => ({ ...message, strategy: 'another-way' }),
   (message) => ({ ...message, strategy: 'no name at all' }),
   (message) => ({ ...message, version: 99 }),
@@ -82,7 +82,7 @@ export class Confusion {
     if (this.share === 0 || !this.#random.chance(this.share)) return [];
     const { cluster, body } = decodeMessage(bytes);
     // Catch-up messages are rare and have many fields to get wrong, so send every variant.
-    const all = body.type === 'catch-up' ? OF_CATCH_UPS.map((say) => say(body)) : [this.#wrong(body)];
+    const all = body.type === 'catch-up' ? CATCH_UP_CORRUPTIONS.map((say) => say(body)) : [this.#wrong(body)];
     const wrong = all.filter((message) => message !== null);
     this.told += wrong.length;
     return wrong.map((message) => encodeMessage(cluster, message));
@@ -91,13 +91,13 @@ export class Confusion {
   #wrong(body: GroupMessage): GroupMessage | null {
     switch (body.type) {
       case 'append':
-        return this.#random.pick(OF_APPENDS)(body);
+        return this.#random.pick(APPEND_CORRUPTIONS)(body);
       case 'append-reply':
         return { ...body, match: further(body.match, 1_000_000) };
       case 'heartbeat':
         return { ...body, term: ABSURD as Term };
       case 'sync':
-        return this.#random.pick(OF_WAYS)(body);
+        return this.#random.pick(SYNC_CORRUPTIONS)(body);
       case 'sync-offers':
         return { ...body, offers: [] };
       default:

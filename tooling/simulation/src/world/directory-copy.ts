@@ -22,8 +22,8 @@ import type { World } from './world.ts';
 export const FORGED = 'forged';
 
 /** The polling interval for a started copy, and the maximum number of polls. */
-const LOOK_MS = 100;
-const LOOKS = 50;
+const POLL_INTERVAL_MS = 100;
+const MAX_POLLS = 50;
 
 /** The group's open stores in a copy. */
 export interface CopiedStores {
@@ -104,7 +104,7 @@ export class DirectoryCopy {
 
   /** Waits until the node has applied `index`. @returns false if it does not. */
   async applies(index: number): Promise<boolean> {
-    for (let i = 0; i < LOOKS; i++) {
+    for (let i = 0; i < MAX_POLLS; i++) {
       if ((this.#group?.status().applied.index ?? 0) >= index) return true;
       await this.#wait();
     }
@@ -113,7 +113,7 @@ export class DirectoryCopy {
 
   #wait(): Promise<void> {
     return new Promise((looked) => {
-      this.#world.sim.schedule(LOOK_MS, 'look at a copy', looked);
+      this.#world.sim.schedule(POLL_INTERVAL_MS, 'look at a copy', looked);
     });
   }
 

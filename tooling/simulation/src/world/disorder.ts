@@ -1,5 +1,5 @@
 import type { SimRandom } from '@smalti/simulator';
-import { isHardy } from './observed-transport.ts';
+import { isReorderable } from './observed-transport.ts';
 
 /** Schedules a callback in a node's process. */
 export type Later = (node: string, delayMs: number, run: () => void) => void;
@@ -23,7 +23,7 @@ export class Disorder {
   }
 
   arrived(node: string, bytes: Uint8Array, deliver: (bytes: Uint8Array) => void): void {
-    if (!isHardy(bytes)) {
+    if (!isReorderable(bytes)) {
       deliver(bytes);
       return;
     }

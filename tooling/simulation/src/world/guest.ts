@@ -9,10 +9,10 @@ type Context = SyncProviderContext<AnyStateMachine, unknown>;
 type Provider = SyncProvider<AnyStateMachine, unknown>;
 
 /** The fields that are inspected in a message of any sync strategy. */
-interface Said {
+interface SyncMessage {
   readonly type?: string;
   readonly nonce?: number;
-  readonly message?: Said;
+  readonly message?: SyncMessage;
 }
 
 /**
@@ -39,7 +39,7 @@ export class Guest {
       const context = contextOf();
       const [peer] = context.bonds;
       if (peer === undefined) continue;
-      const tell = (message: unknown): unknown => provider.receive(message, peer.id, context);
+      const report = (message: unknown): unknown => provider.receive(message, peer.id, context);
       const { index } = context.committed;
       const entries = {
         type: 'fetch',
@@ -51,21 +51,21 @@ export class Guest {
       };
       const hasEntries = index > context.log.base.index;
       const ask = { type: 'ask', nonce: NONCE };
-      tell(ask);
+      report(ask);
       if (way === 'log-replay') {
         if (!hasEntries) continue;
         this.#asked.add('entries');
-        tell(entries);
+        report(entries);
       } else {
         const root = context.snapshots?.manifests().at(-1)?.root;
         if (root !== undefined) {
           this.#asked.add('parts');
-          tell({ type: 'fetch', nonce: NONCE, id: 1, names: [root], maxBytes: MAX_HELD_BYTES });
+          report({ type: 'fetch', nonce: NONCE, id: 1, names: [root], maxBytes: MAX_HELD_BYTES });
         }
         if (hasEntries) {
           this.#asked.add('entries after parts');
-          tell({ type: 'entries', message: ask });
-          tell({ type: 'entries', message: entries });
+          report({ type: 'entries', message: ask });
+          report({ type: 'entries', message: entries });
         }
       }
       context.wakeAfter(0);
@@ -73,11 +73,11 @@ export class Guest {
   }
 
   /** Returns true if the provider's message is addressed to the guest alone. */
-  hears(said: Said): boolean {
-    const { nonce, type } = said.message ?? said;
+  hears(output: SyncMessage): boolean {
+    const { nonce, type } = output.message ?? output;
     if (nonce !== NONCE) return false;
     if (type === 'run' || type === 'unavailable')
-      this.#asked.delete(said.message === undefined ? 'entries' : 'entries after parts');
+      this.#asked.delete(output.message === undefined ? 'entries' : 'entries after parts');
     if (type === 'parts') this.#asked.delete('parts');
     return true;
   }

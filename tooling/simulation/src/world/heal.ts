@@ -27,7 +27,7 @@ export function heal(world: World): void {
     // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node as its
     // status advises.
     if (member.live?.status().trouble?.includes('start the node again')) world.kill(member);
-    world.tellWhereOthersAre(member);
+    world.announcePeerAddresses(member);
     world.boot(member);
   }
 }

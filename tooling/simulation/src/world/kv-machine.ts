@@ -125,14 +125,14 @@ export interface Weakness {
 }
 
 /** Optional behaviours of a program that do not affect the state. */
-export interface Habits {
+export interface MachineQuirks {
   /** The machine sets deadlines, to be notified when time passes. */
   readonly alarms: boolean;
   /** The machine applies commands in batches. */
   readonly batches: boolean;
 }
 
-const NO_HABITS: Habits = { alarms: false, batches: false };
+const NO_QUIRKS: MachineQuirks = { alarms: false, batches: false };
 /** One command in `ALARMING` sets an alarm, at most `ALARM_MS` ahead. */
 const ALARMING = 16;
 const ALARM_MS = 500;
@@ -159,7 +159,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   readonly #applied: ApplyListener;
   readonly #restored: RestoreListener;
   readonly #weakness: Weakness | null;
-  readonly #habits: Habits;
+  readonly #habits: MachineQuirks;
   readonly applyBatch?: NonNullable<SnapshotStateMachine<KvCommand, string, KvResult>['applyBatch']>;
   readonly nextDeadline?: () => number | null;
   readonly tick?: (context: Pick<ApplyContext, 'time'>) => void;
@@ -171,7 +171,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     applied: ApplyListener,
     restored: RestoreListener,
     weakness: Weakness | null = null,
-    habits = NO_HABITS,
+    habits = NO_QUIRKS,
   ) {
     this.#applied = applied;
     this.#restored = restored;

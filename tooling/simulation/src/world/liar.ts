@@ -17,7 +17,7 @@ import { Guest } from './guest.ts';
 import { type PartsAnswer, partLies } from './part-lies.ts';
 
 /** A message of any strategy, with the fields inspected in lease messages. */
-export interface Heard {
+export interface ObservedMessage {
   readonly type?: string;
   readonly nonce?: number;
   readonly at?: Cursor;
@@ -33,7 +33,7 @@ interface Offer {
 }
 
 /** The messages of the strategies known here: entries, chunks, and the entries that accompany chunks. */
-type Said =
+type SyncMessage =
   | LogReplayMessage
   | PartsAnswer
   | Offer
@@ -80,7 +80,7 @@ export class Liar {
   /** True once it has told a lie for which it may be blamed. Messages for another session are ignored without blame. */
   isToBlame = false;
   /** Called with each request that the provider receives. */
-  heard: (message: Heard, sender: PeerId) => void = () => {};
+  heard: (message: ObservedMessage, sender: PeerId) => void = () => {};
   /** Builds phantom entries. Set only where that lie is used. */
   framer: Framer | null = null;
   readonly guest = new Guest();
@@ -110,7 +110,7 @@ export class Liar {
         if (name === 'poll') return (cx: object) => poll?.call(target, this.#context(cx) as never);
         if (name === 'receive') {
           return (message: Message, sender: PeerId, cx: object) => {
-            this.heard(message as Heard, sender);
+            this.heard(message as ObservedMessage, sender);
             const heard = this.#misheard(message);
             return receive.call(target, heard, sender, this.#context(cx) as never);
           };
@@ -129,11 +129,11 @@ export class Liar {
         if (typeof value !== 'function') return value;
         const call = value.bind(target);
         if (name !== 'sendTo') return call;
-        return (peer: PeerId, message: Said): boolean => {
+        return (peer: PeerId, message: SyncMessage): boolean => {
           if (this.guest.hears(message)) return true;
-          const said = this.#say(message);
-          for (const each of said.slice(0, -1)) call(peer, each);
-          const last = said.at(-1);
+          const output = this.#say(message);
+          for (const each of output.slice(0, -1)) call(peer, each);
+          const last = output.at(-1);
           return last === undefined || call(peer, last);
         };
       },
@@ -151,10 +151,13 @@ export class Liar {
     return { ...message, maxBytes: MORE * maxBytes, ...(last !== undefined && { last: last + MORE }) };
   }
 
-  #say(message: Said): readonly Said[] {
+  #say(message: SyncMessage): readonly SyncMessage[] {
     const { lie } = this;
     if (message.type === 'entries')
-      return this.#say(message.message).map((said) => ({ ...message, message: said as LogReplayMessage }));
+      return this.#say(message.message).map((output) => ({
+        ...message,
+        message: output as LogReplayMessage,
+      }));
     const tampered = this.#sayInstead(message);
     if (tampered === null || lie === null) return [message];
     this.told += 1;
@@ -163,7 +166,7 @@ export class Liar {
   }
 
   /** Returns the false messages to send instead, or null to send the real one. */
-  #sayInstead(message: Said): readonly Said[] | null {
+  #sayInstead(message: SyncMessage): readonly SyncMessage[] | null {
     const { lie } = this;
     // The provider then lacks the requested entries, and reports that.
     if (lie === 'never pruned') return message.type === 'available' ? [{ ...message, first: 1 }] : null;

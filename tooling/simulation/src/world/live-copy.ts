@@ -21,7 +21,7 @@ import { TIMING } from './settings.ts';
 import type { World } from './world.ts';
 
 /** What a copy of a node needs to join the group, the same as for the node itself. */
-export interface Means {
+export interface CopyDeps {
   readonly hub: Hub;
   readonly place: Place;
   readonly sync: JoinOptions<KvCommand, string, KvResult>['sync'];
@@ -45,7 +45,7 @@ export class LiveCopy {
   #stops = false;
   #over = false;
 
-  constructor(world: World, of: Member, number: number, { hub, place, sync }: Means) {
+  constructor(world: World, of: Member, number: number, { hub, place, sync }: CopyDeps) {
     const { id, sim } = of;
     this.#world = world;
     this.#of = of;

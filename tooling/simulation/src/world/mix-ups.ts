@@ -75,7 +75,7 @@ function forged(own: CheckpointRoot, parts: Parts): CheckpointRoot {
 }
 
 /** Builds the checkpoint of another cluster that was bootstrapped from the same state. */
-function foundedAnew(own: CheckpointRoot, parts: Parts): CheckpointRoot {
+function rebootstrapped(own: CheckpointRoot, parts: Parts): CheckpointRoot {
   const member = { id: toPeerId('n9'), incarnation: toIncarnation('9'.repeat(32)), address: 'n9' } as const;
   const founder = {
     cluster: toClusterId('9'.repeat(32)),
@@ -105,7 +105,7 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   'that another cluster was born with': {
     code: null,
     instead: (own, parts) => {
-      const { configuration } = foundedAnew(own, new Map());
+      const { configuration } = rebootstrapped(own, new Map());
       return withItems(forged(own, parts), parts, StateSection.birth, [{ key: ONLY, value: configuration }]);
     },
   },
@@ -154,11 +154,11 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
     instead: (own, parts) =>
       withItems(own, parts, StateSection.machine, [{ key: Uint8Array.of(1), value: textCodec.encode('no') }]),
   },
-  'of another cluster': { code: 'STORAGE_FOREIGN', instead: foundedAnew },
+  'of another cluster': { code: 'STORAGE_FOREIGN', instead: rebootstrapped },
   'of another cluster that the log does not go on from': {
     code: 'STORAGE_FOREIGN',
     place: beforeLog,
-    instead: foundedAnew,
+    instead: rebootstrapped,
   },
 };
 
@@ -193,7 +193,7 @@ export async function mixUp(
 }
 
 /** Appends checkpoint records unknown to this release, and the outcome of a nonexistent checkpoint. @returns the end of the log. */
-export async function tellOfLaterReleases({ log, checkpoints }: CopiedStores): Promise<number> {
+export async function appendFutureRecords({ log, checkpoints }: CopiedStores): Promise<number> {
   const newest = checkpoints.manifests().findLast(({ agreed }) => agreed);
   const { index, term } = log.last;
   const root =

@@ -18,7 +18,7 @@ export interface TransportWatch {
 }
 
 /** The Raft messages, which are designed to tolerate reordering and duplication. */
-const HARDY: ReadonlySet<GroupMessage['type']> = new Set<GroupMessage['type']>([
+const REORDERABLE_TYPES: ReadonlySet<GroupMessage['type']> = new Set<GroupMessage['type']>([
   'append',
   'append-reply',
   'heartbeat',
@@ -107,8 +107,8 @@ function observedEvents(
 }
 
 /** True if a message may arrive twice, or after one that was sent later. */
-export function isHardy(bytes: Uint8Array): boolean {
-  return HARDY.has(decodeMessage(bytes).body.type);
+export function isReorderable(bytes: Uint8Array): boolean {
+  return REORDERABLE_TYPES.has(decodeMessage(bytes).body.type);
 }
 
 class ObservedBond implements Bond {

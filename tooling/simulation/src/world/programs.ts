@@ -3,10 +3,10 @@ import { ByteReader, ByteWriter, type Snapshot, type SnapshotItem } from '@smalt
 import {
   type ApplyListener,
   type FailListener,
-  type Habits,
   type KvCommand,
   KvMachine,
   type KvResult,
+  type MachineQuirks,
   type RestoreListener,
   type Weakness,
 } from './kv-machine.ts';
@@ -38,7 +38,7 @@ export class CountingKv extends KvMachine {
     { applied, restored }: Pick<MachineListeners, 'applied' | 'restored'>,
     weakness: Weakness | null,
     { atOnce, inForce }: { readonly atOnce: boolean; readonly inForce: () => void },
-    habits?: Habits,
+    habits?: MachineQuirks,
   ) {
     super(applied, restored, weakness, habits);
     this.#atOnce = atOnce;
@@ -108,7 +108,7 @@ export class Programs {
   readonly #upgrades: Settings['upgrades'];
   /** The highest poison command id that each node's program can apply. Nodes that can apply all are absent. */
   readonly #able: Map<string, number>;
-  readonly #habits: Habits | undefined;
+  readonly #habits: MachineQuirks | undefined;
   readonly #tell: (what: string) => void;
   readonly #started = new Set<string>();
   readonly #old = new Set<string>();
@@ -119,12 +119,12 @@ export class Programs {
 
   constructor(
     { upgrades, poison, habits }: Pick<Settings, 'upgrades' | 'poison' | 'habits'>,
-    tell: (what: string) => void,
+    report: (what: string) => void,
   ) {
     this.#upgrades = upgrades;
     this.#habits = habits;
     this.#able = new Map(poison?.nodes.map((id) => [id, 0]));
-    this.#tell = tell;
+    this.#tell = report;
   }
 
   /** From its next start, the node can apply all poison commands issued so far. */

@@ -4,7 +4,7 @@ import type { Limits } from '@smalti/raft';
 import type { SnapshotSyncOptions } from '@smalti/snapshot-sync';
 import type { ChunksOptions } from '@smalti/storage-chunks';
 import type { DrawnLimits } from '../limits/limit.ts';
-import type { Habits } from './kv-machine.ts';
+import type { MachineQuirks } from './kv-machine.ts';
 
 /** The Raft timing of every run, in milliseconds. */
 export const TIMING = { heartbeatMs: 100, electionMinMs: 500, electionMaxMs: 1_000 } as const;
@@ -126,7 +126,7 @@ export interface Settings {
   /** Default: only the built-in sync strategies. */
   readonly plugins?: PluginSettings;
   /** The state machine's optional behaviours. Default: none. */
-  readonly habits?: Habits;
+  readonly habits?: MachineQuirks;
   /** Default: no poison commands. */
   readonly poison?: PoisonSettings;
 }

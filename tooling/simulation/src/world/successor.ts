@@ -11,7 +11,7 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { createNode, type Founder, findRemains, foundFromRemains, type GroupStores } from '@smalti/raft';
 import { type SimDisk, type SimPorts, SimProcess, SimRandom } from '@smalti/simulator';
-import type { Means } from './live-copy.ts';
+import type { CopyDeps } from './live-copy.ts';
 import type { Member } from './member.ts';
 import { openStores, type Stores } from './open-stores.ts';
 import { CountingKv } from './programs.ts';
@@ -40,7 +40,7 @@ function settled<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T>
 export async function succeed(
   world: World,
   { id, sim }: Member,
-  { hub, place, sync }: Means,
+  { hub, place, sync }: CopyDeps,
 ): Promise<readonly [string, string][]> {
   const name = `${id}-successor`;
   const process = new SimProcess(world.sim, name, 1, sim.wall);

@@ -21,7 +21,7 @@ interface Trap {
   left: number;
   readonly ending: Ending;
   /** Called when the trap has ended the process. */
-  readonly sprung: () => void;
+  readonly onTriggered: () => void;
 }
 
 /** Crashes processes at the boundary of a side effect: before or after a disk operation, or before a message is sent. */
@@ -32,7 +32,7 @@ export class Traps {
   #ofInstalls: {
     readonly step: InstallStep;
     readonly ending: Ending;
-    readonly sprung: (member: Member) => void;
+    readonly onTriggered: (member: Member) => void;
   } | null = null;
   #listening = false;
   /** Called with the root when a node has fetched a checkpoint and is about to install it. */
@@ -43,19 +43,19 @@ export class Traps {
   }
 
   /** Ends the process of a node at its `after`-th disk operation from now. */
-  atDisk(node: string, after: number, stage: DiskStage, ending: Ending, sprung: () => void): void {
+  atDisk(node: string, after: number, stage: DiskStage, ending: Ending, onTriggered: () => void): void {
     this.#listen();
-    this.#ofDisk.set(node, { left: after, stage, ending, sprung });
+    this.#ofDisk.set(node, { left: after, stage, ending, onTriggered });
   }
 
   /** Ends the process of a node before it sends its `after`-th message from now. */
-  atSend(node: string, after: number, ending: Ending, sprung: () => void): void {
-    this.#ofSends.set(node, { left: after, ending, sprung });
+  atSend(node: string, after: number, ending: Ending, onTriggered: () => void): void {
+    this.#ofSends.set(node, { left: after, ending, onTriggered });
   }
 
   /** Ends the next process that reaches this step of an install. */
-  atInstall(step: InstallStep, ending: Ending, sprung: (member: Member) => void): void {
-    this.#ofInstalls = { step, ending, sprung };
+  atInstall(step: InstallStep, ending: Ending, onTriggered: (member: Member) => void): void {
+    this.#ofInstalls = { step, ending, onTriggered };
   }
 
   clear(): void {
@@ -66,7 +66,7 @@ export class Traps {
 
   /** Called when all chunks of a checkpoint have been fetched, just before they are verified. */
   fetched(node: string, root: PartName): void {
-    for (const told of [...this.fetchers]) told(this.#world.member(node), root);
+    for (const reported of [...this.fetchers]) reported(this.#world.member(node), root);
   }
 
   /** Called when an install reaches this step. */
@@ -77,7 +77,7 @@ export class Traps {
     this.#ofInstalls = null;
     this.#world.losses['install cut short'] += 1;
     this.#world.tell(`${node} is at a step of an install: ${step}`);
-    this.#spring(node, { left: 0, ending: trap.ending, sprung: () => trap.sprung(member) });
+    this.#spring(node, { left: 0, ending: trap.ending, onTriggered: () => trap.onTriggered(member) });
   }
 
   /** Called before a message is sent. Returns true if the sender crashes here. */
@@ -106,11 +106,11 @@ export class Traps {
     }
   }
 
-  #spring(node: string, { ending, sprung }: Trap): void {
+  #spring(node: string, { ending, onTriggered }: Trap): void {
     const member = this.#world.member(node);
     if (!member.sim.running) return;
     if (ending === 'kill') this.#world.kill(member);
     else this.#world.powerLoss(member);
-    sprung();
+    onTriggered();
   }
 }

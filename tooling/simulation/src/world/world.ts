@@ -25,8 +25,9 @@ import { byAddress } from './addresses.ts';
 import { Budget } from './budget.ts';
 import { Confusion } from './confusion.ts';
 import { Disorder } from './disorder.ts';
+import { HealthTracker } from './health-tracker.ts';
 import { Liar } from './liar.ts';
-import { LiveCopy, type Means } from './live-copy.ts';
+import { type CopyDeps, LiveCopy } from './live-copy.ts';
 import { Member } from './member.ts';
 import { observedSnapshots } from './observed-snapshots.ts';
 import { observedStore } from './observed-store.ts';
@@ -36,7 +37,6 @@ import { CountingKv, Programs } from './programs.ts';
 import { QuietGroup } from './quiet-group.ts';
 import { Readiness } from './readiness.ts';
 import { AUTOPILOT, boundsOf, idsOf, type Settings, TIMING } from './settings.ts';
-import { Soundness } from './soundness.ts';
 import { succeed } from './successor.ts';
 import { Traps } from './traps.ts';
 import { isOfMistake, mistaken } from './ways/mistakes.ts';
@@ -46,7 +46,7 @@ const KEY = new TextEncoder().encode('the key of every seed');
 const NETWORK = toNetworkId('seeds');
 
 /** A sync strategy with any message type. */
-export type Way = StateSync<AnyStateMachine, never>;
+export type SyncStrategy = StateSync<AnyStateMachine, never>;
 
 /** The time within which a misconfigured node must detect its mistake, in milliseconds. */
 const NOTICED_MS = 1_000;
@@ -66,7 +66,7 @@ export class World {
   readonly disorder: Disorder;
   readonly budget: Budget;
   readonly traps: Traps;
-  readonly soundness: Soundness;
+  readonly soundness: HealthTracker;
   /** True once all nodes are closed for good. Pending restarts are cancelled. */
   over = false;
   /** The random source for everything that acts on the world. */
@@ -141,7 +141,7 @@ export class World {
     this.programs = new Programs(settings, (what) => this.tell(what));
     this.budget = new Budget(this.truth, settings.autopilot);
     this.traps = new Traps(this);
-    this.soundness = new Soundness(this);
+    this.soundness = new HealthTracker(this);
     this.#askedWhetherReady = new SimRandom(`ready ${seed}`).pick(ids);
     this.quiet = settings.quiet === true ? new QuietGroup(this) : null;
     this.plugins = settings.plugins === undefined ? null : new Plugins(this, settings.plugins);
@@ -247,7 +247,7 @@ export class World {
   }
 
   /** What a process needs to join the group, besides its stores and state machine. */
-  get means(): Means {
+  get means(): CopyDeps {
     return { hub: this.#hub, place: this.#place, sync: this.#waysOf(new Liar(), null) };
   }
 
@@ -385,17 +385,17 @@ export class World {
    *
    * @param member null for a process that is not one of the members.
    */
-  #waysOf(liar: Liar, member: Member | null): readonly Way[] {
+  #waysOf(liar: Liar, member: Member | null): readonly SyncStrategy[] {
     const { checkpoints, sessionBytes, plugins } = this.settings;
     const options = sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
     const { parts, entries } = this.truth.bounds;
-    const replay = liar.of(logReplay({ ...options, ...entries })) as unknown as Way;
+    const replay = liar.of(logReplay({ ...options, ...entries })) as unknown as SyncStrategy;
     const own =
       checkpoints === undefined
         ? [replay]
-        : [liar.of(snapshotSync({ ...options, ...parts })) as unknown as Way, replay];
+        : [liar.of(snapshotSync({ ...options, ...parts })) as unknown as SyncStrategy, replay];
     const ways = this.plugins?.with(own, member) ?? own;
-    return checkpoints?.auto === true ? [autoSync(ways, plugins) as unknown as Way] : ways;
+    return checkpoints?.auto === true ? [autoSync(ways, plugins) as unknown as SyncStrategy] : ways;
   }
 
   #checkpointsOf(member: Member): Omit<CheckpointOptions, 'store'> {
@@ -457,7 +457,7 @@ export class World {
   }
 
   /** Gives the current peer addresses to a node whose own list is outdated and that no peer can find. */
-  tellWhereOthersAre(member: Member): void {
+  announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
     const isLost = this.#haveMoved && !this.isListed(member) && member.told.join() !== now.join();
     if (!isLost || member.live === null) return;

@@ -106,7 +106,7 @@ export class CheckpointerNode {
       applied: () => this.applied,
       propose: (drafts: readonly EntryDraft[]) => (world.leader === this ? world.append(drafts) : null),
       send: (to: MemberKey, body: GroupMessage) => world.carry(this, to, body),
-      note: (_: string, said: string) => this.notes.push(said),
+      note: (_: string, output: string) => this.notes.push(output),
       fail: (error: SmaltiError) => {
         this.failure = error;
       },
@@ -296,8 +296,8 @@ export class CheckpointerWorld {
     this.append([{ kind: EntryKind.empty, payload: new Uint8Array(0) }]);
   }
 
-  command(said = 'x'): void {
-    this.append([{ kind: EntryKind.command, payload: text.encode(said) }]);
+  command(output = 'x'): void {
+    this.append([{ kind: EntryKind.command, payload: text.encode(output) }]);
   }
 
   change(to: Configuration): void {

@@ -89,18 +89,18 @@ export class Chaos {
       if (node.alive && !node.paused) this.#checkpoint(node);
       return;
     }
-    const dice = random.below(100);
-    if (dice < 20) this.#propose();
-    else if (dice < 32) this.#propose(cluster.leader);
-    else if (dice < 50) this.#read(node);
-    else if (dice < 56) this.#cutSomething();
-    else if (dice < 62) cluster.heal();
-    else if (dice < 67) this.#crashOrRestart(node);
-    else if (dice < 71) this.#pauseOrResume(node);
-    else if (dice < 80) this.#troubleDisk(node);
-    else if (dice < 84) cluster.bond(name, random.pick(this.#names.filter((other) => other !== name)));
-    else if (dice < 88) this.#troubled = random.chance(0.7);
-    else if (dice < 90) this.#stepDown(node);
+    const roll = random.below(100);
+    if (roll < 20) this.#propose();
+    else if (roll < 32) this.#propose(cluster.leader);
+    else if (roll < 50) this.#read(node);
+    else if (roll < 56) this.#cutSomething();
+    else if (roll < 62) cluster.heal();
+    else if (roll < 67) this.#crashOrRestart(node);
+    else if (roll < 71) this.#pauseOrResume(node);
+    else if (roll < 80) this.#troubleDisk(node);
+    else if (roll < 84) cluster.bond(name, random.pick(this.#names.filter((other) => other !== name)));
+    else if (roll < 88) this.#troubled = random.chance(0.7);
+    else if (roll < 90) this.#stepDown(node);
     else this.#propose(cluster.leader);
   }
 

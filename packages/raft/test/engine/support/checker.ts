@@ -145,15 +145,15 @@ export class Checker {
   /** Checks a reset of the log to a checkpoint: the node must lose no committed entry and no vote. */
   #reset(node: TestNode, { cursor, hardState, configuration }: Extract<Effect, { type: 'reset' }>): void {
     const { index, term } = cursor;
-    const said = `${node.name} installs ${index}.${term}`;
-    must(this.committed[index - 1]?.term === term, `${said}, which is not committed`);
+    const output = `${node.name} installs ${index}.${term}`;
+    must(this.committed[index - 1]?.term === term, `${output}, which is not committed`);
     const holds = index >= node.disk.base && node.disk.visible[index - 1]?.term === term;
-    must(holds || index > node.committed, `${said}, and has applied ${node.committed}`);
-    must(node.engine.role !== 'leader', `${said}, and leads`);
+    must(holds || index > node.committed, `${output}, and has applied ${node.committed}`);
+    must(node.engine.role !== 'leader', `${output}, and leads`);
     const { anchor } = node.disk;
-    must(anchor !== null && anchor.at.index >= index, `${said}, which is not whole on its disk`);
-    must(configuration.index <= index, `${said} under a configuration of ${configuration.index}`);
-    must(hardState.commit >= index, `${said}, and forgets that it is committed`);
+    must(anchor !== null && anchor.at.index >= index, `${output}, which is not whole on its disk`);
+    must(configuration.index <= index, `${output} under a configuration of ${configuration.index}`);
+    must(hardState.commit >= index, `${output}, and forgets that it is committed`);
     this.#changes = true;
     this.#writesHardState(node, hardState);
   }
@@ -173,17 +173,17 @@ export class Checker {
     if (message.type === 'pre-vote-reply' && !message.granted) this.#refusers.add(node.key);
     const preVote = message.type === 'pre-vote' || (message.type === 'pre-vote-reply' && message.granted);
     if (preVote) return;
-    const said = `${node.name} sends a ${message.type} of term ${message.term}`;
-    must(hardState.term >= message.term, `${said}, on its disk is term ${hardState.term}`);
+    const output = `${node.name} sends a ${message.type} of term ${message.term}`;
+    must(hardState.term >= message.term, `${output}, on its disk is term ${hardState.term}`);
     if (hardState.term > message.term) return;
     if (message.type === 'vote')
-      must(hardState.vote === node.key, `${said}, on its disk it votes ${hardState.vote}`);
+      must(hardState.vote === node.key, `${output}, on its disk it votes ${hardState.vote}`);
     if (message.type === 'vote-reply' && message.granted) {
-      must(hardState.vote === to, `${said} for ${to}, on its disk it votes ${hardState.vote}`);
+      must(hardState.vote === to, `${output} for ${to}, on its disk it votes ${hardState.vote}`);
       this.#votesFor(to, message.term).set(node.key, !message.doubtful);
     }
     if (message.type === 'append-reply' || message.type === 'heartbeat-reply') {
-      must(message.match <= durable.length, `${said}: ${message.match}, on its disk are ${durable.length}`);
+      must(message.match <= durable.length, `${output}: ${message.match}, on its disk are ${durable.length}`);
       const holder = this.#nodes.get(to.slice(0, to.indexOf('@')));
       // Compare with the leader's log, if that node is alive and still leads in the term of the reply.
       if (
@@ -197,7 +197,7 @@ export class Checker {
       const pruned = match < holder.engine.base.index;
       must(
         (pruned ? (this.committed[match - 1]?.term ?? 0) : holder.engine.termAt(match)) === term,
-        `${said}: at ${message.match} it holds another entry`,
+        `${output}: at ${message.match} it holds another entry`,
       );
     }
   }

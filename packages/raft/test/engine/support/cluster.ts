@@ -34,7 +34,7 @@ export interface ClusterOptions {
 }
 
 /** Returns the delay of each delivery of a message. An empty list drops the message. */
-export type Fate = (from: string, to: string, message: Message) => readonly number[];
+export type DeliveryPlan = (from: string, to: string, message: Message) => readonly number[];
 
 const LATENCY_MS = 1;
 
@@ -46,7 +46,7 @@ export class Cluster {
   now = 0;
   readonly nodes = new Map<string, TestNode>();
   readonly checker: Checker;
-  fate: Fate = () => [LATENCY_MS];
+  fate: DeliveryPlan = () => [LATENCY_MS];
   /** Whether sync sessions make progress. */
   fetches = true;
   /** How long a session waits between two attempts. */
@@ -109,11 +109,11 @@ export class Cluster {
     return true;
   }
 
-  /** Advances time until `holds` returns true, for at most `atMostMs`. */
-  runUntil(holds: () => boolean, atMostMs = 20 * TIMING.electionMaxMs): void {
-    const until = this.now + atMostMs;
+  /** Advances time until `holds` returns true, for at most `maxMs`. */
+  runUntil(holds: () => boolean, maxMs = 20 * TIMING.electionMaxMs): void {
+    const until = this.now + maxMs;
     while (!holds()) {
-      if (this.now >= until) throw new Error(`still not so after ${atMostMs} ms`);
+      if (this.now >= until) throw new Error(`still not so after ${maxMs} ms`);
       this.run(1);
     }
   }

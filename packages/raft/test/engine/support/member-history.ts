@@ -7,7 +7,7 @@ import { configuration, member, TIMING } from './members.ts';
 const NAMES = ['a', 'b', 'c', 'd', 'e'] as const;
 
 /** An event in a cluster of five nodes, three of which are initially voters. */
-export type Happening =
+export type HistoryEvent =
   | { readonly type: 'propose' }
   | {
       readonly type: 'change';
@@ -70,10 +70,10 @@ const others = [
   },
 ];
 
-export const happening: fc.Arbitrary<Happening> = fc.oneof(...others);
+export const happening: fc.Arbitrary<HistoryEvent> = fc.oneof(...others);
 
 /** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to it. */
-export const happeningWithCheckpoints: fc.Arbitrary<Happening> = fc.oneof(...others, {
+export const happeningWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...others, {
   weight: 6,
   arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node }),
 });
@@ -88,14 +88,14 @@ export class MemberHistory {
   readonly counts = { changes: 0, transfers: 0 };
   #proposals = 0;
 
-  constructor(happenings: readonly Happening[]) {
+  constructor(events: readonly HistoryEvent[]) {
     this.cluster.elect('a');
-    for (const each of happenings) this.#let(each);
+    for (const each of events) this.#let(each);
     this.#heal();
     this.#comesToRest();
   }
 
-  #let(what: Happening): void {
+  #let(what: HistoryEvent): void {
     const { cluster } = this;
     const { leader } = cluster;
     switch (what.type) {

@@ -25,33 +25,36 @@ export function checkSession(node: TestNode, committed: readonly Entry[]): void 
   const { session, view } = node.engine;
   if (session === null) return;
   const { end, ceiling, position } = session;
-  const said = `the session of ${node.name}`;
-  must(view.role !== 'leader', `${said} is open, and it leads`);
-  must(position.index <= ceiling, `${said} has to reach ${position.index}, above its ceiling ${ceiling}`);
-  must(ceiling <= committed.length, `${said} may go to ${ceiling}, committed are ${committed.length}`);
-  must(end.index <= ceiling, `${said} takes ${end.index} for committed, above its ceiling ${ceiling}`);
+  const output = `the session of ${node.name}`;
+  must(view.role !== 'leader', `${output} is open, and it leads`);
+  must(position.index <= ceiling, `${output} has to reach ${position.index}, above its ceiling ${ceiling}`);
+  must(ceiling <= committed.length, `${output} may go to ${ceiling}, committed are ${committed.length}`);
+  must(end.index <= ceiling, `${output} takes ${end.index} for committed, above its ceiling ${ceiling}`);
   const term = committed[end.index - 1]?.term ?? 0;
-  must(term === end.term, `${said} takes ${end.index}.${end.term} for committed, it is of term ${term}`);
-  must(node.engine.termAt(end.index) === end.term, `${said} ends at ${end.index}, which is not in its log`);
+  must(term === end.term, `${output} takes ${end.index}.${end.term} for committed, it is of term ${term}`);
+  must(node.engine.termAt(end.index) === end.term, `${output} ends at ${end.index}, which is not in its log`);
   const { anchor } = session;
   if (anchor !== null) {
     const { index } = anchor.at;
-    must(index <= ceiling, `${said} may install ${index}, above its ceiling ${ceiling}`);
-    must(committed[index - 1]?.term === anchor.at.term, `${said} may install ${index}, which is none`);
+    must(index <= ceiling, `${output} may install ${index}, above its ceiling ${ceiling}`);
+    must(committed[index - 1]?.term === anchor.at.term, `${output} may install ${index}, which is none`);
   }
   // Beyond the end of the leader's log there is no evidence of which local entries are committed.
   if (session.mustInstall || !session.lacks) return;
   for (let i = end.index + 1; i <= ceiling; i++) {
     const right = committed[i - 1]?.term;
-    const told = session.termAt(i as Index);
-    must(told === right, `the table of ${node.name} says term ${told} for ${i}, committed of ${right}`);
+    const reported = session.termAt(i as Index);
+    must(
+      reported === right,
+      `the table of ${node.name} says term ${reported} for ${i}, committed of ${right}`,
+    );
   }
   if (view.last.index === end.index) return;
   // Otherwise the session could never finish, because nothing would remove the later entries.
-  must(end.index < ceiling, `${said} cannot be done: the log ends at ${view.last.index}, all is fetched`);
+  must(end.index < ceiling, `${output} cannot be done: the log ends at ${view.last.index}, all is fetched`);
   const next = (end.index + 1) as Index;
   must(
     node.engine.termAt(next) !== committed[end.index]?.term,
-    `${said} takes only ${end.index} for committed`,
+    `${output} takes only ${end.index} for committed`,
   );
 }

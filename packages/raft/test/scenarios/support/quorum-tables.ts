@@ -34,9 +34,9 @@ function draw(title: string, members: readonly Member[], of: (key: MemberKey) =>
     : [title, ...members.map((member) => `  ${nameOf(keyOf(member))} ${of(keyOf(member))}`.trimEnd())];
 }
 
-function agree<T>(said: T, right: T): T {
-  if (said !== right) throw new Error(`quorum.ts says ${said}; by the definition it is ${right}`);
-  return said;
+function agree<T>(output: T, right: T): T {
+  if (output !== right) throw new Error(`quorum.ts says ${output}; by the definition it is ${right}`);
+  return output;
 }
 
 /** `committed voters=a,b,c a:5 b:3` shows the highest index that a majority has. */
@@ -69,7 +69,7 @@ export function vote(command: Command): string[] {
   const won = hasQuorum(of, (member) => votes.get(member) === true);
   const lost = quorumIsLost(of, (member) => votes.get(member) === false);
   if (won && lost) throw new Error('quorum.ts says that it is both won and lost');
-  const said: VoteOutcome = won ? 'won' : lost ? 'lost' : 'pending';
+  const output: VoteOutcome = won ? 'won' : lost ? 'lost' : 'pending';
   const marks = (member: MemberKey): string => {
     const mark = votes.get(member);
     return mark === undefined ? '?' : mark ? 'yes' : 'no';
@@ -77,6 +77,6 @@ export function vote(command: Command): string[] {
   return [
     ...draw('voters', of.voters, marks),
     ...draw('outgoing', of.outgoing, marks),
-    agree(said, outcomeByTrial(of, votes)),
+    agree(output, outcomeByTrial(of, votes)),
   ];
 }

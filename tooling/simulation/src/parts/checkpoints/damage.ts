@@ -1,22 +1,22 @@
 import { encodeText } from '@smalti/core/steps';
 import { nodeHasher } from '@smalti/platform-node';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { replace, shorten } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import type { LoneProgram } from '../lone-program.ts';
+import type { StandaloneProgram } from '../standalone-program.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 
 const SECTOR = 512;
 
-function pathOf({ node, random }: LoneProgram, kind: 'pack' | 'manifest'): string {
+function pathOf({ node, random }: StandaloneProgram, kind: 'pack' | 'manifest'): string {
   return random.pick(node.disk.paths().filter((path) => path.startsWith(kind)));
 }
 
 /** Returns the end of the written data in a file. */
-function endOf({ node }: LoneProgram, path: string): number {
+function endOf({ node }: StandaloneProgram, path: string): number {
   return node.disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
 }
 
-const AIMS: readonly ((program: LoneProgram) => void)[] = [
+const CORRUPTIONS: readonly ((program: StandaloneProgram) => void)[] = [
   (program) => {
     const path = pathOf(program, 'pack');
     program.node.disk.corrupt(
@@ -56,14 +56,14 @@ const AIMS: readonly ((program: LoneProgram) => void)[] = [
 ];
 
 /** Corrupts a closed checkpoint directory. Corrupt data must count as missing, and can be stored again. */
-export const damagedCheckpoints: Errand = {
+export const damagedCheckpoints: ComponentScenario = {
   name: 'checkpoints that are damaged',
   weight: 2,
   run: (program) => {
     const checkpoints = new KeptCheckpoints(program);
     for (let left = 1 + program.random.below(3); left > 0; left--) checkpoints.keep();
     checkpoints.close();
-    program.random.pick(AIMS)(program);
+    program.random.pick(CORRUPTIONS)(program);
     checkpoints.openDamaged();
   },
 };

@@ -3,22 +3,22 @@ import { encodeText } from '@smalti/core/steps';
 import { nodeHasher } from '@smalti/platform-node';
 import type { PlannedFault } from '@smalti/simulator';
 import { type ChunksOwner, findChunksOwner, openChunks } from '@smalti/storage-chunks';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { overwrite, replace } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { KeptCheckpoints, OWNER, opening, SMALL } from './kept-checkpoints.ts';
 
 const IDENTITY = 'identity';
 
 /** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
-async function ownerOf(program: LoneProgram): Promise<string> {
+async function ownerOf(program: StandaloneProgram): Promise<string> {
   const { error, value } = await program.promised<ChunksOwner | null>(findChunksOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
 }
 
 /** Foreign directory contents, with the expected results of opening the directory and of inspecting its owner. */
 const OTHERS: readonly {
-  readonly put: (program: LoneProgram) => void;
+  readonly put: (program: StandaloneProgram) => void;
   readonly opener: 'STORAGE_FOREIGN' | 'STORAGE_VERSION' | 'STORAGE_CORRUPT';
   readonly looker: string;
 }[] = [
@@ -50,7 +50,7 @@ const OTHERS: readonly {
 ];
 
 /** A directory that does not hold this program's checkpoints is rejected and left unchanged. */
-export const othersCheckpoints: Errand = {
+export const othersCheckpoints: ComponentScenario = {
   name: 'a directory without checkpoints',
   run: async (program) => {
     const { put, opener, looker } = program.random.pick(OTHERS);
@@ -71,7 +71,7 @@ const DENIED: readonly PlannedFault[] = [
 ];
 
 /** Checkpoints that belong to this program, or that another process has open, are denied to others and left unchanged. */
-export const ownCheckpoints: Errand = {
+export const ownCheckpoints: ComponentScenario = {
   name: 'checkpoints that are not for everybody',
   run: async (program) => {
     const { random, node, ports } = program;

@@ -1,10 +1,10 @@
-import type { Errand } from '../errand.ts';
-import { check } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check } from '../standalone-program.ts';
 import { refusesAll } from './every-call.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 
 /** Closes a store, possibly while it is busy. Earlier requests complete and later ones are rejected. */
-export const closedCheckpoints: Errand = {
+export const closedCheckpoints: ComponentScenario = {
   name: 'a store of checkpoints that is closed',
   run: (program) => {
     const checkpoints = new KeptCheckpoints(program);
@@ -25,7 +25,7 @@ export const closedCheckpoints: Errand = {
 };
 
 /** After a disk failure the store accepts nothing more, and all committed checkpoints are present at the next start. */
-export const failedCheckpoints: Errand = {
+export const failedCheckpoints: ComponentScenario = {
   name: 'checkpoints on a disk that fails',
   run: (program) => {
     const { random, node } = program;
@@ -50,7 +50,7 @@ export const failedCheckpoints: Errand = {
 };
 
 /** The disk is full at one specific moment, and may even fail to truncate a partial write. */
-export const fullCheckpoints: Errand = {
+export const fullCheckpoints: ComponentScenario = {
   name: 'checkpoints on a disk without room',
   run: (program) => {
     const { random, node } = program;

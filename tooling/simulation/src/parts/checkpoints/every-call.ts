@@ -1,10 +1,14 @@
 import type { ErrorCode } from '@smalti/core';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { checkpointAt } from './draw-checkpoint.ts';
 import type { KeptCheckpoints } from './kept-checkpoints.ts';
 
 /** Calls every method of a store. Each must fail with this code and change nothing. */
-export function refusesAll(program: LoneProgram, { store, kept }: KeptCheckpoints, code: ErrorCode): void {
+export function refusesAll(
+  program: StandaloneProgram,
+  { store, kept }: KeptCheckpoints,
+  code: ErrorCode,
+): void {
   const { manifest, parts } = checkpointAt(1_000);
   const before = store.manifests();
   const what = 'checkpoints of which nothing is to be had';

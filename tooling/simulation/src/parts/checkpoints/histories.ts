@@ -1,10 +1,10 @@
 import { nodeHasher } from '@smalti/platform-node';
-import type { Errand } from '../errand.ts';
-import { check } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check } from '../standalone-program.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
 
 /** Commits and drops checkpoints, and crashes at random points. Committed checkpoints must be intact after a restart. */
-export const checkpointHistory: Errand = {
+export const checkpointHistory: ComponentScenario = {
   name: 'a history of checkpoints',
   run: (program) => {
     const { random, sim } = program;
@@ -26,7 +26,7 @@ export const checkpointHistory: Errand = {
 };
 
 /** A read in progress returns correct data even if its checkpoint and file are dropped meanwhile. */
-export const readWhileDropped: Errand = {
+export const readWhileDropped: ComponentScenario = {
   name: 'a part that is read as it is dropped',
   run: (program) => {
     const { node, random } = program;

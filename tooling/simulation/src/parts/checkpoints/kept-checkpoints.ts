@@ -8,7 +8,7 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { type ChunksOptions, type ChunksOwner, openChunks } from '@smalti/storage-chunks';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { type Checkpoint, checkpointAt, GROUP } from './draw-checkpoint.ts';
 
 /** The owner of the checkpoints. */
@@ -28,7 +28,7 @@ export const SMALL: ChunksOptions = {
 
 /** Opens the program's checkpoint store. */
 export function opening(
-  { ports }: LoneProgram,
+  { ports }: StandaloneProgram,
   options = SMALL,
 ): (done: StoreCallback<SnapshotStore | null>) => void {
   return (done) => openChunks({ ...ports, owner: OWNER, options }, done);
@@ -36,7 +36,7 @@ export function opening(
 
 /** A checkpoint store together with a model of its expected contents. */
 export class KeptCheckpoints {
-  readonly #program: LoneProgram;
+  readonly #program: StandaloneProgram;
   #store: SnapshotStore | null = null;
   /** The committed checkpoints, oldest first. */
   #kept: readonly Checkpoint[] = [];
@@ -45,7 +45,7 @@ export class KeptCheckpoints {
   #last = 0;
 
   /** Opens the store. */
-  constructor(program: LoneProgram) {
+  constructor(program: StandaloneProgram) {
     this.#program = program;
     this.open();
   }

@@ -1,8 +1,8 @@
 import { cursor, nameOfPart, type PartName } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import type { ChunksOptions } from '@smalti/storage-chunks';
-import type { Errand } from '../errand.ts';
-import { check } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check } from '../standalone-program.ts';
 import { checkpointAt } from './draw-checkpoint.ts';
 import { KeptCheckpoints, opening } from './kept-checkpoints.ts';
 
@@ -15,7 +15,7 @@ const BAD_OPTIONS: readonly ChunksOptions[] = [
 ];
 
 /** Invalid calls to a checkpoint store are rejected and change nothing. */
-export const checkpointMistakes: Errand = {
+export const checkpointMistakes: ComponentScenario = {
   name: 'mistakes of whoever keeps checkpoints',
   run: (program) => {
     const { random } = program;

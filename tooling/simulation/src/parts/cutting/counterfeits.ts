@@ -9,7 +9,7 @@ import {
   type Tree,
   textCodec,
 } from '@smalti/core';
-import type { Shelf } from './shelf.ts';
+import type { ChunkStore } from './chunk-store.ts';
 
 /** A Merkle tree built by a buggy program: all hashes are correct, but something else is wrong. */
 interface Counterfeit {
@@ -21,7 +21,7 @@ interface Counterfeit {
 }
 
 /** A chunk and the size of its subtree, including itself. */
-interface Pressed {
+interface WrittenChunk {
   readonly name: PartName;
   readonly items: number;
   readonly bytes: number;
@@ -30,40 +30,41 @@ interface Pressed {
 const KINDS = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5, none: 9 } as const;
 
 /** Writes chunks in the correct layout without validating their contents. */
-class Press {
-  readonly #shelf: Shelf;
+class ChunkWriter {
+  readonly #shelf: ChunkStore;
   readonly maxBytes: number;
 
-  constructor(shelf: Shelf, maxBytes: number) {
-    this.#shelf = shelf;
+  constructor(store: ChunkStore, maxBytes: number) {
+    this.#shelf = store;
     this.maxBytes = maxBytes;
   }
 
-  part(kind: keyof typeof KINDS, ...pieces: readonly Uint8Array[]): Pressed {
+  part(kind: keyof typeof KINDS, ...pieces: readonly Uint8Array[]): WrittenChunk {
     const writer = new ByteWriter().u8(KINDS[kind]);
     for (const piece of pieces) writer.raw(piece);
     const bytes = writer.finish().slice();
     return { name: this.#shelf.put(bytes), items: 1, bytes: bytes.length };
   }
 
-  leaf(...entries: readonly Uint8Array[]): Pressed {
+  leaf(...entries: readonly Uint8Array[]): WrittenChunk {
     return { ...this.part('leaf', ...entries), items: entries.length };
   }
 
   /** Builds a leaf with one split item and the correct number of bytes below it. */
-  leafOver(length: number, top: Pressed): Pressed {
+  leafOver(length: number, top: WrittenChunk): WrittenChunk {
     const leaf = this.leaf(split(length, top.name));
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));
     const list = segments > 1 ? 1 + segments * 32 : 0;
     return { ...leaf, bytes: leaf.bytes + list + segments + length };
   }
 
-  inner(level: number, ...children: readonly Pressed[]): Pressed {
+  inner(level: number, ...children: readonly WrittenChunk[]): WrittenChunk {
     const pieces = children.map(({ name, items, bytes }) =>
       new ByteWriter().raw(fromHex(name)).varint(items).varint(bytes).finish(),
     );
     const node = this.part('inner', Uint8Array.of(level), ...pieces);
-    const sum = (of: (child: Pressed) => number): number => children.reduce((all, each) => all + of(each), 0);
+    const sum = (of: (child: WrittenChunk) => number): number =>
+      children.reduce((all, each) => all + of(each), 0);
     return { ...node, items: sum(({ items }) => items), bytes: node.bytes + sum(({ bytes }) => bytes) };
   }
 }
@@ -90,20 +91,20 @@ function encoded(keyLength: number, length: number): Uint8Array {
 }
 
 /** Builds a counterfeit whose top chunk is the invalid one. */
-function alone(top: Pressed): Counterfeit {
+function alone(top: WrittenChunk): Counterfeit {
   return { tree: treeOf(top), wrong: top.name };
 }
 
-function treeOf({ name, items, bytes }: Pressed): Tree {
+function treeOf({ name, items, bytes }: WrittenChunk): Tree {
   return { top: name, items, bytes };
 }
 
-function below(top: Pressed, { name }: Pressed): Counterfeit {
+function below(top: WrittenChunk, { name }: WrittenChunk): Counterfeit {
   return { tree: treeOf(top), wrong: name };
 }
 
 /** Every way in which a tree with correct hashes can be invalid. */
-export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit>> = {
+export const COUNTERFEITS: Readonly<Record<string, (press: ChunkWriter) => Counterfeit>> = {
   'a part of no kind': (press) => alone(press.part('none', item('a'))),
   'a root within a tree': (press) => alone(press.part('root', item('a'))),
   'a segment that is the top': (press) => alone(press.part('segment', item('a'))),
@@ -174,11 +175,11 @@ export const COUNTERFEITS: Readonly<Record<string, (press: Press) => Counterfeit
 
 /** Stores a checkpoint with that tree on the shelf. @returns its root and its defect. */
 export function counterfeit(
-  make: (press: Press) => Counterfeit,
+  make: (press: ChunkWriter) => Counterfeit,
   header: CheckpointHeader,
-  shelf: Shelf,
+  store: ChunkStore,
 ): Omit<Counterfeit, 'tree'> & { readonly root: PartName } {
-  const { tree, wrong, looksRight = false } = make(new Press(shelf, header.format.maxBytes));
-  const root = shelf.put(encodeRoot({ ...header, sections: [{ name: 'machine', ...tree }] }));
+  const { tree, wrong, looksRight = false } = make(new ChunkWriter(store, header.format.maxBytes));
+  const root = store.put(encodeRoot({ ...header, sections: [{ name: 'machine', ...tree }] }));
   return { root, wrong, looksRight };
 }

@@ -23,7 +23,7 @@ function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSync
 }
 
 /** Returns well-encoded messages whose contents are invalid. */
-function senselessAbout(root: PartName): readonly SnapshotSyncMessage[] {
+function invalidMessagesAbout(root: PartName): readonly SnapshotSyncMessage[] {
   const offered = { at: cursor(1, 1), root, bytes: 1 };
   const half = root.slice(0, 32) as PartName;
   return [
@@ -40,16 +40,16 @@ function senselessAbout(root: PartName): readonly SnapshotSyncMessage[] {
 export function exchangeMessages(root: PartName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);
-  const said = shown(message);
-  if (shown(codec.decode(bytes)) !== said) throw new Error(`${said} is heard as another message`);
+  const output = shown(message);
+  if (shown(codec.decode(bytes)) !== output) throw new Error(`${output} is heard as another message`);
   for (let i = 0; i < TIMES; i++) {
-    const heard = decodedOrNull(changed(bytes, random));
-    if (heard !== null && shown(codec.decode(codec.encode(heard))) !== shown(heard))
-      throw new Error(`${shown(heard)} is heard, and cannot be said`);
+    const received = decodedOrNull(changed(bytes, random));
+    if (received !== null && shown(codec.decode(codec.encode(received))) !== shown(received))
+      throw new Error(`${shown(received)} is heard, and cannot be said`);
   }
   if (decodedOrNull(new Uint8Array(0)) !== null) throw new Error('nothing is heard as a message');
-  for (const senseless of senselessAbout(root)) {
-    if (decodedOrNull(codec.encode(senseless)) !== null) throw new Error(`${shown(senseless)} is taken`);
+  for (const invalid of invalidMessagesAbout(root)) {
+    if (decodedOrNull(codec.encode(invalid)) !== null) throw new Error(`${shown(invalid)} is taken`);
   }
 }
 

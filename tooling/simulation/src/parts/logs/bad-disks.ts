@@ -1,7 +1,7 @@
 import type { GroupLog } from '@smalti/core';
 import type { PlannedFault } from '@smalti/simulator';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { KeptLogs } from './kept-logs.ts';
 
@@ -9,7 +9,7 @@ import { KeptLogs } from './kept-logs.ts';
 const LONG = 12_000;
 
 /** After a disk failure nothing more is written, and all acknowledged writes are present at the next start. */
-export const failedDisk: Errand = {
+export const failedDisk: ComponentScenario = {
   name: 'logs on a disk that fails',
   run: (program) => {
     const { random, node } = program;
@@ -46,7 +46,7 @@ const LACKING: readonly ((segment: string) => readonly PlannedFault[])[] = [
 ];
 
 /** The disk is full at one specific moment. Rejected writes can be retried, and acknowledged ones survive. */
-export const fullDisk: Errand = {
+export const fullDisk: ComponentScenario = {
   name: 'logs on a disk without room',
   run: (program) => {
     const { random, node } = program;
@@ -69,6 +69,6 @@ export const fullDisk: Errand = {
 };
 
 /** Returns the path of the next segment, which is created in advance. */
-function nextSegment({ node }: LoneProgram): string {
+function nextSegment({ node }: StandaloneProgram): string {
   return node.disk.paths().findLast((path) => path.startsWith('wal-')) as string;
 }

@@ -1,6 +1,6 @@
 import type { GroupLog, LogStore } from '@smalti/core';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { groupOf, KeptLogs } from './kept-logs.ts';
 
@@ -8,7 +8,7 @@ import { groupOf, KeptLogs } from './kept-logs.ts';
 const RECORD_BYTES = 20;
 
 /** Closes a store, possibly while it is busy. Earlier requests complete and later ones are rejected. */
-export const closedStore: Errand = {
+export const closedStore: ComponentScenario = {
   name: 'a store of logs that is closed',
   run: (program) => {
     const { random } = program;
@@ -19,12 +19,12 @@ export const closedStore: Errand = {
     const isLogClosed = random.chance(0.3);
     if (isLogClosed) closeLog(program, store, log);
     const record = random.bytes(RECORD_BYTES);
-    const told: string[] = [];
-    const tell = (what: string) => (error: Error | null) => void told.push(`${what} ${error === null}`);
-    store.record?.replace(record, tell('record'));
+    const reported: string[] = [];
+    const report = (what: string) => (error: Error | null) => void reported.push(`${what} ${error === null}`);
+    store.record?.replace(record, report('record'));
     if (!isLogClosed) logs.change();
-    store.close(tell('closed'));
-    store.close(tell('closed'));
+    store.close(report('closed'));
+    store.close(report('closed'));
     refusesAll(program, log, 'STORAGE_CLOSED');
     opensNothing(program, store, 'STORAGE_CLOSED');
     program.refused('a record that is closed', 'STORAGE_CLOSED', (done) =>
@@ -32,8 +32,8 @@ export const closedStore: Errand = {
     );
     program.call((done) => store.close(done));
     check(
-      told.toSorted().join() === 'closed true,closed true,record true',
-      `a store that is closed tells ${told}`,
+      reported.toSorted().join() === 'closed true,closed true,record true',
+      `a store that is closed tells ${reported}`,
     );
     logs.open();
     check(
@@ -44,7 +44,7 @@ export const closedStore: Errand = {
 };
 
 /** Closes one of the store's logs, which may then be reopened. */
-function closeLog(program: LoneProgram, store: LogStore, log: GroupLog): void {
+function closeLog(program: StandaloneProgram, store: LogStore, log: GroupLog): void {
   const { last } = log;
   for (let times = 0; times < 2; times++) program.call((done) => log.close(done));
   refusesAll(program, log, 'STORAGE_CLOSED');
@@ -54,24 +54,24 @@ function closeLog(program: LoneProgram, store: LogStore, log: GroupLog): void {
 }
 
 /** Closes a store while a probe for free space is pending. */
-export const closedProbe: Errand = {
+export const closedProbe: ComponentScenario = {
   name: 'a store of logs that is closed as room is made',
   run: (program) => {
     const { random } = program;
     const logs = new KeptLogs(program);
     if (random.chance(0.5)) logs.grow(2);
     const [log] = logs.logs as readonly [GroupLog];
-    let told: string | null = null;
+    let reported: string | null = null;
     // Larger than a segment.
     log.probe(10_000 + random.below(10_000), (error) => {
-      told = error?.code ?? 'room';
+      reported = error?.code ?? 'room';
     });
     for (let left = random.below(6); left > 0; left--) program.sim.step();
     logs.close();
     program.rest();
     check(
-      told === 'room' || told === 'STORAGE_CLOSED',
-      `whoever asks for room of a store that is closed is told ${told}`,
+      reported === 'room' || reported === 'STORAGE_CLOSED',
+      `whoever asks for room of a store that is closed is told ${reported}`,
     );
     logs.open();
   },

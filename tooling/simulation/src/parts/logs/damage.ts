@@ -1,7 +1,7 @@
 import type { Entry, GroupLog } from '@smalti/core';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { shorten } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { refusesAll } from './every-call.ts';
 import { KeptLogs } from './kept-logs.ts';
 import { endOfLog, type LogEnd, SECTOR, segmentPath } from './log-bytes.ts';
@@ -16,22 +16,22 @@ const COPY_HEAD = 12;
 type Outcome = 'refused' | 'kept' | 'either';
 
 /** Corrupts something in a closed directory. */
-type Aim = (program: LoneProgram, end: LogEnd) => Outcome;
+type Corruption = (program: StandaloneProgram, end: LogEnd) => Outcome;
 
-function flip({ node, random }: LoneProgram, path: string, from: number, bytes: number): void {
+function flip({ node, random }: StandaloneProgram, path: string, from: number, bytes: number): void {
   node.disk.corrupt(path, from + random.below(bytes), 1 + random.below(255));
 }
 
-function lengthOf({ node }: LoneProgram, path: string): number {
+function lengthOf({ node }: StandaloneProgram, path: string): number {
   return node.disk.contents(path).length;
 }
 
 /** Returns the offsets of the two copies of the hard state. */
-function copies(program: LoneProgram): readonly [number, number] {
+function copies(program: StandaloneProgram): readonly [number, number] {
   return [0, lengthOf(program, PROMISES) / 2];
 }
 
-const AIMS: Readonly<Record<string, Aim>> = {
+const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
   'any byte': (program) => {
     const path = program.random.pick(program.node.disk.paths().filter((each) => each !== 'lock'));
     flip(program, path, 0, Math.min(lengthOf(program, path), 8 * SECTOR));
@@ -83,7 +83,7 @@ const AIMS: Readonly<Record<string, Aim>> = {
 };
 
 /** Corrupts a closed log directory. The store must reject it, or return only data that was acknowledged. */
-export const damagedLogs: Errand = {
+export const damagedLogs: ComponentScenario = {
   name: 'logs that are damaged',
   weight: 3,
   run: (program) => {
@@ -94,7 +94,7 @@ export const damagedLogs: Errand = {
     // A batch of several sectors.
     logs.append(1_500, random.chance(0.3));
     logs.close();
-    const [what, aim] = random.pick(Object.entries(AIMS));
+    const [what, aim] = random.pick(Object.entries(CORRUPTIONS));
     const outcome = aim(program, endOfLog(node.disk));
     const refusal = logs.openDamaged();
     const became = refusal === null ? 'kept' : 'refused';
@@ -104,7 +104,7 @@ export const damagedLogs: Errand = {
 };
 
 /** Corrupts entries while the store is open. Reading them detects it, and the store then fails all requests. */
-export const rottenLogs: Errand = {
+export const rottenLogs: ComponentScenario = {
   name: 'logs that rot while they are open',
   run: (program) => {
     const { random, node } = program;

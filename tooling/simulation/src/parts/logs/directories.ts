@@ -3,22 +3,22 @@ import { encodeText } from '@smalti/core/steps';
 import { nodeHasher } from '@smalti/platform-node';
 import type { PlannedFault } from '@smalti/simulator';
 import { findWalOwner, openWal } from '@smalti/storage-wal';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { overwrite, replace } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { KeptLogs, OWNER, opening, SMALL } from './kept-logs.ts';
 
 const IDENTITY = 'identity';
 
 /** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
-async function ownerOf(program: LoneProgram): Promise<string> {
+async function ownerOf(program: StandaloneProgram): Promise<string> {
   const { error, value } = await program.promised<StoreIdentity | null>(findWalOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
 }
 
 /** Foreign directory contents, with the expected results of opening the directory and of inspecting its owner. */
 const OTHERS: readonly {
-  readonly put: (program: LoneProgram) => void;
+  readonly put: (program: StandaloneProgram) => void;
   readonly opener: 'STORAGE_FOREIGN' | 'STORAGE_VERSION' | 'STORAGE_CORRUPT';
   readonly looker: string;
 }[] = [
@@ -49,7 +49,7 @@ function textOf(...lines: readonly string[]): Uint8Array {
 }
 
 /** A directory that does not hold this program's log is rejected and left unchanged. */
-export const othersDirectory: Errand = {
+export const othersDirectory: ComponentScenario = {
   name: 'a directory with something else',
   run: async (program) => {
     const { put, opener, looker } = program.random.pick(OTHERS);
@@ -71,7 +71,7 @@ const DENIED: readonly PlannedFault[] = [
 ];
 
 /** A log that belongs to this program, or that another process has open, is denied to others and left unchanged. */
-export const ownDirectory: Errand = {
+export const ownDirectory: ComponentScenario = {
   name: 'a directory that is not for everybody',
   run: async (program) => {
     const { random, node, ports } = program;
@@ -91,8 +91,8 @@ export const ownDirectory: Errand = {
     const accept = (): never => {
       throw unwanted;
     };
-    const told = await program.promised(openWal({ ...ports, node: OWNER, options: SMALL, accept }));
-    check(told.error === unwanted, `whoever does not want these logs is told ${told.error?.code}`);
+    const reported = await program.promised(openWal({ ...ports, node: OWNER, options: SMALL, accept }));
+    check(reported.error === unwanted, `whoever does not want these logs is told ${reported.error?.code}`);
     node.disk.fail({ ...random.pick(DENIED), code: 'denied' });
     program.refused('a directory that may not be read', 'STORAGE_ACCESS', opening(program));
     node.disk.clearFaults();

@@ -1,12 +1,12 @@
 import type { ErrorCode, GroupLog, LogStore, StoreCallback } from '@smalti/core';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { drawEntries } from './draw-change.ts';
 import { groupOf } from './kept-logs.ts';
 
 type Call = (done: StoreCallback<unknown>) => void;
 
 /** Calls every method of a log. Each must fail with this code and change nothing. */
-export function refusesAll(program: LoneProgram, log: GroupLog, code: ErrorCode): void {
+export function refusesAll(program: StandaloneProgram, log: GroupLog, code: ErrorCode): void {
   const { last, base, hardState, bytes } = log;
   const entries = drawEntries(program.random, last.index + 1, 1, last.term + 1);
   const calls: Readonly<Record<string, Call>> = {
@@ -31,7 +31,7 @@ export function refusesAll(program: LoneProgram, log: GroupLog, code: ErrorCode)
 }
 
 /** Does the same for the log's store. */
-export function opensNothing(program: LoneProgram, store: LogStore, code: ErrorCode): void {
+export function opensNothing(program: StandaloneProgram, store: LogStore, code: ErrorCode): void {
   program.refused<GroupLog>('a store of which nothing is to be had', code, (done) =>
     store.openGroup(groupOf(9), done),
   );

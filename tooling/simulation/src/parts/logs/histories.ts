@@ -1,8 +1,8 @@
-import type { Errand } from '../errand.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { KeptLogs } from './kept-logs.ts';
 
 /** Modifies logs and crashes at random points. Acknowledged changes must be present after a restart. */
-export const logHistory: Errand = {
+export const logHistory: ComponentScenario = {
   name: 'a history of logs',
   run: (program) => {
     const { random, sim } = program;

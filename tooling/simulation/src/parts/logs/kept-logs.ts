@@ -10,7 +10,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { openWal, type WalOptions } from '@smalti/storage-wal';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { drawChange, drawEntries, next } from './draw-change.ts';
 import {
   type Change,
@@ -38,7 +38,7 @@ export function groupOf(number: number): GroupId {
 
 /** Opens the program's log store. */
 export function opening(
-  { ports }: LoneProgram,
+  { ports }: StandaloneProgram,
   options = SMALL,
 ): (done: StoreCallback<LogStore | null>) => void {
   return (done) => openWal({ ...ports, node: OWNER, options }, done);
@@ -46,7 +46,7 @@ export function opening(
 
 /** A store with several logs, together with a model of their expected contents. */
 export class KeptLogs {
-  readonly #program: LoneProgram;
+  readonly #program: StandaloneProgram;
   #store: LogStore | null = null;
   #logs: readonly GroupLog[] = [];
   /** The acknowledged contents. */
@@ -59,7 +59,7 @@ export class KeptLogs {
   #doubtful: (readonly Content[])[] = [];
 
   /** Opens the store. */
-  constructor(program: LoneProgram) {
+  constructor(program: StandaloneProgram) {
     this.#program = program;
     this.open();
   }
@@ -195,14 +195,14 @@ function isWritten(change: Change, { base }: Content): boolean {
   return change.kind === 'reset' || change.through > base.index;
 }
 
-function openLogs(program: LoneProgram, store: LogStore): readonly GroupLog[] {
+function openLogs(program: StandaloneProgram, store: LogStore): readonly GroupLog[] {
   return Array.from({ length: GROUPS }, (_, i) =>
     program.call<GroupLog>((done) => store.openGroup(groupOf(i + 1), done)),
   );
 }
 
 /** Reads the state and all entries of each log. */
-function contentsOf(program: LoneProgram, logs: readonly GroupLog[]): readonly Content[] {
+function contentsOf(program: StandaloneProgram, logs: readonly GroupLog[]): readonly Content[] {
   return logs.map((log) => {
     const { base, last, hardState } = log;
     const entries = program.call<Content['entries']>((done) =>

@@ -1,7 +1,7 @@
 import { type GroupLog, type Index, InvariantError, type LogStore } from '@smalti/core';
 import type { WalOptions } from '@smalti/storage-wal';
-import type { Errand } from '../errand.ts';
-import { check } from '../lone-program.ts';
+import type { ComponentScenario } from '../component-scenario.ts';
+import { check } from '../standalone-program.ts';
 import { drawEntries } from './draw-change.ts';
 import { groupOf, KeptLogs, opening } from './kept-logs.ts';
 
@@ -14,7 +14,7 @@ const BAD_OPTIONS: readonly WalOptions[] = [
 ];
 
 /** Invalid calls to a log store are rejected and change nothing. */
-export const logMistakes: Errand = {
+export const logMistakes: ComponentScenario = {
   name: 'mistakes of whoever keeps logs',
   run: (program) => {
     const { random } = program;
@@ -55,7 +55,7 @@ function throws(what: string, work: () => void): void {
 const ROOM = 2_048;
 
 /** Opens more logs than a store can hold. The extra one is rejected, and the others are unaffected. */
-export const manyLogs: Errand = {
+export const manyLogs: ComponentScenario = {
   name: 'more logs than a store holds',
   weight: 0.05,
   run: (program) => {

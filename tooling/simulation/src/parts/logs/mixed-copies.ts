@@ -1,9 +1,9 @@
 import type { GroupLog, LogStore, MemberKey, Term } from '@smalti/core';
 import type { SimDisk } from '@smalti/simulator';
 import { openWal } from '@smalti/storage-wal';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { overwrite } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { VOTES } from './draw-change.ts';
 import { groupOf, KeptLogs, OWNER, SMALL } from './kept-logs.ts';
 
@@ -12,7 +12,7 @@ const PROMISES = 'hard-state';
 const USED = 1_024;
 
 /** Votes in a term that is new to this directory. */
-function vote(program: LoneProgram, disk: SimDisk, of: MemberKey): void {
+function vote(program: StandaloneProgram, disk: SimDisk, of: MemberKey): void {
   const store = program.call<LogStore | null>((done) =>
     openWal({ ...program.ports, disk, node: OWNER, options: SMALL }, done),
   );
@@ -23,7 +23,7 @@ function vote(program: LoneProgram, disk: SimDisk, of: MemberKey): void {
 }
 
 /** A directory is copied, both copies are used, and then a file from one is put into the other. */
-export const mixedCopies: Errand = {
+export const mixedCopies: ComponentScenario = {
   name: 'a log with a file of its copy',
   run: (program) => {
     const { node, random } = program;

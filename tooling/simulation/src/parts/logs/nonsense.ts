@@ -1,9 +1,9 @@
 import { ByteWriter, fromHex } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
+import type { ComponentScenario } from '../component-scenario.ts';
 import { overwrite } from '../disks.ts';
-import type { Errand } from '../errand.ts';
-import { check, type LoneProgram } from '../lone-program.ts';
+import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { drawEntries } from './draw-change.ts';
 import { groupOf, KeptLogs, opening } from './kept-logs.ts';
 import { batchBytes, type Claims, endOfLog, SECTOR, segmentPath } from './log-bytes.ts';
@@ -17,7 +17,7 @@ function record(kind: keyof typeof KINDS, group = 1): ByteWriter {
 }
 
 /** A batch written by a buggy program. */
-interface Nonsense {
+interface InvalidBatch {
   readonly table: Uint8Array;
   readonly frames?: Uint8Array;
 }
@@ -31,7 +31,7 @@ function framesOf(random: SimRandom, first: number, count: number): Uint8Array {
 /** Far beyond the end of any log here. */
 const FAR = 1_000_000;
 
-const NONSENSE: readonly ((random: SimRandom) => Nonsense)[] = [
+const INVALID_BATCHES: readonly ((random: SimRandom) => InvalidBatch)[] = [
   () => ({
     table: new ByteWriter()
       .u8(99)
@@ -65,7 +65,7 @@ const NONSENSE: readonly ((random: SimRandom) => Nonsense)[] = [
 ];
 
 /** Creates and closes some logs, and returns where they end. */
-function closedLogs(program: LoneProgram) {
+function closedLogs(program: StandaloneProgram) {
   const logs = new KeptLogs(program);
   logs.grow(2 + program.random.below(4));
   const { identity } = logs.store;
@@ -74,7 +74,7 @@ function closedLogs(program: LoneProgram) {
 }
 
 /** Checks that opening the store fails with an error that names the file. */
-function refuses(program: LoneProgram, segment: number, at: number): void {
+function refuses(program: StandaloneProgram, segment: number, at: number): void {
   const before = program.files;
   const { details } = program.refused('a log that makes no sense', 'STORAGE_CORRUPT', opening(program));
   const named = `${details.file} ${details.offset}`;
@@ -83,11 +83,11 @@ function refuses(program: LoneProgram, segment: number, at: number): void {
 }
 
 /** A buggy program has appended invalid records with valid checksums. */
-export const logNonsense: Errand = {
+export const logNonsense: ComponentScenario = {
   name: 'a log that makes no sense',
   run: (program) => {
     const { identity, end } = closedLogs(program);
-    const nonsense = program.random.pick(NONSENSE)(program.random);
+    const nonsense = program.random.pick(INVALID_BATCHES)(program.random);
     const bytes = batchBytes(identity, end, end.segment, nonsense);
     overwrite(program, segmentPath(end.segment), SECTOR * end.at, bytes);
     refuses(program, end.segment, end.at);
@@ -95,7 +95,7 @@ export const logNonsense: Errand = {
 };
 
 /** A segment claims to continue the previous one, but does not. */
-export const strangeSegment: Errand = {
+export const strangeSegment: ComponentScenario = {
   name: 'a segment that does not go on from the one before',
   run: (program) => {
     const { logs, identity, end } = closedLogs(program);
@@ -127,7 +127,7 @@ const CLAIMS: readonly ((sequence: number) => Claims)[] = [
 ];
 
 /** The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the rest and are in doubt. */
-export const doubtfulEnd: Errand = {
+export const doubtfulEnd: ComponentScenario = {
   name: 'a log whose end is in doubt',
   run: (program) => {
     const { random } = program;
@@ -148,7 +148,7 @@ export const doubtfulEnd: Errand = {
 };
 
 /** A hard state is invalid but has a valid checksum. The store uses the other copy, and trusts neither if both are bad. */
-export const strangePromises: Errand = {
+export const strangePromises: ComponentScenario = {
   name: 'promises that make no sense',
   run: (program) => {
     const { logs } = closedLogs(program);

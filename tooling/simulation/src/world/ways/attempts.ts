@@ -17,7 +17,7 @@ import {
 
 /** The code of an error that is thrown or passed to a callback, or its name if it has no code. */
 export type Refusal = 'SYNC_REFUSED' | 'TypeError' | 'RangeError';
-type Told = (error: unknown) => void;
+type ErrorListener = (error: unknown) => void;
 
 /** A request from a sync strategy that the host must refuse. */
 export interface Attempt<Context> {
@@ -28,7 +28,7 @@ export interface Attempt<Context> {
   readonly when?: (cx: Context) => boolean;
   /** If true, an error that is not thrown is passed to a callback. Default false. */
   readonly later?: boolean;
-  readonly make: (cx: Context, told: Told, forger: Framer) => unknown;
+  readonly make: (cx: Context, reported: ErrorListener, forger: Framer) => unknown;
 }
 
 type Any = SyncContext<AnyStateMachine, unknown>;
@@ -66,7 +66,7 @@ async function listen(signal: AbortSignal): Promise<void> {
 export const OWN_WORK = 'unruly';
 
 /** A message that the codec of an unruly strategy fails to encode. */
-export const UNSPEAKABLE = { type: 'unspeakable' };
+export const UNENCODABLE = { type: 'unspeakable' };
 /** A message that the codec encodes to a given number of bytes. */
 export interface Endless {
   readonly type: 'endless';
@@ -111,11 +111,11 @@ export const OF_ALL: readonly Attempt<Any>[] = [
     make: (cx) => cx.start(listen, OWN_WORK),
   },
   { what: 'to be woken before now', refused: ['RangeError'], make: (cx) => cx.wakeAfter(-1) },
-  { what: 'a message for nobody', refused: [null], make: (cx) => cx.sendTo('nobody' as PeerId, UNSPEAKABLE) },
+  { what: 'a message for nobody', refused: [null], make: (cx) => cx.sendTo('nobody' as PeerId, UNENCODABLE) },
   {
     what: 'a message without bytes',
     refused: [null, 'TypeError'],
-    make: (cx) => void cx.broadcast(UNSPEAKABLE),
+    make: (cx) => void cx.broadcast(UNENCODABLE),
   },
   {
     what: 'a message that is too long',
@@ -193,13 +193,13 @@ function changed(
     when: ({ position, verified }) => position.index > verified.index + 2,
     refused: REFUSED,
     later: true,
-    make: (cx, told, forger) => {
+    make: (cx, reported, forger) => {
       const { position } = cx;
       const { index, term } = position;
       const frames = framesOf(forged(forger, index - 1, term), forged(forger, index, term));
       const entries = cx.verify(frames);
       write(frames, forger, at(index - 1, term));
-      return cx.append(entries, told);
+      return cx.append(entries, reported);
     },
   };
 }
@@ -234,21 +234,27 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     what: 'an entry of another term',
     refused: REFUSED,
     later: true,
-    make: (cx, told, forger) => cx.append([forged(forger, cx.position.index, cx.position.term + 1)], told),
+    make: (cx, reported, forger) =>
+      cx.append([forged(forger, cx.position.index, cx.position.term + 1)], reported),
   },
   { what: 'to append for nobody', refused: ['TypeError'], make: (cx) => cx.append([], never(undefined)) },
-  { what: 'to append nothing', refused: REFUSED, later: true, make: (cx, told) => cx.append([], told) },
+  {
+    what: 'to append nothing',
+    refused: REFUSED,
+    later: true,
+    make: (cx, reported) => cx.append([], reported),
+  },
   {
     what: 'to append what is no list',
     refused: REFUSED,
     later: true,
-    make: (cx, told) => cx.append(never('entries'), told),
+    make: (cx, reported) => cx.append(never('entries'), reported),
   },
   {
     what: 'to append what is no entry',
     refused: REFUSED,
     later: true,
-    make: (cx, told) => cx.append([never({})], told),
+    make: (cx, reported) => cx.append([never({})], reported),
   },
   {
     what: 'to append too often',
@@ -260,9 +266,9 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     when: ({ position, verified }) => position.index > verified.index + 1,
     refused: REFUSED,
     later: true,
-    make: (cx, told, forger) => {
+    make: (cx, reported, forger) => {
       const { index, term } = cx.position;
-      return cx.append([forged(forger, index, term)], told);
+      return cx.append([forged(forger, index, term)], reported);
     },
   },
   changed('entries that were damaged since', (frames) => {
@@ -283,10 +289,10 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     when: ({ log, verified }) => log.available !== null && verified.index >= log.available.first,
     refused: [null, 'SYNC_REFUSED'],
     later: true,
-    make: (cx, told) => {
+    make: (cx, reported) => {
       const { index } = cx.verified;
       return cx.log.read(index, index, 0, (error, entries) => {
-        if (error === null && entries !== null) cx.append(entries, told);
+        if (error === null && entries !== null) cx.append(entries, reported);
       });
     },
   },
@@ -327,28 +333,28 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
     what: 'to install what is no checkpoint',
     refused: REFUSED,
     later: true,
-    make: (cx, told) => cx.install({ at: cx.position, root: 'a root' as PartName }, told),
+    make: (cx, reported) => cx.install({ at: cx.position, root: 'a root' as PartName }, reported),
   },
   {
     what: 'to install from nowhere',
     refused: REFUSED,
     later: true,
-    make: (cx, told) => cx.install({ at: never(null), root: NO_PART }, told),
+    make: (cx, reported) => cx.install({ at: never(null), root: NO_PART }, reported),
   },
   {
     what: 'to install what nobody has announced',
     refused: REFUSED,
     later: true,
-    make: (cx, told) => cx.install({ at: cx.position, root: NO_PART }, told),
+    make: (cx, reported) => cx.install({ at: cx.position, root: NO_PART }, reported),
   },
   {
     what: 'to install before the parts are there, and twice',
     when: ({ anchor, snapshots }) => anchor !== null && snapshots?.has(anchor.root) === false,
     refused: [null, 'SYNC_REFUSED'],
     later: true,
-    make: ({ anchor, install }, told) => {
-      install(never(anchor), told);
-      install(never(anchor), told);
+    make: ({ anchor, install }, reported) => {
+      install(never(anchor), reported);
+      install(never(anchor), reported);
     },
   },
   {

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter, type Codec, DecodeError, type PartName, toPartName } from '@smalti/core';
 
 /** A request for committed entries. */
-export interface EntriesWanted {
+export interface EntriesRequest {
   readonly kind: 'entries';
   readonly nonce: number;
   readonly first: number;
@@ -10,7 +10,7 @@ export interface EntriesWanted {
 }
 
 /** A request for checkpoint chunks. */
-export interface PartsWanted {
+export interface PartsRequest {
   readonly kind: 'parts';
   readonly nonce: number;
   readonly root: PartName;
@@ -24,10 +24,10 @@ export interface Delivery {
   readonly pieces: readonly Uint8Array[];
 }
 
-export type Wanted = EntriesWanted | PartsWanted;
+export type CourierRequest = EntriesRequest | PartsRequest;
 
 /** The messages between courier sessions and providers. */
-export type CourierMessage = Wanted | Delivery;
+export type CourierMessage = CourierRequest | Delivery;
 
 const KINDS = ['entries', 'parts', 'delivery'] as const;
 /** The limit per request and per response. */

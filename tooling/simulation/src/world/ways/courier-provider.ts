@@ -10,7 +10,7 @@ import {
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
-import type { CourierMessage, Delivery, EntriesWanted, PartsWanted } from './courier-messages.ts';
+import type { CourierMessage, Delivery, EntriesRequest, PartsRequest } from './courier-messages.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, CourierMessage>;
 
@@ -38,7 +38,7 @@ function given<T>(ask: (done: StoreCallback<T>) => void): Promise<T> {
 }
 
 /** Returns only committed entries. */
-async function entriesFor({ nonce, first, last, maxBytes }: EntriesWanted, cx: Context): Promise<Delivery> {
+async function entriesFor({ nonce, first, last, maxBytes }: EntriesRequest, cx: Context): Promise<Delivery> {
   const { available } = cx.log;
   const end = Math.min(last, available?.last ?? 0, cx.committed.index);
   if (available === null || first < available.first || end < first)
@@ -50,7 +50,7 @@ async function entriesFor({ nonce, first, last, maxBytes }: EntriesWanted, cx: C
 }
 
 /** Returns all requested chunks, or none. */
-async function partsFor({ nonce, root, names }: PartsWanted, cx: Context): Promise<Delivery> {
+async function partsFor({ nonce, root, names }: PartsRequest, cx: Context): Promise<Delivery> {
   const { snapshots } = cx;
   const none: Delivery = { kind: 'delivery', nonce, pieces: [] };
   if (snapshots === null || !snapshots.manifests().some((each) => each.root === root)) return none;

@@ -10,17 +10,20 @@ import {
   type StateSync,
 } from '@smalti/core';
 import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
-import { type CourierMessage, courierCodec, type Wanted } from './courier-messages.ts';
+import { type CourierMessage, type CourierRequest, courierCodec } from './courier-messages.ts';
 import { CourierProvider } from './courier-provider.ts';
 
 type Context = AsyncSessionContext<AnyStateMachine, CourierMessage>;
-type Question<Kind extends Wanted['kind']> = Omit<Extract<Wanted, { readonly kind: Kind }>, 'nonce'>;
+type Question<Kind extends CourierRequest['kind']> = Omit<
+  Extract<CourierRequest, { readonly kind: Kind }>,
+  'nonce'
+>;
 
 /** The bytes of entries, and the number of chunks, per response. */
 const RUN_BYTES = 16 * 1024;
 const PARTS = 32;
 /** After this many consecutive requests without a useful response, another strategy is tried. */
-const PATIENCE = 6;
+const MAX_FAILED_REQUESTS = 6;
 const LEASE_MS = 30_000;
 /** The limit on messages queued while the session is not receiving. Most are late responses. */
 const MAX_QUEUED = 8;
@@ -48,7 +51,7 @@ async function catchUp(cx: Context, signal: AbortSignal): Promise<Cursor> {
   while (!signal.aborted && (cx.mustInstall || cx.verified.index < cx.position.index)) {
     const bytes = cx.mustInstall ? await installNewest(cx) : await copyEntries(cx);
     vain = bytes === 0 ? vain + 1 : 0;
-    if (vain >= PATIENCE)
+    if (vain >= MAX_FAILED_REQUESTS)
       throw new SmaltiError('CANNOT_SYNC', `nobody has what follows ${cx.verified.index}`);
     bytesDone += bytes;
     const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
@@ -81,7 +84,7 @@ async function firstAnswer(question: Question<'entries'>, cx: Context): Promise<
   const nonce = nonceOf(cx);
   let isOver = false;
   const asking = async (): Promise<null> => {
-    for (let times = 0; times < PATIENCE && !isOver; times++) {
+    for (let times = 0; times < MAX_FAILED_REQUESTS && !isOver; times++) {
       cx.broadcast({ ...question, nonce });
       await cx.sleep(cx.timing.heartbeatMs);
     }

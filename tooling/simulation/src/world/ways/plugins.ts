@@ -4,7 +4,7 @@ import { SimRandom } from '@smalti/simulator';
 import type { KvCommand } from '../kv-machine.ts';
 import type { Member } from '../member.ts';
 import type { PluginSettings } from '../settings.ts';
-import type { Way, World } from '../world.ts';
+import type { SyncStrategy, World } from '../world.ts';
 import { courier } from './courier.ts';
 import { Unruly } from './unruly.ts';
 import { type Release, type WitnessHooks, witness } from './witness.ts';
@@ -41,14 +41,14 @@ export class Plugins {
   }
 
   /** Returns all of a node's strategies, in the order in which they are tried. */
-  with(own: readonly Way[], member: Member | null): readonly Way[] {
+  with(own: readonly SyncStrategy[], member: Member | null): readonly SyncStrategy[] {
     // In a composed strategy, one that is incompatible with a peer would block all the others from that peer.
     const isComposed = this.#world.settings.checkpoints?.auto === true;
     const releases = isComposed ? RELEASES : [...RELEASES, ...LATER_RELEASES];
     const others = [
       courier(),
       witness(this.#hooksOf(member), this.#random.pick(releases)),
-    ] as unknown as readonly Way[];
+    ] as unknown as readonly SyncStrategy[];
     const all = this.#settings.first ? [...others, ...own] : [...own, ...others];
     return member === null ? all : all.map((way) => this.of(member.id).of(way));
   }

@@ -26,7 +26,7 @@ import {
   OF_SESSIONS,
   OWN_WORK,
   refusalOf,
-  UNSPEAKABLE,
+  UNENCODABLE,
 } from './attempts.ts';
 import { hasty } from './hasty.ts';
 import { lossy } from './lossy.ts';
@@ -61,7 +61,7 @@ const ENDINGS = {
 } as const satisfies Record<string, (cx: Context) => SessionPoll>;
 
 /** The kinds of misbehaviour of a sync strategy. */
-export const MOODS = [
+export const MISBEHAVIORS = [
   ...Array.from({ length: 8 }, () => 'asks for what is refused' as const),
   ...(Object.keys(ENDINGS) as (keyof typeof ENDINGS)[]),
   'makes no session',
@@ -81,7 +81,7 @@ export const MOODS = [
   'serves badly',
   'serves badly',
 ] as const;
-export type Mood = (typeof MOODS)[number];
+export type Misbehavior = (typeof MISBEHAVIORS)[number];
 
 const LEASE_MS = 10;
 /** The attempts per round, and the interval between rounds. The delay is needed because each response triggers another poll. */
@@ -104,7 +104,7 @@ export interface UnrulyHooks {
 
 /** Wraps a node's sync strategies, which behave normally until `mood` is set. */
 export class Unruly {
-  mood: Mood | null = null;
+  mood: Misbehavior | null = null;
   /** The number of attempts made and of sessions ended. */
   readonly counts = { attempts: 0, endings: 0 };
   readonly #hooks: UnrulyHooks;
@@ -299,7 +299,7 @@ class UnrulySession implements Session {
   close(farewell: SyncFarewell<unknown>): void {
     const cx = this.#cx;
     this.#honest.close?.(farewell);
-    const bye = (): unknown => farewell.sendTo('nobody' as PeerId, UNSPEAKABLE);
+    const bye = (): unknown => farewell.sendTo('nobody' as PeerId, UNENCODABLE);
     this.#unruly.ended(
       cx === null ? [bye] : [bye, () => cx.verified, () => cx.log.last, () => cx.wakeAfter(0)],
       this.#lease,
@@ -336,7 +336,7 @@ class UnrulySession implements Session {
 function loose<Message>(codec: Codec<Message>): Codec<Message> {
   return {
     encode: (message) => {
-      if ((message as unknown) === UNSPEAKABLE) return never(null);
+      if ((message as unknown) === UNENCODABLE) return never(null);
       const { type, bytes } = message as Partial<Endless>;
       return type === 'endless' ? new Uint8Array(bytes ?? 0) : codec.encode(message);
     },

@@ -14,7 +14,7 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 
 /** The first items of a node's state at the mark with this index. */
-export interface Testimony {
+export interface StateSample {
   readonly index: number;
   readonly sum: string;
 }
@@ -38,7 +38,7 @@ export interface Release {
   readonly isBlind?: boolean;
 }
 
-type Context = SyncProviderContext<AnyStateMachine, Testimony>;
+type Context = SyncProviderContext<AnyStateMachine, StateSample>;
 
 /** Entries between two marks. */
 const EVERY = 150;
@@ -47,13 +47,13 @@ const KEPT = 8;
 /** The number of state items compared. The first ones suffice, because they summarize all commands. */
 const ITEMS = 2;
 
-const codec: Codec<Testimony> = {
+const codec: Codec<StateSample> = {
   encode: ({ index, sum }) => new ByteWriter().varint(index).text(sum).finish(),
   decode: (bytes) => {
     const reader = new ByteReader(bytes);
-    const testimony = { index: reader.varint(), sum: reader.text(64) };
+    const sample = { index: reader.varint(), sum: reader.text(64) };
     reader.end();
-    return testimony;
+    return sample;
   },
 };
 
@@ -64,7 +64,7 @@ const codec: Codec<Testimony> = {
 export function witness(
   hooks: WitnessHooks,
   { name, min, max, isBlind = false }: Release,
-): StateSync<AnyStateMachine, Testimony> {
+): StateSync<AnyStateMachine, StateSample> {
   return {
     descriptor: { name: 'witness', version: '1.0.0', contract: 'state-sync', contractVersion: 1 },
     name,
@@ -80,7 +80,7 @@ export function witness(
   };
 }
 
-class Witness implements SyncProvider<AnyStateMachine, Testimony> {
+class Witness implements SyncProvider<AnyStateMachine, StateSample> {
   readonly #hooks: WitnessHooks;
   readonly #seen = new Map<number, string>();
   #next = EVERY;
@@ -108,7 +108,7 @@ class Witness implements SyncProvider<AnyStateMachine, Testimony> {
     cx.broadcast({ index, sum });
   }
 
-  receive({ index, sum }: Testimony, sender: PeerId): boolean {
+  receive({ index, sum }: StateSample, sender: PeerId): boolean {
     const own = this.#seen.get(index);
     if (own !== undefined && own !== sum) this.#hooks.differs(sender, index);
     return true;

@@ -11,7 +11,7 @@ const PAUSE_MS = 6_000;
  * Tracks since when machines, disks and links have been healthy, which determines what invariants expect of a node. It
  * samples periodically. A fault that ends between samples without ending a process or connection is too short to matter.
  */
-export class Soundness {
+export class HealthTracker {
   readonly #world: World;
   readonly #nodes = new Map<string, { readonly process: object; readonly since: number }>();
   readonly #lines = new Map<string, number>();

@@ -2,19 +2,19 @@ import { connect, type Socket } from 'node:net';
 import type { Field } from '../field/field.ts';
 import { clock } from '../nemeses/clock.ts';
 import { diskFull } from '../nemeses/disk-full.ts';
-import type { Wound } from '../nemeses/nemesis.ts';
+import type { ActiveFault } from '../nemeses/nemesis.ts';
 
 /** A long-lasting fault. */
-export interface Hardship {
+export interface SoakFault {
   readonly name: string;
-  begin(field: Field): Promise<Wound>;
+  begin(field: Field): Promise<ActiveFault>;
 }
 
 const SLOW_BYTES_PER_SECOND = 8 * 1024;
 const IDLE_CLIENTS = 1_000;
 
-/** The hardships, in the order in which they run. */
-export const HARDSHIPS: readonly Hardship[] = [
+/** The soak faults, in the order in which they run. */
+export const SOAK_FAULTS: readonly SoakFault[] = [
   {
     name: 'a follower behind a slow line',
     begin: async (field) => {

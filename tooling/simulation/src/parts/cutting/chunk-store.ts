@@ -15,7 +15,7 @@ import {
 import type { SimRandom } from '@smalti/simulator';
 
 /** The probability that a requested chunk is lost, corrupted or duplicated. */
-const TROUBLE = 0.1;
+const FAULT_PROBABILITY = 0.1;
 
 /** A checkpoint that was read in full. */
 export interface ReadCheckpoint {
@@ -24,7 +24,7 @@ export interface ReadCheckpoint {
 }
 
 /** Stores chunks by name, for a program that uses checkpoints without a group. */
-export class Shelf {
+export class ChunkStore {
   readonly #hasher: Hasher;
   readonly #parts = new Map<PartName, Uint8Array>();
 
@@ -75,7 +75,7 @@ export class Shelf {
    * @param whole returns whether a chunk is present together with its whole subtree.
    * @throws DamagedPart if the checkpoint is invalid.
    */
-  fetch(root: PartName, from: Shelf, random: SimRandom, whole: (name: PartName) => boolean): void {
+  fetch(root: PartName, from: ChunkStore, random: SimRandom, whole: (name: PartName) => boolean): void {
     const plan = new PartPlan({ root, hasher: this.#hasher, whole });
     const asked = new Set<PartName>();
     const bytesOf = (name: PartName): Uint8Array => from.#parts.get(name) ?? new Uint8Array(0);
@@ -87,12 +87,13 @@ export class Shelf {
       if (asked.size === 0) continue;
       const name = random.pick([...asked]);
       const bytes = bytesOf(name);
-      if (random.chance(TROUBLE)) refuseChanged(plan, name, bytes);
-      if (random.chance(TROUBLE)) plan.giveBack(name);
+      if (random.chance(FAULT_PROBABILITY)) refuseChanged(plan, name, bytes);
+      if (random.chance(FAULT_PROBABILITY)) plan.giveBack(name);
       else {
         if (!plan.add(name, bytes)) throw new Error(`part ${name} was asked for, and is not taken`);
         this.#parts.set(name, bytes);
-        if (random.chance(TROUBLE) && plan.add(name, bytes)) throw new Error(`part ${name} is taken twice`);
+        if (random.chance(FAULT_PROBABILITY) && plan.add(name, bytes))
+          throw new Error(`part ${name} is taken twice`);
       }
       asked.delete(name);
     }

@@ -6,13 +6,13 @@ import { type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simu
 const REST_MS = 1_000;
 
 /** The result of a call. */
-export interface Told<T> {
+export interface CallResult<T> {
   readonly error: SmaltiError | null;
   readonly value: T;
 }
 
 /** A program with its own simulated machine and clock, which uses a product component without a node. */
-export class LoneProgram {
+export class StandaloneProgram {
   readonly random: SimRandom;
   readonly sim: Simulation;
   readonly node: SimNode;
@@ -34,8 +34,8 @@ export class LoneProgram {
   }
 
   /** Waits for a call and returns its result, whether it succeeds or fails. */
-  ask<T = void>(submit: (done: StoreCallback<T>) => void): Told<T> {
-    return this.sim.call<Told<T>>((done) => submit((error, value) => done(null, { error, value })));
+  ask<T = void>(submit: (done: StoreCallback<T>) => void): CallResult<T> {
+    return this.sim.call<CallResult<T>>((done) => submit((error, value) => done(null, { error, value })));
   }
 
   /** Waits for a call that must fail with this code. */
@@ -51,13 +51,13 @@ export class LoneProgram {
   }
 
   /** Waits for a promise and returns its result, whether it resolves or rejects. */
-  async promised<T>(work: Promise<T>): Promise<Told<T | null>> {
-    const told = work.then(
+  async promised<T>(work: Promise<T>): Promise<CallResult<T | null>> {
+    const reported = work.then(
       (value) => ({ error: null, value }),
       (error: SmaltiError) => ({ error, value: null }),
     );
     this.rest();
-    return told;
+    return reported;
   }
 
   /** Ends the process by a kill or a power loss, and starts a new one. */

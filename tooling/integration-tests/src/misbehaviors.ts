@@ -19,7 +19,7 @@ import { simHasher } from '@smalti/simulator';
 export type BadContext = SyncSessionContext<AnyStateMachine, Uint8Array>;
 
 /** What a misbehaving session does when polled. It may return its own poll result. */
-export type Misdeed = (context: BadContext, tools: Tools) => SessionPoll | undefined;
+export type Misbehavior = (context: BadContext, tools: Tools) => SessionPoll | undefined;
 
 /** The helpers available to a misdeed. */
 export interface Tools {
@@ -41,10 +41,10 @@ export class BadStrategy {
   closed = 0;
   /** The cluster id, known only after bootstrap. */
   cluster = '';
-  readonly #misdeed: Misdeed;
+  readonly #misdeed: Misbehavior;
 
-  constructor(misdeed: Misdeed) {
-    this.#misdeed = misdeed;
+  constructor(misbehavior: Misbehavior) {
+    this.#misdeed = misbehavior;
   }
 
   get strategy(): StateSync<AnyStateMachine, Uint8Array> {

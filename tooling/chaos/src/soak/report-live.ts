@@ -16,7 +16,7 @@ const TIMES = 3;
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-async function tell(): Promise<void> {
+async function report(): Promise<void> {
   const before = process.memoryUsage();
   for (let time = 0; time < TIMES; time++) {
     collect();
@@ -37,4 +37,4 @@ async function tell(): Promise<void> {
   renameSync(`${file}.new`, file);
 }
 
-if (isMainThread) process.on('SIGUSR2', () => void tell());
+if (isMainThread) process.on('SIGUSR2', () => void report());

@@ -1,10 +1,10 @@
-import type { LoneProgram } from './lone-program.ts';
+import type { StandaloneProgram } from './standalone-program.ts';
 
 /** A scenario in which a program uses one product component on its own. */
-export interface Errand {
+export interface ComponentScenario {
   readonly name: string;
   /** The sampling weight relative to other scenarios. Default 1. */
   readonly weight?: number;
   /** @throws Error if the component violates its contract. */
-  readonly run: (program: LoneProgram) => void | Promise<void>;
+  readonly run: (program: StandaloneProgram) => void | Promise<void>;
 }

@@ -2,7 +2,7 @@ import type { Locator, Page } from 'playwright-core';
 import { until } from './until.ts';
 
 /** Drives and reads a node's dashboard as a user does. */
-export class PageHand {
+export class DashboardDriver {
   readonly page: Page;
 
   constructor(page: Page) {
@@ -28,24 +28,24 @@ export class PageHand {
   }
 
   /** Fills in a dialog, presses its button, and waits until the action completes. */
-  async answer(deed: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
-    await this.#give(deed, fields);
+  async answer(action: string, fields: Readonly<Record<string, string>> = {}): Promise<void> {
+    await this.#give(action, fields);
     await this.page.getByRole('dialog').waitFor({ state: 'hidden' });
   }
 
   /** Like `answer`, for an action that is refused. Returns the dialog's message and closes the dialog. */
-  async refused(deed: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
-    await this.#give(deed, fields);
+  async refused(action: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
+    await this.#give(action, fields);
     const problem = this.page.getByRole('dialog').getByRole('alert');
-    const said = await until('it says why not', async () => (await textOf(problem)) || null);
+    const output = await until('it says why not', async () => (await textOf(problem)) || null);
     await this.press('Cancel');
-    return said;
+    return output;
   }
 
-  async #give(deed: string, fields: Readonly<Record<string, string>>): Promise<void> {
+  async #give(action: string, fields: Readonly<Record<string, string>>): Promise<void> {
     const dialog = this.page.getByRole('dialog');
     for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
-    await dialog.getByRole('button', { name: deed, exact: true }).click();
+    await dialog.getByRole('button', { name: action, exact: true }).click();
   }
 }
 
