@@ -1495,6 +1495,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:^
         version: link:../../packages/backup
+      '@smalti/client':
+        specifier: workspace:^
+        version: link:../../packages/client
       '@smalti/collections':
         specifier: workspace:^
         version: link:../../packages/collections
@@ -1528,6 +1531,9 @@ importers:
       '@smalti/raft':
         specifier: workspace:^
         version: link:../../packages/raft
+      '@smalti/server':
+        specifier: workspace:^
+        version: link:../../packages/server
       '@smalti/simulation':
         specifier: workspace:^
         version: link:../simulation

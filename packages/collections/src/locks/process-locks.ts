@@ -13,6 +13,8 @@ import { Waiters } from './waiters.ts';
 
 /** A wait for a lock that this process itself holds is logged as a possible deadlock after this time. */
 const SELF_WAIT_MS = 5_000;
+/** A client reads the notes of the holders from its node. That may delay the error of a timeout by this long. */
+const NOTES_TIMEOUT_MS = 100;
 const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
 
 /** The permits of one lock that this process holds. */
@@ -36,18 +38,29 @@ export class ProcessLocks {
 
   /** @param caller aborts the signal of the held lock. */
   async acquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
-    const message = (timeoutMs: number): string => this.#timeoutMessage(terms, timeoutMs);
-    if (options.timeoutMs === 0) {
-      const held = await this.tryAcquire(terms, options, caller);
-      if (held !== undefined) return held;
-      throw new SmaltiError('TIMEOUT', message(0), { outcome: 'not-applied', retryable: true });
+    let timeoutText: string | undefined;
+    const message = (timeoutMs: number): string => {
+      const holder = this.#holdsAllPermits(terms) ? 'this process itself' : 'others';
+      timeoutText = `${terms.where} was held by ${holder} for ${timeoutMs} ms`;
+      return timeoutText;
+    };
+    try {
+      if (options.timeoutMs === 0) {
+        const held = await this.tryAcquire(terms, options, caller);
+        if (held !== undefined) return held;
+        throw new SmaltiError('TIMEOUT', message(0), { outcome: 'not-applied', retryable: true });
+      }
+      const closing = this.shutdown.stop;
+      return await this.#request(terms, options, async (claim, call) => {
+        this.#warnOfSelfWait(terms);
+        const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
+        return this.#hold(claim, permit, closing, caller);
+      });
+    } catch (error) {
+      if (!(error instanceof SmaltiError) || error.message !== timeoutText) throw error;
+      const text = error.message + (await this.#describeHolders(terms));
+      throw new SmaltiError('TIMEOUT', text, { outcome: error.outcome, retryable: true });
     }
-    const closing = this.shutdown.stop;
-    return await this.#request(terms, options, async (claim, call) => {
-      this.#warnOfSelfWait(terms);
-      const permit = await this.#waiters.acquire(claim, new Deadline(this.client.clock, call, message));
-      return this.#hold(claim, permit, closing, caller);
-    });
   }
 
   tryAcquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held | undefined> {
@@ -114,12 +127,18 @@ export class ProcessLocks {
     });
   }
 
-  #timeoutMessage({ name, where, permits }: Terms, timeoutMs: number): string {
-    if ((this.#holdings.get(name)?.count ?? 0) >= permits)
-      return `${where} was held by this process itself for ${timeoutMs} ms; ${NOT_REENTRANT}`;
-    // A client has no copy from which to read the notes at once.
-    const holders = 'view' in this.client ? [] : scoredOf(this.client.peek({ op: 'holders', name }));
+  #holdsAllPermits({ name, permits }: Terms): boolean {
+    return (this.#holdings.get(name)?.count ?? 0) >= permits;
+  }
+
+  /** Returns the end of the message for a wait that has timed out. */
+  async #describeHolders(terms: Terms): Promise<string> {
+    if (this.#holdsAllPermits(terms)) return `; ${NOT_REENTRANT}`;
+    const holders = await this.client
+      .query({ op: 'holders', name: terms.name }, 'weak', { timeoutMs: NOTES_TIMEOUT_MS })
+      .then(({ result }) => scoredOf(result))
+      .catch(() => []);
     const notes = holders.map((each) => toText(each?.value ?? '')).filter((note) => note !== '');
-    return `${where} was held by others for ${timeoutMs} ms${notes.length === 0 ? '' : `: ${notes.join(', ')}`}`;
+    return notes.length === 0 ? '' : `: ${notes.join(', ')}`;
   }
 }

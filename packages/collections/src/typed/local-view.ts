@@ -128,7 +128,8 @@ export class LocalFeed implements Feed {
     this.#changes = source.changes;
     this.#request = request;
     const { from } = request;
-    this.#place = from === null ? this.#changes.place : from.index === 0 ? 'lost' : 'waiting';
+    const beginsWithContent = from?.index === 0 && from.ordinal === undefined;
+    this.#place = from === null ? this.#changes.place : beginsWithContent ? 'lost' : 'waiting';
   }
 
   readonly changed: Listen = (wake) => {

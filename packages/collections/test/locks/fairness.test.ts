@@ -190,6 +190,7 @@ it('a release does not count as a loss, and the lock is renewed while the releas
   const held = await sim.complete(lock(a).acquire());
   a.wayMs = 3_000;
   const released = held.release();
+  await sim.settle();
   a.wayMs = 2;
   await sim.complete(lock(b).acquire());
   expect(sim.now).toBeGreaterThan(3_000);

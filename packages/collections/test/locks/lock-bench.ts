@@ -2,13 +2,14 @@ import { type ErrorCode, type LogFields, SmaltiError, silentLogger } from '@smal
 import { priorityOf } from '@smalti/keyspace';
 import { type SimNode, Simulation } from '@smalti/simulator';
 import {
-  Collections,
+  type Collections,
   downgrade,
   type KeyspaceClient,
   type KvCommand,
   KvMachine,
   type KvResult,
 } from '../../src/index.ts';
+import { backend } from '../backend.ts';
 
 /** The default one-way latency between a process and the group, in milliseconds. */
 const WAY_MS = 2;
@@ -36,7 +37,7 @@ export interface Process {
 
 /** A group whose log is one machine, on virtual time, and processes that can be paused, killed and cut off. */
 export class LockBench {
-  readonly sim = new Simulation({ seed: 3 });
+  readonly sim = new Simulation({ seed: 3, microtaskTurns: backend.microtaskTurns });
   readonly machine = new KvMachine();
   readonly log: KvCommand['op'][] = [];
   /** The machine version in force. */
@@ -57,7 +58,14 @@ export class LockBench {
       knowsTime: true,
       warnings: [],
     };
-    const collections = new Collections(this.#clientOf(process));
+    const member = { client: this.#clientOf(process), machine: this.machine, process: process.node.process };
+    const chosen = backend.of(member);
+    const collections = new backend.Collections({
+      ...chosen,
+      execute: (command, options) =>
+        process.fails === null ? chosen.execute(command, options) : Promise.reject(errorOf(process.fails)),
+      time: () => (process.knowsTime ? chosen.time() : null),
+    });
     return Object.assign(process, { collections });
   }
 
@@ -91,10 +99,9 @@ export class LockBench {
           let isOver = false;
           const fail = (code: ErrorCode) => {
             isOver = true;
-            reject(new SmaltiError(code, code, { outcome: 'unknown' }));
+            reject(errorOf(code));
           };
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
-          if (process.fails !== null) return fail(process.fails);
           if (signal?.aborted) return fail('ABORTED');
           const abort = () => fail('ABORTED');
           signal?.addEventListener('abort', abort);
@@ -128,12 +135,16 @@ export class LockBench {
       clock: node.clock,
       random: node.random,
       logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },
-      time: () => (process.knowsTime ? this.time : null),
+      time: () => this.time,
       ended: process.end.signal,
       applied: () => this.log.length,
       reaches: async () => {},
     };
   }
+}
+
+function errorOf(code: ErrorCode): SmaltiError {
+  return new SmaltiError(code, code, { outcome: 'unknown' });
 }
 
 /** Resolves after `ms` on the clock of the process. */

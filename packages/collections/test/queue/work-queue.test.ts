@@ -201,7 +201,11 @@ describe('a job that was taken', () => {
     };
     expect(await write(first)).toMatchObject({ applied: false });
     expect(await write(second)).toMatchObject({ applied: true });
-    expect([await results.size(), results.peek(0), await queueOf(a).size()]).toEqual([1, 'result of 2', 1]);
+    expect([await results.size(), await results.get(0), await queueOf(a).size()]).toEqual([
+      1,
+      'result of 2',
+      1,
+    ]);
     // The job has ended, and ending it again is allowed.
     await second.done();
   });

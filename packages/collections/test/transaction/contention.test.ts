@@ -20,7 +20,7 @@ const update: Add = ({ collections }, tried, options) =>
     .update('n', (count = 0) => Promise.resolve(tried()).then(() => count + 1), options);
 
 const ways = Object.entries({ transaction, update });
-const countOf = ({ collections }: Process) => collections.map('counts').peek('n');
+const countOf = ({ collections }: Process) => collections.map('counts').get('n');
 
 it.each(ways)('600 concurrent calls of %s on one key all succeed, with few attempts each', async (_, add) => {
   for (const version of [3, 4]) {
@@ -34,7 +34,7 @@ it.each(ways)('600 concurrent calls of %s on one key all succeed, with few attem
         [a, b, c].flatMap((process) => Array.from({ length: 200 }, () => add(process, () => tries++))),
       ),
     );
-    expect(countOf(a)).toBe(600);
+    expect(await countOf(a)).toBe(600);
     expect(tries).toBeLessThan(4 * 600);
   }
 });
@@ -70,7 +70,7 @@ it('a transaction that hangs at the head of the line delays the others only brie
   const first = transaction(a, () => {});
   void transaction(a, hangs);
   await sim.complete(Promise.all([first, transaction(a, () => {}), transaction(a, () => {})]));
-  expect([countOf(a), Math.round(sim.now / 1_000)]).toEqual([3, 2]);
+  expect([await countOf(a), Math.round(sim.now / 1_000)]).toEqual([3, 2]);
 });
 
 it.each(ways)(
@@ -88,7 +88,7 @@ it.each(ways)(
     await expect(ends[1]).rejects.toMatchObject({ code: 'ABORTED', outcome: 'not-applied' });
     await sim.complete(Promise.all([...busy, add(a, () => {})]));
     await expect(broken).rejects.toThrow('a bug');
-    expect(countOf(a)).toBe(101);
+    expect(await countOf(a)).toBe(101);
   },
 );
 

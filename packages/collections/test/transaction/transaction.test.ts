@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
+import { backend } from '../backend.ts';
 import { bench } from '../typed/support.ts';
 
 /** Returns a schema whose validation takes `turns` turns. */
@@ -46,6 +47,7 @@ describe('a transaction', () => {
     const { collections } = bench();
     const slow = collections.map<number>('m', slowSchema(9));
     const quick = collections.map<number>('m');
+    await quick.mirror();
     await collections.transaction((tx) => {
       tx.on(slow).extend([
         ['a', 1],
@@ -81,7 +83,8 @@ describe('a transaction', () => {
             const left = (await tx.on(accounts).get(String(from))) ?? 0;
             for (let i = 0; i < turns; i++) await undefined;
             if (from === to || left < amount) return;
-            const has = tx.on(accounts).peek(String(to)) ?? 0;
+            // A client cannot peek inside a transaction.
+            const has = (await tx.on(accounts)[backend.isClient ? 'get' : 'peek'](String(to))) ?? 0;
             tx.on(accounts).extend([
               [String(from), left - amount],
               [String(to), has + amount],

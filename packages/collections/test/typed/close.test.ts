@@ -164,7 +164,11 @@ describe('close, with jobs', () => {
     await sim.runFor(50);
     void queueOf(b).work(() => void seen.push('run twice'));
     await sim.complete(Promise.all([collections.close(), working]));
-    expect([seen, await queueOf(b).size(), b.collections.cell('n').peek()]).toEqual([[false, false], 0, 1]);
+    expect([seen, await queueOf(b).size(), await b.collections.cell('n').get()]).toEqual([
+      [false, false],
+      0,
+      1,
+    ]);
   });
 
   it('waits for a job from take()', async () => {

@@ -26,6 +26,7 @@ describe('a map', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
         const { collections, machine } = bench();
         const map = collections.map('users');
+        await map.mirror();
         const model = new Map<string, string>();
         for (const each of steps) {
           if (each.do === 'set') {
@@ -132,6 +133,7 @@ describe('a cell', () => {
   it('is one value, and a string for clients of the Redis protocol', async () => {
     const { collections, machine } = bench();
     const cell = collections.cell<{ on: boolean }>('switch');
+    await cell.mirror();
     expect(await cell.get()).toBeUndefined();
     expect(await cell.compareExchange(undefined, { on: true })).toMatchObject({ exchanged: true });
     expect(await cell.compareExchange(undefined, { on: false })).toMatchObject({
@@ -166,6 +168,6 @@ describe('once', () => {
     const stop = new AbortController();
     const waits = collections.once('winner').wait({ signal: stop.signal });
     stop.abort();
-    await expect(waits).rejects.toThrow('the call is over');
+    await expect(waits).rejects.toMatchObject({ code: 'ABORTED' });
   });
 });

@@ -59,6 +59,7 @@ describe('a vec', () => {
           const isThere = !('index' in each) || what === 'truncate' || step.index < model.length;
           if (isThere) await carryOut[what]?.(step);
         }
+        await vec.mirror();
         expect(await all(vec)).toEqual(model);
         expect(await vec.size()).toBe(model.length);
         expect([await vec.get(0), vec.peek(-1)]).toEqual([model[0], model.at(-1)]);
@@ -89,6 +90,7 @@ describe('a set', () => {
       fc.asyncProperty(fc.array(step, { maxLength: 20 }), async (steps) => {
         const { collections } = bench();
         const set = collections.set('s');
+        await set.mirror();
         const model = new Set<string>();
         for (const { add, values } of steps) {
           const before = model.size;

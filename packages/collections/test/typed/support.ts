@@ -1,6 +1,7 @@
-import { silentLogger } from '@smalti/core';
+import { SmaltiError, silentLogger } from '@smalti/core';
 import { Simulation } from '@smalti/simulator';
-import { Collections, type KeyspaceClient, KvMachine } from '../../src/index.ts';
+import { type Collections, type KeyspaceClient, KvMachine } from '../../src/index.ts';
+import { backend } from '../backend.ts';
 
 /** Returns a one-node group that applies commands immediately, and the keyspace as a Redis client sees it. */
 export function bench(): {
@@ -17,7 +18,7 @@ export function bench(): {
 } {
   const machine = new KvMachine();
   const log: unknown[] = [];
-  const { clock, random } = new Simulation().node('n1').ports;
+  const { clock, random, process } = new Simulation().node('n1');
   const warnings: string[] = [];
   let passed = 0;
   const now = () => ({ time: 1_000 + log.length + passed, at: at() });
@@ -55,7 +56,7 @@ export function bench(): {
         };
         waiting.add(look);
         look();
-        signal?.addEventListener('abort', () => reject(new Error('the call is over')));
+        signal?.addEventListener('abort', () => reject(new SmaltiError('ABORTED', 'the call was aborted')));
       }),
   };
   const pass = (ms: number): void => {
@@ -66,7 +67,7 @@ export function bench(): {
     machine.tick(now());
   };
   return {
-    collections: new Collections(client),
+    collections: new backend.Collections(backend.of({ client, machine, process })),
     machine,
     log,
     leave: () => end.abort(),

@@ -97,7 +97,7 @@ describe('increment', () => {
       tx.on(map).increment('k', 2.5, { ttlMs: 10_000 });
       tx.on(cell).increment(1e21);
     });
-    expect([map.peek('k'), cell.peek()]).toEqual([0, 1e21]);
+    expect([await map.get('k'), await cell.get()]).toEqual([0, 1e21]);
   });
 
   it('refuses what is not a number, and changes nothing', async () => {
@@ -116,7 +116,10 @@ describe('increment', () => {
       await expect(collections.cell('c', { codec }).increment()).rejects.toMatchObject({
         details: { option: 'codec' },
       });
-    expect([collections.map('m').peek('k'), collections.cell('c').peek()]).toEqual(['text', undefined]);
+    expect([await collections.map('m').get('k'), await collections.cell('c').get()]).toEqual([
+      'text',
+      undefined,
+    ]);
     expect(await collections.cell('t', { codec: textCodec }).increment()).toMatchObject({ value: 1 });
   });
 });
@@ -132,7 +135,7 @@ describe('options', () => {
       .put(1, { delayMs: null } as never);
     pass(100);
     tick();
-    expect([await map.get('lasting', { consistency: null } as never), map.peek('brief')]).toEqual([
+    expect([await map.get('lasting', { consistency: null } as never), await map.get('brief')]).toEqual([
       1,
       undefined,
     ]);

@@ -1,5 +1,6 @@
 import { jsonCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
+import { backend } from '../backend.ts';
 import { bench, take } from './support.ts';
 
 /** `resume.test.ts` checks the positions. */
@@ -94,22 +95,37 @@ describe('who watches is given all that is there', () => {
     expect(await told).toEqual([{ type: 'lagged', position, at: 1, state: [1, 2] }]);
   });
 
-  it('if it is so slow that what came in between is not known any more, and goes on from there', async () => {
-    const { collections, machine } = bench();
-    const map = collections.map('m');
-    const [slow, slower] = [map.watch(), map.watch()];
-    await map.set('a', 0);
-    expect(await slow.next()).toMatchObject({ value: { type: 'set', position, at: 1, value: 0 } });
-    await map.set('a', 1);
+  // A client reads ahead of its watcher.
+  it.skipIf(backend.isClient)(
+    'if the feed has dropped changes that it has not read, and continues from there',
+    async () => {
+      const { collections, machine } = bench();
+      const map = collections.map('m');
+      const [slow, slower] = [map.watch(), map.watch()];
+      await map.set('a', 0);
+      expect(await slow.next()).toMatchObject({ value: { type: 'set', position, at: 1, value: 0 } });
+      await map.set('a', 1);
+      const large = 'x'.repeat(1024 * 1024);
+      for (let i = 0; i < 17; i++)
+        machine.apply({ op: 'mset', items: [['large', large]] }, { time: 1_002, at: { index: 2 } });
+      for (const each of [slow, slower]) {
+        const state = new Map([['a', 1]]);
+        expect((await each.next()).value).toEqual({ type: 'lagged', position, at: 2, state });
+      }
+      await map.set('b', 2);
+      expect((await slow.next()).value).toEqual({ type: 'set', position, at: 3, key: 'b', value: 2 });
+    },
+  );
+
+  it('if it stops reading a busy collection, after the changes that were buffered for it', async () => {
+    const map = bench().collections.map<string>('m');
+    const changes = map.watch();
     const large = 'x'.repeat(1024 * 1024);
-    for (let i = 0; i < 17; i++)
-      machine.apply({ op: 'mset', items: [['large', large]] }, { time: 1_002, at: { index: 2 } });
-    for (const each of [slow, slower]) {
-      const state = new Map([['a', 1]]);
-      expect((await each.next()).value).toEqual({ type: 'lagged', position, at: 2, state });
-    }
-    await map.set('b', 2);
-    expect((await slow.next()).value).toEqual({ type: 'set', position, at: 3, key: 'b', value: 2 });
+    for (let i = 0; i < 18; i++) await map.set('large', large);
+    const { at } = await map.set('large', 'last');
+    let { value } = await changes.next();
+    for (let next = 1; value.type === 'set'; { value } = await changes.next()) expect(value.at).toBe(next++);
+    expect(value).toEqual({ type: 'lagged', position, at, state: new Map([['large', 'last']]) });
   });
 
   it('if a checkpoint has taken the place of the state', async () => {
@@ -117,6 +133,7 @@ describe('who watches is given all that is there', () => {
     const other = bench();
     await other.collections.priorityQueue('q').set('a', 1, 'x');
     const changes = collections.priorityQueue('q').watch();
+    expect(await collections.priorityQueue('q').size()).toBe(0);
     machine.installSnapshot(other.machine.createSnapshot());
     const state = [{ key: 'a', priority: 1, value: 'x' }];
     expect(await take(changes, 1)).toEqual([{ type: 'lagged', position, at: 0, state }]);
@@ -145,7 +162,8 @@ describe('who watches from a place on', () => {
   });
 });
 
-it('a thousand who watch the same cost as many decodings as one', async () => {
+// Each watcher of a client has a feed of its own.
+it.skipIf(backend.isClient)('a thousand watchers of one collection decode each change once', async () => {
   const { collections, machine } = bench();
   let decoded = 0;
   const json = jsonCodec<number>();

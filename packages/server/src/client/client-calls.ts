@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { MAX_CALLS_PER_LANE, type Read, type Write } from '@smalti/client/internal';
 import {
   type ClientSessionId,
@@ -79,9 +79,9 @@ export class ClientCalls {
   }
 
   openSession(id: number): void {
-    const { group, clock, sessions } = this.#context;
+    const { group, clock, random, sessions } = this.#context;
     if (this.#opening !== null) throw protocolError('a session is already being opened');
-    const secret = randomBytes(SECRET_BYTES);
+    const secret = random.bytes(SECRET_BYTES);
     const open = async (): Promise<void> => {
       this.#session = await group.openSession({ id: this.#sessionOf(secret) });
       this.#opened = this.#session;

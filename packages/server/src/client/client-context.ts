@@ -1,5 +1,5 @@
 import type { OutgoingReply } from '@smalti/client/internal';
-import type { Clock, SmaltiError } from '@smalti/core';
+import type { Clock, Random, SmaltiError } from '@smalti/core';
 import type { Access, NodeService, TypedCalls } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
 
@@ -11,6 +11,8 @@ export interface ClientContext {
   readonly renewals: TypedCalls<unknown, unknown, unknown>;
   readonly access: Access;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  /** The source of session secrets. */
+  readonly random: Pick<Random, 'bytes'>;
   readonly maxCommandBytes: number;
   readonly sessions: SessionBudget;
 }

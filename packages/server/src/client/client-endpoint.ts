@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
@@ -43,6 +44,7 @@ export class ClientEndpoint {
       renewals,
       access,
       clock,
+      random: { bytes: randomBytes },
       maxCommandBytes,
       sessions: new SessionBudget(),
     };

@@ -1,0 +1,3 @@
+/* The entry point `@smalti/server/internal`: the client endpoint without its sockets, for the simulator. It may change in any release. */
+export { ClientConnection } from './client/client-connection.ts';
+export { type ClientContext, SessionBudget } from './client/client-context.ts';

@@ -1,0 +1,86 @@
+import { Connection, remoteBackend } from '@smalti/client/internal';
+import type { KeyspaceClient, KvCommand, KvMachine, KvQuery } from '@smalti/collections';
+import type { RemoteBackend } from '@smalti/collections/backend';
+import { SmaltiError } from '@smalti/core';
+import type { ClientContext } from '@smalti/server/internal';
+import type { SimNode } from '@smalti/simulator';
+import { endpointOf, MemorySocket } from './memory-socket.ts';
+
+/** A member from the tests of `@smalti/collections`. Its group is one machine, without Raft. */
+interface BenchMember {
+  readonly client: KeyspaceClient;
+  readonly machine: KvMachine;
+  readonly process: SimNode['process'];
+}
+
+/** This is longer than any outage in the tests, so only the client's own timeouts end a call. */
+const LONG_TIMEOUT = { timeoutMs: 50_000 };
+
+type Callback = (error: unknown, value: unknown) => void;
+
+/** Returns the backend of a real client that is connected to a real endpoint on this member. The connection takes no virtual time. */
+export function clientOn(member: BenchMember): RemoteBackend {
+  const { client, machine, process } = member;
+  const { clock, random, logger, ended } = client;
+  const soon = (work: () => void): void => void Promise.resolve().then(() => process.run('socket', work));
+  const group = groupOf(member);
+  const endpoint = endpointOf({
+    service: { group, machine, online: true },
+    group,
+    renewals: {
+      execute: (command: KvCommand) => client.execute(command),
+      ended,
+    } as ClientContext['renewals'],
+    random,
+    clock: {
+      now: clock.now,
+      setTimer(delayMs, fire) {
+        if (delayMs > 0) return clock.setTimer(delayMs, fire);
+        // A test that awaits a call does not run the simulation's timers.
+        soon(fire);
+        return { cancel() {} };
+      },
+    },
+  });
+  const route = { toNode: (_: number, work: () => void) => soon(work), defer: soon };
+  const connection = new Connection(
+    {
+      clock,
+      random,
+      logger,
+      dial: (_, events) => new MemorySocket(endpoint, { ...route, toClient: route.toNode }, events),
+    },
+    { urls: ['ws://member'] },
+  );
+  connection.link.start();
+  ended.addEventListener('abort', () =>
+    connection.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client')),
+  );
+  return remoteBackend(connection);
+}
+
+/** Presents the member as the part of a `Group` that the endpoint uses. The connection never breaks, so sessions need no table. */
+function groupOf({ client, machine }: BenchMember): ClientContext['group'] {
+  const applied = () => ({ index: client.applied(), term: 1 });
+  const pass = (call: Promise<unknown>, done: Callback): void =>
+    void call.then(
+      (value) => done(null, value),
+      (error) => done(error, null),
+    );
+  const handle = {
+    submit: (command: KvCommand, done: Callback) => pass(client.execute(command, LONG_TIMEOUT), done),
+    ask: (query: KvQuery, done: Callback) => pass(client.query(query, 'strong'), done),
+    close() {},
+  };
+  const group = {
+    handle: () => handle,
+    openSession: async ({ id }: { readonly id: string }) => id,
+    outcome: async () => ({ applied: false }),
+    status: () => ({ cluster: 'test', applied: applied(), machineVersion: { inForce: machine.version } }),
+    when: { reaches: (_: 'applied', index: number, options: object) => client.reaches(index, options) },
+    get time() {
+      return client.time();
+    },
+  };
+  return group as unknown as ClientContext['group'];
+}

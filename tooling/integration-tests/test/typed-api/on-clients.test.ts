@@ -1,0 +1,20 @@
+/* Runs every test of `@smalti/collections` again, with a client and its endpoint between the typed API and the member. */
+import { readdirSync } from 'node:fs';
+import { Collections } from '@smalti/collections';
+import { describe } from 'vitest';
+import { clientOn } from '../../src/client/bench-client.ts';
+
+const SUITE = new URL('../../../../packages/collections/test/', import.meta.url);
+/** A round trip through the in-memory socket runs on microtasks. */
+const MICROTASK_TURNS = 128;
+
+const { backend } = await import(new URL('backend.ts', SUITE).href);
+Object.assign(backend, { isClient: true, Collections, of: clientOn, microtaskTurns: MICROTASK_TURNS });
+
+const files = readdirSync(SUITE, { recursive: true, encoding: 'utf8' }).filter((file) =>
+  file.endsWith('.test.ts'),
+);
+
+describe.each(files.sort())('on a client: %s', async (file) => {
+  await import(new URL(file, SUITE).href);
+});
