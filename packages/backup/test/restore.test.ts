@@ -137,7 +137,7 @@ for (const [title, make] of Object.entries(PLACES)) {
       expect(after?.root.sections).toEqual(before?.root.sections);
     });
 
-    it('holds no checkpoint if the archive is damaged, and nothing was stored', async () => {
+    it('holds no checkpoint and no parts if the archive is damaged', async () => {
       const bytes = await archiveOf(cut({ machine: items(200) }));
       const at = new SimRandom(1).bytes(2);
       const offset = ((at[0] as number) * 256 + (at[1] as number)) % bytes.length;

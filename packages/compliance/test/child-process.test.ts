@@ -7,7 +7,7 @@ const cases = logStoreSuite(factory, { seeds: 1 });
 const only = (...ids: readonly string[]) =>
   cases.filter(({ id }) => ids.includes(id.replace('log-store/', '')));
 
-describe('a store in a process of its own', () => {
+describe('a store in a child process', () => {
   it('forwards getters, calls, callbacks in order, and errors unchanged', async () => {
     const seen = only(
       'visible-at-once',

@@ -19,7 +19,7 @@ registerCases(
   logStoreSuite(journal({}, { tornSectors: true }), { seeds: 10 }),
 );
 
-describe('the suite of log stores', () => {
+describe('the log store suite', () => {
   const found = async (factory: LogStoreFactory): Promise<readonly string[]> =>
     (await failuresOf(logStoreSuite(factory, { seeds: 10 }))).map(({ id }) => id);
 
@@ -33,7 +33,7 @@ describe('the suite of log stores', () => {
     ['believes torn records', { believesTornRecords: true }, 'crash-anywhere'],
     ['keeps what it refused', { keepsWhatWasRefused: true }, 'full'],
     ['drops damaged records while it refuses them', { refusesDamageOnce: true }, 'refusal'],
-  ])('finds out a store that %s', async (_, bugs, id) => {
+  ])('detects a store that %s', async (_, bugs, id) => {
     expect(await found(journal(bugs))).toContain(`log-store/${id}`);
   });
 

@@ -71,11 +71,7 @@ function inMemory(make: Make, abilities = ABILITIES): SnapshotStoreFactory {
 
 const memory: Make = (ports, data) =>
   new MemorySnapshotStore({ ...ports, ...(data === undefined ? {} : { data }) });
-registerCases(
-  { describe, it },
-  'the suite of snapshot stores, in memory',
-  snapshotStoreSuite(inMemory(memory)),
-);
+registerCases({ describe, it }, 'the snapshot store suite, in memory', snapshotStoreSuite(inMemory(memory)));
 
 /** The base class of in-memory stores with a planted bug. */
 abstract class Broken extends MemorySnapshotStore {
@@ -174,7 +170,7 @@ class WorksAfterClose extends Broken {
   }
 }
 
-describe('the suite of snapshot stores', () => {
+describe('the snapshot store suite', () => {
   const failure = async (make: Make, id: string, abilities = ABILITIES): Promise<string | null> => {
     const cases = snapshotStoreSuite(inMemory(make, abilities), { seeds: 10 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `snapshot-store/${id}`));
@@ -197,7 +193,7 @@ describe('the suite of snapshot stores', () => {
     ['tells of a commit before it lasts', CallsBackTooEarly, 'crash'],
     ['forgets to drop', UndoesDrops, 'drop'],
     ['goes on after it was closed', WorksAfterClose, 'closed'],
-  ])('finds out a store that %s', async (_, store, id) => {
+  ])('detects a store that %s', async (_, store, id) => {
     const make: Make = (ports, data) =>
       new store({ ...ports, ...(data === undefined ? {} : { data }) }) as MemorySnapshotStore;
     expect(await failure(make, id)).toMatch(

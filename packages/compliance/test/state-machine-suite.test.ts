@@ -41,7 +41,7 @@ const jsonTotal: StateMachineFactory<{ add: number }, void, number | undefined> 
 };
 registerCases({ describe, it }, 'a machine with jsonCodec', stateMachineSuite(jsonTotal, { seeds: 2 }));
 
-describe('the suite of state machines', () => {
+describe('the state machine suite', () => {
   const failure = async (bugs: Bugs, id: string, abilities = ABILITIES): Promise<string | null> => {
     const cases = stateMachineSuite(shelves(bugs, abilities), { seeds: 3 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `state-machine/${id}`));
@@ -63,7 +63,7 @@ describe('the suite of state machines', () => {
     ['has snapshots that move', { snapshotsMove: true }, 'snapshot-held'],
     ['installs over what is there', { installsOver: true }, 'snapshot-install'],
     ['forgets a part of its state', { forgetsCount: true }, 'snapshot-install'],
-  ])('finds out a machine that %s', async (_, bugs, id) => {
+  ])('detects a machine that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).toMatch(new RegExp(`^ComplianceError: state-machine/${id}, seed \\d: `));
   });
 
@@ -73,7 +73,7 @@ describe('the suite of state machines', () => {
     ['misreads the items of older code', { misreadsOld: true }, 'versions-take-over'],
     ['is of another family than older code', { signature: 'other' }, 'versions-overlap'],
     ['knows nothing that older code does', { oldestVersion: 2 }, 'versions-overlap'],
-  ])('finds out a machine of two versions that %s', async (_, bugs, id) => {
+  ])('detects a two-version machine that %s', async (_, bugs, id) => {
     const cases = stateMachineSuite(datedShelves(bugs), { seeds: 3 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `state-machine/${id}`));
     expect(String(failed?.error)).toMatch(new RegExp(`state-machine/${id}, seed \\d: `));

@@ -66,7 +66,7 @@ describe('the state sync suite', () => {
     ['pesters its peers', { floodsPeers: true }, 'again-and-again', /requests were sent/],
     ['fails and does not say why', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
     ['is another one each time', { changesItsName: true }, 'identity', /name, signature and versions/],
-  ])('finds out a strategy that %s', async (_, bugs, id, why) => {
+  ])('detects a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
   });
 

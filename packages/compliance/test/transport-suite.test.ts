@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { failuresOf, type TransportAbility, transportSuite } from '../src/index.ts';
 import { type Bugs, brokenTransport } from './broken-transport.ts';
 
-describe('the suite of transports', () => {
+describe('the transport suite', () => {
   const failure = async (bugs: Bugs, id: string, abilities?: readonly TransportAbility[]) => {
     const cases = transportSuite(brokenTransport(bugs, abilities));
     const [failed] = await failuresOf(cases.filter((each) => each.id === `transport/${id}`));
@@ -27,7 +27,7 @@ describe('the suite of transports', () => {
     ['hides that bonds end', { hidesEnds: true }, 'close-group'],
     ['refuses without saying what to do', { refusesWithoutReason: true }, 'bad-proof'],
     ['says that it is something else', { liesAboutItself: true }, 'descriptor'],
-  ])('finds out a transport that %s', async (_, bugs, id) => {
+  ])('detects a transport that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).not.toBeNull();
   });
 

@@ -119,7 +119,7 @@ describe('bytes', () => {
 });
 
 describe('codecs', () => {
-  it('write hex and read it back', () => {
+  it('round-trip hex', () => {
     fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         expect(fromHex(toHex(bytes))).toEqual(bytes);

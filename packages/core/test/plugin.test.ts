@@ -23,7 +23,7 @@ describe('plugin descriptors', () => {
     ['of a newer contract', { ...plugin, contractVersion: 2 }, 'upgrade @smalti/core'],
     ['of an older contract', { ...plugin, contractVersion: 0 }, 'newer version of the plugin'],
     ['that are missing', undefined, 'no plugin descriptor'],
-  ])('%s are refused, with both sides and what to do', (_, descriptor, advice) => {
+  ])('%s are refused, naming both sides and what to do', (_, descriptor, advice) => {
     let thrown: unknown;
     try {
       checkDescriptor(descriptor, 'log-store');

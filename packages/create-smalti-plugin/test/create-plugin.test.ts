@@ -31,7 +31,7 @@ it.each(kinds)('creates a %s that passes its suite', async (kind) => {
   expect(readFileSync(join(folder, 'README.md'), 'utf8')).toContain(`# @me/my-${kind}\n`);
 });
 
-it.each(kinds)('names a guide for a %s that comes with the contracts', (kind) => {
+it.each(kinds)('names a guide for a %s that ships with the contracts', (kind) => {
   expect(readFileSync(join(own, '../core/README.md'), 'utf8')).toContain(`(../../${KINDS[kind].guide}`);
 });
 
@@ -59,7 +59,7 @@ describe('the command', () => {
     [['x', '--storage', '--transport'], 'choose only one kind of plugin: --storage, --transport'],
     [['My Store', '--storage'], 'My Store is not a valid package name: npm allows lower-case letters'],
     [['x', '--stroage'], "Unknown option '--stroage'"],
-  ])('says what is wrong with %j', (args, message) => {
+  ])('explains what is wrong with %j', (args, message) => {
     const { status, said } = say(...args);
     expect(said).toContain(`create-smalti-plugin: ${message}`);
     expect(status).toBe(1);

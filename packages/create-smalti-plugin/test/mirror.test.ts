@@ -169,7 +169,7 @@ describe('the codec of mirror', () => {
     { kind: 'run', nonce: 7, frames: Uint8Array.of(1, 2, 3) },
   ];
 
-  it('reads what it wrote', () => {
+  it('round-trips its messages', () => {
     for (const message of messages) expect(mirrorCodec.decode(mirrorCodec.encode(message))).toEqual(message);
   });
 

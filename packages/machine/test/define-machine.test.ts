@@ -309,7 +309,7 @@ describe('the versions of a defined machine', () => {
     expect(apply(current, current.commands.decode(count), 1, 2)).toBe(2);
   });
 
-  it('tell the gateway what a command needs', () => {
+  it('report to the gateway what a command needs', () => {
     const machine = second();
     const needs = (command: MachineCommand) => [machine.versionFor(command), machine.grows(command)];
     expect([needs(second.command('count', 'a')), needs(second.command('forget', 'a'))]).toEqual([

@@ -25,7 +25,7 @@ it.each([
   { sync: 'inline', code: 'ENOSPC', told: ['full', null] },
   { sync: 'inline', code: 'EIO', told: ['io', 'io'] },
 ] as const)(
-  'a sync ($sync) that fails with $code, and the next one, tell $told',
+  'a sync ($sync) that fails with $code, and the next one, report $told',
   async ({ sync, code, told }) => {
     const disk = await openDisk(folder, { sync });
     const file = await new Promise<DiskFile>((resolve) =>

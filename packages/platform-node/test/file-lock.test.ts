@@ -29,7 +29,7 @@ function withSqlite(Database: new (path: string) => Pick<DatabaseSync, 'exec' | 
   vi.spyOn(process, 'getBuiltinModule').mockReturnValue({ DatabaseSync: Database });
 }
 
-it('is held once, by a file that stays empty and alone', () => {
+it('has one holder, and uses a single empty file', () => {
   const lock = lockFile(file);
   expect(lockFile(file)).toEqual({ state: 'taken' });
   expect([readdirSync(folder), statSync(file).size]).toEqual([['lock'], 0]);

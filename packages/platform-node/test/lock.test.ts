@@ -51,7 +51,7 @@ async function lockElsewhere(
   return { child, answer, warnings: () => warnings };
 }
 
-it('is held once in a process, also by another path to the folder (H35)', async () => {
+it('has one holder per process, even through another path to the folder (H35)', async () => {
   const held = await lock();
   const other = `${folder}-link`;
   symlinkSync(folder, other);

@@ -51,26 +51,23 @@ describe('the scheduler', () => {
     expect(order).toEqual(['now', 'a', 'b', 'c', 'next']);
   });
 
-  it.each(['endOfTurn', 'nextTurn'] as const)(
-    'lets input and output through while %s goes on for ever',
-    async (method) => {
-      const { scheduler } = nodePlatform();
-      const folder = mkdtempSync(join(tmpdir(), 'smalti-turns-'));
-      writeFileSync(join(folder, 'file'), 'x');
-      let stop = false;
-      const work = (): void => {
-        if (!stop) scheduler[method](work);
-      };
-      work();
-      await new Promise<void>((resolve) => readFile(join(folder, 'file'), () => resolve()));
-      stop = true;
-      rmSync(folder, { recursive: true });
-    },
-  );
+  it.each(['endOfTurn', 'nextTurn'] as const)('lets I/O run while %s continues forever', async (method) => {
+    const { scheduler } = nodePlatform();
+    const folder = mkdtempSync(join(tmpdir(), 'smalti-turns-'));
+    writeFileSync(join(folder, 'file'), 'x');
+    let stop = false;
+    const work = (): void => {
+      if (!stop) scheduler[method](work);
+    };
+    work();
+    await new Promise<void>((resolve) => readFile(join(folder, 'file'), () => resolve()));
+    stop = true;
+    rmSync(folder, { recursive: true });
+  });
 });
 
 describe('the hasher', () => {
-  it('gives the CRC-32 of zlib, however long the bytes are', () => {
+  it('matches the CRC-32 of zlib for any length', () => {
     const { hasher } = nodePlatform();
     for (let length = 0; length < 100; length++) {
       const bytes = Uint8Array.from({ length }, (_, i) => 31 * i * i + length);
@@ -78,7 +75,7 @@ describe('the hasher', () => {
     }
   });
 
-  it('gives the known values', () => {
+  it('returns the known test vectors', () => {
     const { hasher } = nodePlatform();
     expect(hasher.crc32(text('123456789'))).toBe(0xcbf43926);
     expect(hasher.crc32(text('6789'), hasher.crc32(text('12345')))).toBe(0xcbf43926);
@@ -96,7 +93,7 @@ describe('the hasher', () => {
 });
 
 describe('the random source', () => {
-  it('gives numbers in range, and bytes', () => {
+  it('returns numbers in range, and bytes', () => {
     const { random } = nodePlatform();
     for (let i = 0; i < 100; i++) {
       const value = random.next();
@@ -108,7 +105,7 @@ describe('the random source', () => {
 });
 
 describe('the logger', () => {
-  it('hands fields and messages to a logger like pino', () => {
+  it('passes fields and messages to a logger such as pino', () => {
     const lines: unknown[] = [];
     const record = (level: string) => (fields: object, message: string) =>
       lines.push([level, fields, message]);

@@ -19,7 +19,7 @@ const batch = (i: number): Promise<string | null> =>
 const syncs = (): number => vi.mocked(fs.fdatasync).mock.calls.length;
 
 // Elsewhere a log is written and synced in two calls, as the tests of the disk show.
-describe.skipIf(process.platform !== 'linux')('a file that is written and synced again and again', () => {
+describe.skipIf(process.platform !== 'linux')('a file that is written and synced repeatedly', () => {
   beforeEach(async () => {
     folder = fs.mkdtempSync(join(tmpdir(), 'smalti-synced-'));
     const disk = await openDisk(folder, { sync: 'pool' });
@@ -66,7 +66,7 @@ describe.skipIf(process.platform !== 'linux')('a file that is written and synced
     ['ENOSPC', ['full', null]],
     // The write is retried as two calls.
     ['ENOMEM', [null, null]],
-  ])('tells of %s what a sync tells', async (code, reported) => {
+  ])('reports %s in the same way as a sync', async (code, reported) => {
     vi.mocked(fs.write).mockImplementationOnce((...given: unknown[]) => {
       const done = given.at(-1) as (error: Error) => void;
       setImmediate(done, Object.assign(new Error(code), { code }));

@@ -73,7 +73,7 @@ describe('SimDisk: what a crash leaves', () => {
     expect([...disk.contents('f').subarray(98, 102)]).toEqual([2, 2, 1, 1]);
   });
 
-  it('keeps or drops a write that was under way', () => {
+  it('keeps or drops a write that was in flight', () => {
     for (const kept of [0, 1]) {
       const { disk, file } = setup();
       file.writeAt(0, filled(1, 9), () => expect.unreachable());
@@ -183,7 +183,7 @@ describe('SimDisk: names', () => {
 });
 
 describe('SimDisk: faults', () => {
-  it('fails what was planned, and only that', () => {
+  it('fails exactly the planned operations', () => {
     const { sim, disk, file } = setup();
     disk.fail({ kind: 'write', after: 1 });
     sim.call((done) => file.writeAt(0, filled(1, 1), done));

@@ -11,7 +11,7 @@ const NODE_22 = join(folder, '../../tooling/node-22/node_modules/.bin/node');
 it.each([
   ['the oldest Node.js', NODE_22],
   ['this Node.js', process.execPath],
-])('the package brings the command along, for %s', async (_, node) => {
+])('the package includes the command, for %s', async (_, node) => {
   const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
   const { stdout } = await run(node, [join(folder, 'bin/smalti.js'), '--version']);
   expect(stdout).toBe(`${version}\n`);

@@ -16,11 +16,7 @@ for (const [name, options] of Object.entries(SIZES)) {
     open: (ports) => openChunks({ ...ports, owner: OWNER, options }),
     tornSectors: name === 'with small packs',
   });
-  registerCases(
-    { describe, it },
-    `the suite of snapshot stores, ${name}`,
-    snapshotStoreSuite(open, { seeds }),
-  );
+  registerCases({ describe, it }, `the snapshot store suite, ${name}`, snapshotStoreSuite(open, { seeds }));
 }
 
 const copying = simulatedSnapshotStore({
@@ -30,11 +26,11 @@ const copying = simulatedSnapshotStore({
 });
 registerCases(
   { describe, it },
-  'the suite of snapshot stores, on a disk that writes nothing in place',
+  'the snapshot store suite, on a disk that writes nothing in place',
   snapshotStoreSuite(copying, { seeds }),
 );
 
-describe('a planted lie', () => {
+describe('a planted bug', () => {
   it.each([{ ignoreSync: true }, { ignoreDirectorySync: true }])(
     'is found by the suite: %o',
     async (disk) => {

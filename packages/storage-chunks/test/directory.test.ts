@@ -95,7 +95,7 @@ describe('a directory', () => {
     expect(world.open().manifests()).toEqual([checkpoint(1).manifest]);
   });
 
-  it('can be opened without a disk full of room later on', () => {
+  it('is refused on a full disk, and opens once there is space', () => {
     const world = new World();
     world.node.disk.capacity = 0;
     expect(refusal(() => world.open())).toMatchObject({ code: 'STORAGE_FULL', retryable: true });

@@ -24,7 +24,7 @@ const steps = fc.array(
 );
 
 describe('a table of parts', () => {
-  it('finds what a map finds, whatever is added and removed', () => {
+  it('matches a Map, whatever is added and removed', () => {
     fc.assert(
       fc.property(steps, (all: readonly Step[]) => {
         const table = new PartTable(2);

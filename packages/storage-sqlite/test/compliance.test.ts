@@ -2,4 +2,4 @@ import { logStoreSuite, registerCases } from '@smalti/compliance';
 import { describe, it } from 'vitest';
 import { inlineStore } from './inline-store.ts';
 
-registerCases({ describe, it }, 'the suite of log stores', logStoreSuite(inlineStore, { seeds: 5 }));
+registerCases({ describe, it }, 'the log store suite', logStoreSuite(inlineStore, { seeds: 5 }));

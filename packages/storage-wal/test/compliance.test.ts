@@ -13,7 +13,7 @@ const seeds = often(8, 25);
 
 for (const [name, options] of Object.entries(SIZES)) {
   const open = simulatedLogStore({ open: (ports, node) => openWal({ ...ports, node, options }) });
-  registerCases({ describe, it }, `the suite of log stores, ${name}`, logStoreSuite(open, { seeds }));
+  registerCases({ describe, it }, `the log store suite, ${name}`, logStoreSuite(open, { seeds }));
 }
 
 const torn = simulatedLogStore({
@@ -22,7 +22,7 @@ const torn = simulatedLogStore({
 });
 registerCases(
   { describe, it },
-  'the suite of log stores, on a disk that tears sectors',
+  'the log store suite, on a disk that tears sectors',
   logStoreSuite(torn, { seeds }),
 );
 
@@ -32,7 +32,7 @@ const copying = simulatedLogStore({
 });
 registerCases(
   { describe, it },
-  'the suite of log stores, on a disk that writes nothing in place',
+  'the log store suite, on a disk that writes nothing in place',
   logStoreSuite(copying, { seeds }),
 );
 

@@ -210,7 +210,7 @@ describe('a damaged directory', () => {
     expect(log.hardState).toEqual(hard(3, null, 17));
   });
 
-  it('finishes a cut that a power loss interrupted, at every operation (H42)', () => {
+  it('finishes a truncation that a power loss interrupted, at every operation (H42)', () => {
     const { world, before } = scripted();
     const last = lastBatch(world);
     world.node.kill();

@@ -175,7 +175,7 @@ describe('a full disk', () => {
   });
 
   it.each(['write', 'sync'] as const)(
-    'may show in the second file, at a %s: no vote is changed by it (H5)',
+    'may occur in the hard-state file, at a %s, and changes no vote (H5)',
     (kind) => {
       for (const how of ['kill', 'crash'] as const) {
         const world = new World();
@@ -204,7 +204,7 @@ describe('a full disk', () => {
   });
 
   it.each(['sync', 'write'] as const)(
-    'may show at a %s of the next segment, which cannot be removed either: it is left behind (H23)',
+    'may occur at a %s of the next segment, which is left behind if it cannot be removed (H23)',
     (kind) => {
       const world = new World();
       const log = world.openLog(world.open());

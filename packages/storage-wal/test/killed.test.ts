@@ -10,4 +10,4 @@ const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id, requires }) =>
   THOROUGH ? requires.length > 0 : ids.includes(id),
 );
 
-registerCases({ describe, it }, 'the suite of log stores, on a real disk, killed', cases);
+registerCases({ describe, it }, 'the log store suite, on a real disk, killed', cases);

@@ -84,7 +84,7 @@ describe('a log', () => {
     expect(log.termAt(7 as Index)).toBeUndefined();
   });
 
-  it('prunes, keeps the configuration in force, and gives back the space', () => {
+  it('prunes, keeps the configuration in force, and frees the space', () => {
     const world = new World();
     let log = world.openLog(world.open());
     world.write(log, { entries: [configuration(1), ...entries(2, 10, 1, 400)] });
@@ -155,7 +155,7 @@ describe('a log', () => {
     expect(busy.last.index).toBe(800);
   });
 
-  it('takes a write that is larger than a segment, and writes that are larger than a batch', () => {
+  it('accepts a write that is larger than a segment, and writes that are larger than a batch', () => {
     const world = new World(1, { segmentBytes: 8192, maxBatchBytes: 4096 });
     let log = world.openLog(world.open());
     log.write({ entries: entries(1, 1, 1, 50_000) }, () => {});

@@ -82,11 +82,11 @@ class Serving {
   }
 }
 
-describe('entries that were read for a peer, and cannot be sent', () => {
+describe('entries that were read for a peer but cannot be sent', () => {
   it.each([
     ['is gone', (serving: Serving) => void serving.bonds.shift()],
     ['begins anew', (serving: Serving) => serving.greet(a, 2)],
-  ])('H20: leave their room to others once it %s', (_, end) => {
+  ])('H20: free their memory for other peers once it %s', (_, end) => {
     const serving = new Serving();
     serving.ask(a);
     serving.poll();

@@ -22,7 +22,7 @@ function credentials(name: string): BondCredentials {
   };
 }
 
-test('a lane that refused a large message says that it has room, though it was never half full', async () => {
+test('a lane that refused a large message becomes writable again, although it was never half full', async () => {
   const hub = memoryHub({ ...nodePlatform(), limits: { bulkQueueBytes: 1000, maxMessageBytes: 4000 } });
   const [a, b] = [hub.transport('a'), hub.transport('b')];
   let sent = 0;

@@ -87,7 +87,7 @@ describe('a bulk connection', () => {
   test.each([
     ['is reset', 'reset'],
     ['gets no answer', 'hold'],
-  ] as const)('that %s is made again, and the bond lives on', async (_, how) => {
+  ] as const)('that %s is reopened, and the bond survives', async (_, how) => {
     const limits = { handshakeMs: 200 };
     const b = await Node.start('b', { limits });
     const way = await proxy(
@@ -128,7 +128,7 @@ describe('a bulk connection', () => {
   });
 });
 
-describe('a stranger', () => {
+describe('an unauthenticated client', () => {
   test('cannot crash a node by resetting a TLS connection at any step', async () => {
     const tls = { ...FIRST, ca: FIRST.cert };
     const a = await Node.start('a', { tls });

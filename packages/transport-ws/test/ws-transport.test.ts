@@ -47,7 +47,7 @@ describe('a WebSocket transport', () => {
     });
   });
 
-  test('finds out where others reach it if it listens at all addresses', async () => {
+  test('discovers its reachable address if it listens on all addresses', async () => {
     const a = await Node.start('a', { listen: '0.0.0.0:0', advertise: '0.0.0.0:9001' });
     expect(a.address).toBe('');
     const b = await Node.start('b');
@@ -137,7 +137,7 @@ describe('a WebSocket transport', () => {
     await bond(b, a);
   });
 
-  test('reaches others with TLS and without from a node that has none yet', async () => {
+  test('reaches TLS and plaintext peers from a node without TLS', async () => {
     const a = await Node.start('a', { tls: FIRST });
     const b = await Node.start('b');
     const follower = await Node.start('c', { followTls: true });
@@ -149,7 +149,7 @@ describe('a WebSocket transport', () => {
     expect(follower.refusals).toEqual([]);
   });
 
-  test('follows a node that gets TLS, or gives it up, when it is started again', async () => {
+  test('reconnects to a node that enables or disables TLS at a restart', async () => {
     const proxy = await breakable(() => port);
     onTestFinished(() => proxy.close());
     const follower = await Node.start('c', { followTls: true });
@@ -247,7 +247,7 @@ describe('a WebSocket transport', () => {
     await until('a knows', () => a.ended.length === 1);
   });
 
-  test('gives a lane back when the connection of the other lane is lost: there are no holes', async () => {
+  test('ends the bond when its connections are lost, and bulk messages work again on the next bond', async () => {
     const b = await Node.start('b');
     const proxy = await breakable(() => b.port);
     onTestFinished(() => proxy.close());

@@ -169,7 +169,7 @@ const plain = (value: unknown): unknown => {
 };
 
 describe('group messages', () => {
-  it.each(Object.values(EXAMPLES))('$type is read as it was written', (body) => {
+  it.each(Object.values(EXAMPLES))('$type round-trips', (body) => {
     const bytes = encode(0xdeadbeef, body);
     expect(plain(decodeMessage(bytes))).toEqual(plain({ cluster: 0xdeadbeef, body }));
   });

@@ -56,7 +56,7 @@ async function redis(received: string[], ...pieces: readonly string[]): Promise<
   );
 }
 
-test('commands of a pipeline name a key each, and are answered when all are', async () => {
+test('each command of a pipeline has its own key, and the pipeline completes when all are answered', async () => {
   const received: string[] = [];
   await ask(RespClient.open, task(await redis(received, '+OK\r', '\n+OK\r\n')));
   const [, first, second] = received.join('').split('*3\r\n$3\r\nSET\r\n$16\r\n');
@@ -65,13 +65,13 @@ test('commands of a pipeline name a key each, and are answered when all are', as
 });
 
 test.each(['-ERR it is full\r\n', '+OK\r\n-ERR it is full\r\n'])(
-  '%j is no answer that counts',
+  '%j does not count as a success',
   async (reply) => {
     await expect(ask(RespClient.open, task(await redis([], reply)))).rejects.toThrow('-ERR it is full');
   },
 );
 
-test('a key that is not there is no answer that counts', async () => {
+test('a missing key does not count as a success', async () => {
   const reading = { operation: 'get', bytes: 64 } as const;
   const { reply } = dialogue(reading);
   await ask(RespClient.open, task(await redis([], reply.toString(), reply.toString()), reading));
@@ -102,7 +102,7 @@ function content(stream: ServerHttp2Stream): void {
   stream.end(Buffer.from([0, 0, 0, 0, 2, 10, 0]));
 }
 
-test('requests to etcd are a stream each, or one transaction', async () => {
+test('etcd requests use one stream each, or one transaction', async () => {
   const received: string[] = [];
   const port = await etcd(received, content);
   await ask(EtcdClient.open, task(port));
@@ -114,7 +114,7 @@ test('requests to etcd are a stream each, or one transaction', async () => {
   ]);
 });
 
-test('what etcd refuses is no answer that counts', async () => {
+test('an error from etcd does not count as a success', async () => {
   const port = await etcd([], (stream) => {
     stream.respond({ ':status': 200, 'grpc-status': '8', 'grpc-message': 'no space' }, { endStream: true });
   });

@@ -23,7 +23,7 @@ test('without arguments everything is measured in five rounds', () => {
   });
 });
 
-test('rows are parted by commas, with blanks or without', () => {
+test('rows are separated by commas, with or without spaces', () => {
   expect(readOptions(['--only', 'set, get', '--rounds', '1'], ROWS)).toMatchObject({ only: ROWS, rounds: 1 });
 });
 
@@ -35,17 +35,17 @@ test.each([
   [['--write', '--tiny'], '--write is for figures that count'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],
-])('%j is refused with what would be right', (args, text) => {
+])('%j is refused with the valid values', (args, text) => {
   const { code, message } = refusal(...args);
   expect(code).toBe(2);
   expect(message).toContain(text);
   expect(message).toMatch(/^bench: .*; see --help\n$/s);
 });
 
-test('--help names what takes too long to be measured unasked', () => {
+test('--help names the rows that are too slow to run by default', () => {
   expect(() => readOptions(['--help'], [...ROWS, 'keys-10m'], ['keys-10m'])).toThrow(/all but\s+keys-10m/);
 });
 
-test('--help is no fault', () => {
+test('--help is not an error', () => {
   expect(refusal('--help')).toMatchObject({ code: 0, message: expect.stringContaining('--compare <dir>') });
 });

@@ -23,7 +23,7 @@ class SlowClient implements Client {
   }
 }
 
-test('a write that had to wait is counted from when it was due', () => {
+test('a delayed write is timed from when it was due', () => {
   const client = new SlowClient();
   const load = new PacedLoad([client], { perSecond: 200, bytes: 24, keys: 10 });
   vi.advanceTimersByTime(20);
@@ -45,7 +45,7 @@ test('a write that had to wait is counted from when it was due', () => {
   expect(client.closed).toBe(true);
 });
 
-test('what a load has seen is worth nothing when one of its writes has failed', () => {
+test('the measurements of a load are invalid if one of its writes has failed', () => {
   const load = new PacedLoad([new SlowClient()], { perSecond: 200, bytes: 24, keys: 10 });
   load.fail(new Error('it was answered "-ERR"'));
   expect(() => load.take()).toThrow('it was answered "-ERR"');

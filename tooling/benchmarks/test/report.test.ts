@@ -23,7 +23,7 @@ function result(unit: Result['unit'], smalti: number, etcd: number): Result {
   );
 }
 
-test('a table for a page has what is known of a system beside its ratio', () => {
+test('a Markdown table shows the details of a system beside its ratio', () => {
   expect(markdownTable(result('a second', 12_345.6, 10_000))).toMatchInlineSnapshot(`
     "|  | system | a second | least to most | p50 ms | p99 ms | CPU µs / key | of the load | smalti is | note |
     | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |
@@ -32,7 +32,7 @@ test('a table for a page has what is known of a system beside its ratio', () => 
   `);
 });
 
-test('a table for a terminal has its figures one below the other, and no column that says nothing', () => {
+test('a terminal table aligns its figures, and omits empty columns', () => {
   expect(textTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
     "        system     time       least to most  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
       line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2         4.00                   about smalti
@@ -40,7 +40,7 @@ test('a table for a terminal has its figures one below the other, and no column 
   `);
 });
 
-test('what a row alone tells has columns of its own, with medians', () => {
+test('the extra figures of a row get their own columns, with medians', () => {
   const rounds = [1, 5, 3].map(
     (size) => new Map([['line', measured(1, { more: { 'MiB a second': size } })]]),
   );
@@ -50,7 +50,7 @@ test('what a row alone tells has columns of its own, with medians', () => {
   expect(chart([sized])).not.toContain('A row');
 });
 
-test('who has failed is told beside the figures', () => {
+test('failed systems are reported beside the figures', () => {
   expect(doubtsOf({ others: 0, failed: { etcd: 1, smalti: 2 } })).toEqual([
     'etcd has failed in one round',
     'smalti has failed in 2 rounds',
@@ -58,7 +58,7 @@ test('who has failed is told beside the figures', () => {
   expect(doubtsOf({ others: 0.1 })).toEqual([]);
 });
 
-test('the fastest of a line has the longest bar, be it a rate or a time', () => {
+test('the fastest system of a line has the longest bar, for rates and for times', () => {
   const bars = (drawn: string): number[] =>
     [...drawn.matchAll(/<rect .*width="(\d+)"/g)].map(([, width]) => Number(width));
   const [rate, time] = [bars(chart([result('a second', 50, 100)])), bars(chart([result('ms', 50, 100)]))];
@@ -67,18 +67,18 @@ test('the fastest of a line has the longest bar, be it a rate or a time', () => 
   expect(Math.max(...rate)).toBe(Math.max(...time));
 });
 
-test('what a chart says is text, whatever is in it', () => {
+test('a chart escapes its text', () => {
   const odd = { ...result('ms', 1, 1), title: 'a < b & c' };
   expect(chart([odd])).toContain('>a &lt; b &amp; c</text>');
 });
 
-describe('figures that are kept', () => {
+describe('saved figures', () => {
   const place = (content: string): string =>
     `# Page\n\n<!-- What follows is written by pnpm bench --write. -->\n\n${content}\n\n` +
     '<!-- What was written by pnpm bench --write ends here. -->\n\n## More\n';
   const kept = (name: string, machine: string) => ({ ...result('ms', 1, 1), name, title: name, machine });
 
-  test('take the place of those that a page has, and of nothing else', () => {
+  test('replace the figures of a page, and nothing else', () => {
     const page = withFigures(place('old figures'), [kept('set', 'A machine')]);
     expect(page).not.toContain('old figures');
     expect(page).toContain(
@@ -89,7 +89,7 @@ describe('figures that are kept', () => {
     expect(() => withFigures('# Page', [])).toThrow('has no place for figures');
   });
 
-  test('stay while other rows are measured, and what is common to rows is said once', () => {
+  test('are kept while other rows are measured, and details common to rows appear once', () => {
     const directory = mkdtempSync(join(tmpdir(), 'smalti-figures-'));
     try {
       const [figures, page, drawn] = [
@@ -118,14 +118,14 @@ describe('figures that are kept', () => {
   });
 });
 
-test('data is on the file system of the innermost mount', () => {
+test('the file system of the data is that of the innermost mount', () => {
   const mounts = '/dev/vda / ext4 rw 0 0\ntmpfs /tmp tmpfs rw 0 0\n/dev/vdb /tmp/disk xfs rw 0 0\n';
   expect(fileSystemOf('/tmp/disk', mounts)).toBe('xfs');
   expect(fileSystemOf('/tmp/diskette', mounts)).toBe('tmpfs');
   expect(fileSystemOf('/var', mounts)).toBe('ext4');
 });
 
-test('other work is what cores computed, less what this process and its own did', () => {
+test('background load is the total CPU time less that of this process and its children', () => {
   const at = (line: string, self: string) =>
     machineTicks(`cpu  ${line}\ncpu0 1 2 3\n`, `7 (a ) b) S ${self}`);
   const head = '1 '.repeat(10);

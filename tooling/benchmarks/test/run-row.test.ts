@@ -5,13 +5,13 @@ import { missing, runRow } from '../src/run-row.ts';
 import { until } from '../src/systems/child.ts';
 import { contender, row } from './results.ts';
 
-test('the median is the one in the middle, or between the two there', () => {
+test('the median is the middle value, or the mean of the two middle values', () => {
   expect(median([9, 1, 2])).toBe(2);
   expect(median([9, 1, 2, 4])).toBe(3);
   expect(median([7])).toBe(7);
 });
 
-test('systems have their turns one after the other, and each figure is the median of its rounds', async () => {
+test('systems take turns, and each figure is the median of its rounds', async () => {
   const turns: string[] = [];
   const systems = row('a second', contender('smalti', 200, 100, 300), contender('etcd', 90, 100, 1_000));
   const { result, failures } = await runRow(systems, 3, TINY, (turn) =>
@@ -35,7 +35,7 @@ test('a shorter time is a higher speed', async () => {
   expect(result.lines[0]?.systems.map(({ firstIs }) => firstIs)).toEqual([1, 0.5]);
 });
 
-test('what fails in a round is told, and missing in that round alone', async () => {
+test('a failure in a round is reported, and affects only that round', async () => {
   const systems = row(
     'ms',
     contender('smalti', 5, new Error('it has no port'), 7),
@@ -47,7 +47,7 @@ test('what fails in a round is told, and missing in that round alone', async () 
   expect(result.failed).toEqual({ smalti: 1 });
 });
 
-test('what hangs is ended, and the others have their turns', async () => {
+test('a hung system is stopped, and the others get their turns', async () => {
   const hanging = { ...contender('etcd'), measure: () => until('it leads', async () => false, 0) as never };
   const { result, failures } = await runRow(row('ms', contender('smalti', 1), hanging), 1, TINY, () => {}, 1);
   expect(failures).toEqual(['row, round 1: etcd: not within 0.001 s: given up: it leads']);

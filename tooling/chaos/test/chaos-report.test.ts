@@ -17,16 +17,16 @@ const report: ChaosReport = {
   kept: null,
 };
 
-it('a run that saw all of it proves enough', () => {
+it('a run that covered everything is conclusive', () => {
   expect(neverSeen({ kill: 1, pause: 3 }, outcomes)).toEqual([]);
 });
 
-it('a run that never did something, or in which nothing ever was in doubt, proves too little', () => {
+it('a run that missed an operation, or had no unknown outcome, is inconclusive', () => {
   expect(neverSeen({ kill: 1, pause: 0 }, outcomes)).toEqual([expect.stringContaining("no 'pause'")]);
   expect(neverSeen({ kill: 1 }, { ...outcomes, open: 0 })).toEqual([expect.stringContaining("no 'open'")]);
 });
 
-it('the end of a run says what was wrong and where its traces are', () => {
+it('the final report lists the failures and the location of the traces', () => {
   expect(summary(report)).toMatch(/verdict: nothing was wrong$/);
   const bad = summary({ ...report, faults: ['n1 lost its log'], kept: '/tmp/kept' });
   expect(bad).toMatch(/^WRONG: n1 lost its log$/m);

@@ -9,7 +9,9 @@ import { summary } from '../src/run/chaos-report.ts';
 import { runChaos } from '../src/run/run-chaos.ts';
 
 /** This test is never skipped. On a machine that cannot run it, it fails and reports what is missing. */
-it('three real nodes: everything bad once, and every answer is right', { timeout: 300_000 }, async () => {
+it('three real nodes return correct results with each fault injected once', {
+  timeout: 300_000,
+}, async () => {
   expect(missingAbilities(NEMESES)).toEqual([]);
   const directory = mkdtempSync(join(tmpdir(), 'smalti-chaos-'));
   const lines: string[] = [];

@@ -6,7 +6,7 @@ const CORRUPT =
   'smalti: STORAGE_CORRUPT /tmp/n2/wal-0000000001.log, byte 4096: a batch is damaged, and later batches exist.';
 const LOG = '{"level":30,"msg":"started"}\n';
 
-describe('a process that ended though nothing was done that ends it', () => {
+describe('a process that exited unexpectedly', () => {
   it('is reported with its reason, and as worse if it gave none', () => {
     const output = `${LOG}smalti: STORAGE_FAILED the disk is gone\n`;
     expect(unexpectedEnd('n1', { code: 1, signal: null }, output)).toBe(
@@ -18,14 +18,14 @@ describe('a process that ended though nothing was done that ends it', () => {
     expect(unexpectedEnd('n1', { code: 0, signal: null }, LOG)).toContain('with 0 and did not say why');
   });
 
-  it('has not said why in a line of its log, or in the middle of one', () => {
+  it('has given no reason if the text is only in a log line, or in the middle of a line', () => {
     expect(reasonOf(LOG)).toBeNull();
     expect(reasonOf('x smalti: STORAGE_FAILED y')).toBeNull();
   });
 });
 
-describe('a node that found a wrong bit', () => {
-  it('has to say where', () => {
+describe('a node that found a flipped bit', () => {
+  it('must name the location', () => {
     expect(refusalFault(CORRUPT, 1, 'wal-0000000001.log', 5_000)).toBeNull();
   });
 

@@ -5,7 +5,7 @@ import { growth, minimumOf, type Usage } from '../src/soak/usage.ts';
 const MIB = 1024 * 1024;
 const BEFORE: Usage = { memoryBytes: 200 * MIB, descriptors: 40, files: 10, fileBytes: 100 * MIB };
 
-it('what a node has more of in the end is told, and what comes and goes is not', () => {
+it('lasting resource growth is reported, and fluctuation is not', () => {
   expect(growth('n1', BEFORE, { ...BEFORE, memoryBytes: 250 * MIB, descriptors: 44, files: 12 })).toEqual([]);
   const after = { memoryBytes: 400 * MIB, descriptors: 1_040, files: 100, fileBytes: 900 * MIB };
   expect(growth('n1', BEFORE, after)).toHaveLength(4);
@@ -14,14 +14,14 @@ it('what a node has more of in the end is told, and what comes and goes is not',
   ]);
 });
 
-it('of several looks the least counts, of each for itself', () => {
+it('the minimum of several samples counts, separately for each resource', () => {
   expect(minimumOf([BEFORE, { ...BEFORE, memoryBytes: MIB, files: 11 }])).toEqual({
     ...BEFORE,
     memoryBytes: MIB,
   });
 });
 
-it('what a node needs more of is told, however little the process has more', () => {
+it('growth of live memory is reported, even if the process barely grows', () => {
   const live: Live = { heapBytes: 20 * MIB, bufferBytes: 16 * MIB, unneededBytes: 100 * MIB, handles: {} };
   const [before, after] = [new Map([['n1', live]]), new Map([['n2', live]])];
   expect(grownLive(before, after.set('n1', { ...live, unneededBytes: 400 * MIB }))).toEqual([]);

@@ -17,18 +17,18 @@ const append = (value: string) => ({ op: 'append', key: 'list', value }) as cons
 const get = { op: 'get', key: 'k' } as const;
 const getList = { op: 'get', key: 'list' } as const;
 
-describe('the judge of a history', () => {
-  it('finds nothing wrong with answers that are right', () => {
+describe('the history checker', () => {
+  it('accepts correct results', () => {
     const history = [done(set('1')), done(get, '1'), open(set('2')), done(get, '1'), done(get, '2')];
     expect(judge(history)).toMatchObject({ faults: [], operations: 5, keys: 1 });
   });
 
-  it('finds a write that was acknowledged and is lost', () => {
+  it('finds a lost acknowledged write', () => {
     const { faults } = judge([done(set('1')), done(set('2')), done(get, '1')]);
     expect(faults).toEqual([expect.stringMatching(/^not linearizable, keys k:/)]);
   });
 
-  it('finds a read that goes back', () => {
+  it('finds a read that goes back in time', () => {
     expect(judge([done(set('1')), open(set('2')), done(get, '2'), done(get, '1')]).faults).toHaveLength(1);
   });
 
@@ -37,7 +37,7 @@ describe('the judge of a history', () => {
     expect(judge([done(incr, 1), done(incr, 3)]).faults).toHaveLength(1);
   });
 
-  it('finds one half of a pair', () => {
+  it('finds a half-written pair', () => {
     const history = [
       done({ op: 'mset', values: { a: '1', b: '1' } }),
       done({ op: 'mget', keys: ['a', 'b'] }, ['1', null]),
@@ -45,7 +45,7 @@ describe('the judge of a history', () => {
     expect(judge(history).faults).toHaveLength(1);
   });
 
-  it('finds an append that is missing, and says which', () => {
+  it('finds a missing append, and names it', () => {
     const history = [done(append('x,'), 2), done(append('y,'), 4), done(getList, 'x,')];
     expect(judge(history).faults).toEqual([
       'c read list without y, which was acknowledged before',
@@ -60,7 +60,7 @@ describe('the judge of a history', () => {
     ).toEqual([]);
   });
 
-  it('does not call right what it could not decide', () => {
+  it('does not accept a history that it could not decide', () => {
     const { faults } = judge([done(set('1')), done(set('2')), done(get, '2')], 1);
     expect(faults).toEqual([expect.stringMatching(/^not decided within 1 steps, keys k/)]);
   });

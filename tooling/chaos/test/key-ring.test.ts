@@ -34,8 +34,8 @@ describe('the keys in use', () => {
   });
 });
 
-describe('what is asked', () => {
-  it('is never the same value twice, and always of the kind of the key', () => {
+describe('a generated request', () => {
+  it('never repeats a value, and always matches the type of its key', () => {
     const random = new SimRandom(2);
     const { keys, wait } = ring();
     const ops = new Map<string, Set<string>>();

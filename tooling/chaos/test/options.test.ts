@@ -15,13 +15,13 @@ function refused(...args: string[]): NoRun {
 }
 
 describe('the flags of chaos', () => {
-  it('are five minutes of everything by default, with a new seed', () => {
+  it('default to five minutes of all faults, with a new seed', () => {
     const options = read();
     expect(options).toMatchObject({ minutes: 5, seed: 'fresh', nemeses: NEMESES, history: null });
     expect([3, 4, 5]).toContain(options.nodes);
   });
 
-  it('say what is done, to how many, and for how long', () => {
+  it('select the faults, the number of nodes and the duration', () => {
     expect(
       read(
         '--minutes',
@@ -44,7 +44,7 @@ describe('the flags of chaos', () => {
     expect([...sizes].sort()).toEqual([3, 4, 5]);
   });
 
-  it('may stand behind the two dashes that a package manager passes on', () => {
+  it('may follow the -- that a package manager passes on', () => {
     expect(read('--', '--seed', '7').seed).toBe('7');
   });
 
@@ -63,7 +63,7 @@ describe('the flags of chaos', () => {
     [['--history', ''], '--history'],
     [['--nonsense'], '--nonsense'],
     [['now'], 'argument'],
-  ])('%j is refused in a line that says what is wrong', (args, named) => {
+  ])('%j is refused with a one-line explanation', (args, named) => {
     const { code, message } = refused(...args);
     expect(code).toBe(2);
     expect(message).toMatch(/^chaos: .*see --help\n$/s);

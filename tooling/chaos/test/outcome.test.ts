@@ -8,7 +8,7 @@ const answer = (status: number, body: unknown = '') => ({
   date: null,
 });
 
-describe('what a client knows after an answer over HTTP', () => {
+describe('the outcome of an HTTP response', () => {
   it.each([
     ['GET', answer(200, 'v'), { kind: 'ok', output: 'v' }],
     ['GET', answer(200), { kind: 'ok', output: '' }],
@@ -34,10 +34,10 @@ describe('what a client knows after an answer over HTTP', () => {
   });
 });
 
-describe('what a client knows after a reply of the Redis protocol', () => {
+describe('the outcome of a Redis reply', () => {
   const outcome = (reply: string | number | ErrorReply) => replyOutcome(reply, String, answerTo);
 
-  it('takes a reply for what it says', () => expect(outcome(3)).toEqual({ kind: 'ok', output: '3' }));
+  it('is the value of a successful reply', () => expect(outcome(3)).toEqual({ kind: 'ok', output: '3' }));
 
   it.each([
     ['TRYAGAIN NO_LEADER nobody leads', 'refused'],
@@ -50,7 +50,7 @@ describe('what a client knows after a reply of the Redis protocol', () => {
   });
 });
 
-describe('what a client knows when there is no answer', () => {
+describe('the outcome without a response', () => {
   it.each([
     ['ECONNREFUSED', 'refused'],
     ['ECONNRESET', 'open'],

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import type { KvOperation } from '../src/load/client-record.ts';
 import { saveHistory } from '../src/verdict/save-history.ts';
 
-it.each([0, 1, 10_000, 10_001])('a history of %d operations is JSON that gives it back', (count) => {
+it.each([0, 1, 10_000, 10_001])('a history of %d operations round-trips through JSON', (count) => {
   const directory = mkdtempSync(join(tmpdir(), 'smalti-chaos-history-'));
   const history = Array.from(
     { length: count },

@@ -26,18 +26,18 @@ const namesOf = (all: readonly Round[]) =>
 const seeds = Array.from({ length: 30 }, (_, i) => String(i));
 
 describe('the schedule of a seed', () => {
-  it('is the same each time, and another for another seed', () => {
+  it('is the same each time, and differs for another seed', () => {
     expect(rounds('1', 40)).toEqual(rounds('1', 40));
     expect(rounds('1', 40)).not.toEqual(rounds('2', 40));
   });
 
-  it('has every nemesis once before it has one twice, if a round has one', () => {
+  it('uses every nemesis before repeating one, with one per round', () => {
     for (const seed of seeds) {
       expect(namesOf(rounds(seed, NEMESES.length, NEMESES, BRIEF)).sort()).toEqual([...NEMESES].sort());
     }
   });
 
-  it('has every nemesis in five minutes', () => {
+  it('uses every nemesis within five minutes', () => {
     for (const seed of seeds) {
       // A round takes some seconds more than planned.
       const planned = plannedRounds(seed, NEMESES, STEADY, 5 * 60_000 * 0.4);
@@ -45,12 +45,12 @@ describe('the schedule of a seed', () => {
     }
   });
 
-  it('has nothing but what is enabled', () => {
+  it('uses only the enabled nemeses', () => {
     const enabled = ['kill', 'clock'] as const;
     expect(new Set(namesOf(rounds('1', 60, enabled)))).toEqual(new Set(enabled));
   });
 
-  it('puts only what may be in force together into one round, and does so now and then', () => {
+  it('sometimes combines faults in one round, and only compatible ones', () => {
     let together = 0;
     for (const { strikes } of seeds.flatMap((seed) => rounds(seed, 40))) {
       const names = strikes.map(({ nemesis }) => nemesis);
@@ -61,7 +61,7 @@ describe('the schedule of a seed', () => {
     expect(together).toBeGreaterThan(100);
   });
 
-  it('fills a disk seldom, and more and more seldom, unless nothing else is enabled', () => {
+  it('fills a disk less and less often, unless nothing else is enabled', () => {
     let since = Number.POSITIVE_INFINITY;
     let atLeast = 0;
     for (const { calmMs, holdMs, strikes } of rounds('3', 400)) {
@@ -75,7 +75,7 @@ describe('the schedule of a seed', () => {
     expect(namesOf(rounds('3', 5, ['disk-full']))).toEqual(Array(5).fill('disk-full'));
   });
 
-  it('keeps to its pace, and comes to every variant', () => {
+  it('keeps its pace, and reaches every variant', () => {
     const all = seeds.flatMap((seed) => rounds(seed, 60));
     for (const { calmMs, holdMs } of all) {
       expect(calmMs).toBeGreaterThanOrEqual(STEADY.calmMs[0]);

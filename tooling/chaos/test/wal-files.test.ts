@@ -31,7 +31,7 @@ function segment(number: number, batches: readonly number[], torn = 0): void {
 }
 
 describe('the segments of a log', () => {
-  it('end where nothing was written any more', () => {
+  it('end after the last written byte', () => {
     segment(1, [2, 296]);
     segment(2, [1, 2]);
     segment(4, []);
@@ -47,12 +47,12 @@ describe('the segments of a log', () => {
     expect(lastBatch(last)).toBe(1);
   });
 
-  it('end with a batch, or with one that is torn', () => {
+  it('end with a complete or a torn batch', () => {
     segment(1, [2, 4], 1);
     expect(lastBatch(newest(walFiles(directory)).last)).toBeNull();
   });
 
-  it('are closed when the next one is begun, not when it is there', () => {
+  it('are closed when the next one is written to, not when it is created', () => {
     segment(1, [2]);
     expect(hasClosedSegment(directory)).toBe(false);
     segment(2, []);
@@ -61,7 +61,7 @@ describe('the segments of a log', () => {
     expect(hasClosedSegment(directory)).toBe(true);
   });
 
-  it('have one bit more or less after a flip, and are as before after a second', () => {
+  it('differ in one bit after a flip, and are restored by a second flip', () => {
     segment(1, [2]);
     const [file] = walFiles(directory);
     if (file === undefined) throw new Error('there is one');

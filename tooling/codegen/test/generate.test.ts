@@ -41,12 +41,15 @@ beforeAll(async () => {
 const encodedOne = (...varint: number[]) => Uint8Array.of(8, ...varint);
 
 describe('generated code', () => {
-  it.each([0, 1, 127, 128, 2 ** 31, 2 ** 32, 2 ** 49 + 1, Number.MAX_SAFE_INTEGER])('carries %d', (value) => {
-    const sent = { one: value, many: [value, 1, value], maybe: value };
-    const received = Numbers.decode(Numbers.encode({ ...sent, inner: new Numbers() }).finish());
-    const { one, many, maybe } = received;
-    expect({ one, many, maybe }).toEqual(sent);
-  });
+  it.each([0, 1, 127, 128, 2 ** 31, 2 ** 32, 2 ** 49 + 1, Number.MAX_SAFE_INTEGER])(
+    'round-trips %d',
+    (value) => {
+      const sent = { one: value, many: [value, 1, value], maybe: value };
+      const received = Numbers.decode(Numbers.encode({ ...sent, inner: new Numbers() }).finish());
+      const { one, many, maybe } = received;
+      expect({ one, many, maybe }).toEqual(sent);
+    },
+  );
 
   it('reads numbers although the package long is installed', () => {
     expect(protobuf.util.Long).toBeTypeOf('function');
@@ -63,7 +66,7 @@ describe('generated code', () => {
     expect(() => Numbers.decode(encodedOne(...Array(9).fill(0xff), 1))).toThrow('not a safe integer');
   });
 
-  it('refuses a varint that is cut short or too long', () => {
+  it('refuses a varint that is truncated or too long', () => {
     expect(() => Numbers.decode(encodedOne(0x80))).toThrow('index out of range');
     expect(() => Numbers.decode(encodedOne(...Array(10).fill(0x80), 1))).toThrow('invalid varint encoding');
   });
@@ -73,7 +76,7 @@ describe('generated code', () => {
     expect(() => Numbers.decode(Uint8Array.of(18, 9, 1))).toThrow('index out of range');
   });
 
-  it('has of several kinds the one that came last', () => {
+  it('keeps the last field of a oneof', () => {
     const both = Uint8Array.of(48, 9, 58, 1, 97);
     const { kind, number, word } = Numbers.decode(both);
     expect({ kind, number, word }).toEqual({ kind: 'word', number: null, word: 'a' });
@@ -90,11 +93,11 @@ describe('generated code', () => {
 });
 
 describe('generate', () => {
-  it('gives the same code every time', async () => {
+  it('produces the same code every time', async () => {
     expect(await generate(fixture)).toEqual(await generate(fixture));
   });
 
-  it('keeps types of declarations free of Long', async () => {
+  it('keeps Long out of the type declarations', async () => {
     expect((await generate(fixture)).declarations).not.toContain('Long');
   });
 
@@ -106,7 +109,7 @@ describe('generate', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('refuses output of pbjs that it does not know', () => {
+  it('refuses unrecognized output of pbjs', () => {
     expect(() => withSafeIntegers('export const a = 1;')).toThrow('pbjs has changed its output');
   });
 

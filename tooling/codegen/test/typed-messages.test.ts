@@ -6,7 +6,7 @@ import { generateTypedMessages } from '../src/typed-messages.ts';
 
 const fixture = join(import.meta.dirname, 'fixture');
 
-it('messages are what the comments behind their fields say', () => {
+it('message types follow the comments after their fields', () => {
   expect(generateTypedMessages([join(fixture, 'typed.proto')])).toMatchInlineSnapshot(`
     "import { fromHex, toHex, type Index, type MemberKey, type PartName, type Term } from '@smalti/core';
     import type { Writer } from 'protobufjs';
@@ -84,11 +84,11 @@ it('messages are what the comments behind their fields say', () => {
   `);
 });
 
-it('a schema without such comments needs nothing but the classes', () => {
+it('a schema without such comments needs only the classes', () => {
   expect(generateTypedMessages([join(fixture, 'proto', 'numbers.proto')])).toBeNull();
 });
 
-it('a comment that says nothing of the kind is refused, with the name of its field', () => {
+it('an unrecognized field comment is refused, with the name of its field', () => {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-proto-'));
   const file = join(folder, 'a.proto');
   writeFileSync(file, 'syntax = "proto3";\nmessage A {\n  uint64 term = 1;  // the newest there is\n}\n');

@@ -11,11 +11,14 @@ const packages = ['packages', 'apps']
   .flatMap((folder) => readdirSync(join(root, folder)).map((name) => join(folder, name)))
   .filter((name) => existsSync(join(root, name, 'package.json')) && protoFiles(join(root, name)).length > 0);
 
-it.each(packages)("the generated code of %s is what 'pnpm generate' makes of its schemas", async (name) => {
-  expect(readGenerated(join(root, name))).toEqual(await generate(join(root, name)));
-});
+it.each(packages)(
+  "the generated code of %s matches the output of 'pnpm generate' for its schemas",
+  async (name) => {
+    expect(readGenerated(join(root, name))).toEqual(await generate(join(root, name)));
+  },
+);
 
-it("the embedded Lua interpreter is what 'pnpm generate' makes of the pinned package", () => {
+it("the embedded Lua interpreter matches the output of 'pnpm generate' for the pinned package", () => {
   const [, base64 = ''] = /'([\w+/=]{1000,})'/.exec(readFileSync(LUA_MODULE_PATH, 'utf8')) ?? [];
   expect(brotliDecompressSync(Buffer.from(base64, 'base64')).equals(luaBinary())).toBe(true);
 });

@@ -192,13 +192,13 @@ const CONTRACTS = [
   'Transport',
 ];
 
-it('a contract that asks its implementations for more is a break, and one that offers more is none', () => {
+it('a contract that requires more of its implementations is a break, and one that offers more is not', () => {
   const wanted = CONTRACTS.map((name) => `${core} ${name}.planted: is new, and needed`);
   expect(after(having(core, CONTRACTS, 'planted(): void'))).toEqual(wanted);
   expect(after(having(core, CONTRACTS, 'planted?(): void'))).toEqual([]);
 });
 
-it('what is new in what programs are given, and what they may leave out, is no break', () => {
+it('new fields in results, and new optional inputs, are not a break', () => {
   const contexts = having(
     core,
     ['ApplyContext', 'SyncProviderContext', 'SyncSessionContext'],

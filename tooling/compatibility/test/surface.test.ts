@@ -48,7 +48,7 @@ describe('a program is broken by', () => {
     expect(goneFrom(then, JSON.parse(text.replaceAll(old, fresh)))).toContain(found);
   });
 
-  it('nothing that is new', () => {
+  it('no addition', () => {
     const now = JSON.parse(text);
     now.flags.node['--planted'] = null;
     now.http['GET /status'].body.planted = 'string';
@@ -57,7 +57,7 @@ describe('a program is broken by', () => {
   });
 });
 
-it('a document is seen by its fields, and a failure by its code', () => {
+it('a document is compared by its fields, and a failure by its code', () => {
   const members = [
     { id: 'n1', match: null },
     { id: 'n2', match: 7 },

@@ -2,7 +2,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, it } from 'vitest';
 import { addFence, writeFenced } from '../src/database/fenced-write.ts';
 
-it('a database takes nothing of an old holder, and does not remember what failed', () => {
+it('a database refuses writes of an old holder, and keeps nothing of a failed write', () => {
   const database = new DatabaseSync(':memory:');
   database.exec('CREATE TABLE reports (text TEXT)');
   addFence(database);

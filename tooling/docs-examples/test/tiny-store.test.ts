@@ -11,7 +11,7 @@ const killed = childProcessLogStore({ program: new URL('./tiny-process.ts', impo
 const crashes = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => id.includes('crash-completed'));
 registerCases({ describe, it }, 'the tiny store on a real disk, killed', crashes);
 
-it('has 100 lines besides what it imports', () => {
+it('has 100 lines apart from its imports', () => {
   const text = readFileSync(new URL('../src/tiny-store.ts', import.meta.url), 'utf8');
   const [, own = ''] = text.split("} from '@smalti/core/storage';");
   expect(own.split('\n').filter((line) => line !== '').length).toBeLessThanOrEqual(100);

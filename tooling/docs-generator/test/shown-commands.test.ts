@@ -7,7 +7,7 @@ import { wrongCommands } from '../src/shown-commands.ts';
 
 const known = commandWords();
 
-it('documents show commands and flags that there are', () => {
+it('documents show only commands and flags that exist', () => {
   const wrong = readDocuments(repositoryRoot).flatMap(({ path, text }) =>
     wrongCommands(text, known).map((each) => `${path}: ${each}`),
   );
@@ -15,7 +15,7 @@ it('documents show commands and flags that there are', () => {
   expect(readFileSync(join(repositoryRoot, 'docs/manual.md'), 'utf8')).toContain('\nnpx smalti start\n');
 });
 
-it('others are found, also in long lines', () => {
+it('unknown commands and flags are found, also in continued lines', () => {
   const text =
     '```sh\nnpx smalti node --id n1 \\\n    --planted x   # why\nsmalti dance\nredis-cli --any\n```\n';
   expect(wrongCommands(text, known)).toEqual([

@@ -4,13 +4,13 @@ import { GENERATED } from '../src/generated.ts';
 import { pages } from '../src/pages.ts';
 
 it.each(pages().map((page) => [page.path, page] as const))(
-  "%s has what 'pnpm generate' puts there",
+  "%s matches the output of 'pnpm generate'",
   (_, page) => {
     expect(page.text).toBe(page.filled);
   },
 );
 
-it('everything that is generated has a place', () => {
+it('every generated section is used by a page', () => {
   const places = pages().flatMap(({ text }) => placesIn(text));
   expect(places.toSorted()).toEqual(Object.keys(GENERATED).sort());
 });

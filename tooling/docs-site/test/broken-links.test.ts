@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { brokenLinks } from '../src/broken-links.ts';
 
-it('links that lead nowhere are found, and what comes from elsewhere', () => {
+it('broken links and external resources are found', () => {
   const site = mkdtempSync(join(tmpdir(), 'smalti-site-'));
   try {
     mkdirSync(join(site, 'docs'));

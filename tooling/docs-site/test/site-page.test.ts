@@ -6,7 +6,7 @@ const places: Places = {
   isThere: (path) => path === 'docs/words.md',
 };
 
-it('a document becomes a page, whose links lead to others and to the reference', () => {
+it('a document becomes a page whose links lead to other pages and to the reference', () => {
   const text = `# Manual
 
 [a node](words.md#node), [\`core\`](../packages/core), [a tool](../tooling/x.ts), [there](https://example.com)

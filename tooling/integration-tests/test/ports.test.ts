@@ -7,7 +7,7 @@ function another(name: string): Promise<typeof ports> {
   return import(`${import.meta.resolve('../processes/ports.ts')}?${name}`);
 }
 
-it('ports are free, and no other process is given the same before they are used', async () => {
+it('ports are free, and are not given to another process before they are used', async () => {
   const others = await another('others');
   const given: number[] = [];
   for (const { freeBase, freePort, freePorts } of [ports, others, ports]) {
@@ -19,7 +19,7 @@ it('ports are free, and no other process is given the same before they are used'
   expect(await Promise.all(given.map(ports.isFree))).toEqual(given.map(() => true));
 });
 
-it('ports at which somebody listens are passed over', async () => {
+it('ports that are in use are skipped', async () => {
   const { freePort } = await another('beside somebody');
   const next = (await freePort()) + 1;
   const server = createServer();

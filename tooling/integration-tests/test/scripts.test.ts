@@ -17,7 +17,7 @@ describe('scripts', { timeout: 120_000 }, () => {
 });
 
 describe('planted bugs of scripts', () => {
-  it('have their places in the source', () => {
+  it('match the source', () => {
     for (const mutant of MUTANTS) expect(mutated(mutant).size, mutant.id).toBeGreaterThan(0);
   });
 

@@ -44,7 +44,7 @@ it.each([
     },
   ],
 ] as const)(
-  'finds what is not there with the types of %s, and nothing else',
+  'finds exactly the names that are missing with the types of %s',
   { timeout: 60_000 },
   (host, lines) => {
     expect(found(host, [...SOUND, ...Object.values(lines)].join('\n'))).toEqual(

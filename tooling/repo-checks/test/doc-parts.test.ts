@@ -21,13 +21,13 @@ describe('checkParts', () => {
     ).toEqual([]);
   });
 
-  it('finds what is other than in the file', () => {
+  it('finds text that differs from the file', () => {
     expect(
       check(...part('a/b.ts', 'const a = 1;'), ...part('a/b.ts', 'const b = 4;', 'const c = 3;')),
     ).toEqual([`docs/planted.md:5: shows a/b.ts otherwise than it is: its line 3 is 'const b = 2;'`]);
   });
 
-  it('finds what is left out, and what is too much', () => {
+  it('finds omitted and extra text', () => {
     expect(check(...part('a/b.ts', 'const a = 1;'))).toEqual([
       expect.stringContaining("docs/planted.md:2: shows a/b.ts otherwise than it is: its line 2 is ''"),
     ]);
@@ -36,7 +36,7 @@ describe('checkParts', () => {
     ).toEqual(['docs/planted.md:7: shows a/b.ts otherwise than it is: its line 5 is nothing more']);
   });
 
-  it('finds a file that is not there', () => {
+  it('finds a missing file', () => {
     expect(check(...part('a/c.ts', 'const a = 1;'))).toEqual([
       'docs/planted.md: shows a/c.ts, which is not there',
     ]);

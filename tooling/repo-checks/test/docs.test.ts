@@ -6,7 +6,7 @@ const document = (...lines: string[]) => ({ path: 'docs/planted.md', text: lines
 const check = (...lines: string[]) => checkExamples(examplesOf(document(...lines))).map(format);
 
 describe('examplesOf', () => {
-  it('takes the blocks marked ts and ts run, with their lines', () => {
+  it('extracts the blocks marked ts and ts run, with their line numbers', () => {
     const text = document(
       '# Title',
       '```ts',
@@ -39,7 +39,7 @@ describe('examplesOf', () => {
 describe('commentsOf', () => {
   const source = (...lines: string[]) => lines.join('\n');
 
-  it('takes what doc comments say, at its lines', () => {
+  it('extracts the text of doc comments, keeping line numbers', () => {
     const text = commentsOf(
       source(
         'let a = 1;',
@@ -59,13 +59,13 @@ describe('commentsOf', () => {
     ]);
   });
 
-  it('refuses an example that nobody would look at', () => {
+  it('refuses an example that would not be checked', () => {
     expect(() => commentsOf(source('/**', ' * @example', ' * b();', ' */'))).toThrow('line 2');
   });
 });
 
 describe('checkExamples', () => {
-  it('accepts what compiles and runs', () => {
+  it('accepts an example that compiles and runs', () => {
     expect(
       check(
         '```ts',
@@ -87,7 +87,7 @@ describe('checkExamples', () => {
     ]);
   });
 
-  it('refuses an import of what does not exist', () => {
+  it('refuses an import of a nonexistent name', () => {
     expect(check('```ts', `import { nothing } from '@smalti/core';`, '```')).toEqual([
       expect.stringMatching(/^docs\/planted\.md:2: error TS2305/),
     ]);
@@ -99,7 +99,7 @@ describe('checkExamples', () => {
     ]);
   });
 
-  it('does not run what is not marked so', () => {
+  it('runs only the examples that are marked to run', () => {
     expect(check('```ts', `throw new Error('planted');`, '```')).toEqual([]);
   });
 });

@@ -19,7 +19,7 @@ describe('the table of hazards', () => {
     expect(checkHazards({ path, text }, readRepository().files).map(format)).toEqual([]);
   });
 
-  it('is refused where it says more, or less, than the tests do', () => {
+  it('is refused if it claims more or less than the tests cover', () => {
     const all = [test('H1: nothing is lost'), test('H2 and H3: both')];
     expect(checkHazards(document(table), all)).toEqual([]);
     expect(checkHazards(document(table), [test('H1 and H2: both'), test('H9: new')]).map(format)).toEqual([

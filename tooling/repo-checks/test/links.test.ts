@@ -13,13 +13,13 @@ const check = (...lines: string[]) =>
     { textAt: (path) => texts[path] ?? null },
   ).map(format);
 
-describe('links of documents', () => {
-  it('lead to files and headings that are there, in this repository', () => {
+describe('links in documents', () => {
+  it('lead to existing files and headings in this repository', () => {
     const target = targetsIn(repositoryRoot);
     expect(readDocuments(repositoryRoot).flatMap((each) => checkLinks(each, target).map(format))).toEqual([]);
   });
 
-  it('are refused where they lead nowhere', () => {
+  it('are refused if they are broken', () => {
     expect(check('[a](other.md#two-words) [b](../src/a.ts) [c](https://example.com/x)')).toEqual([]);
     expect(check('# Own', '[a](#own) [b](#gone)', '', '[c](gone.md)')).toEqual([
       'docs/planted.md:2: links to #gone, and docs/planted.md has no such heading',
@@ -28,7 +28,7 @@ describe('links of documents', () => {
     expect(check('```md', '[a](gone.md)', '```')).toEqual([]);
   });
 
-  it('find headings as they are shown', () => {
+  it('match headings as they are rendered', () => {
     const text = '# One\n\n## `smalti node`, and [more](x.md)\n\n# One\n\n```sh\n# none\n```\n';
     expect([...anchorsOf(text)]).toEqual(['one', 'smalti-node-and-more', 'one-1']);
   });

@@ -15,7 +15,7 @@ const entryPoints = 'packages are imported by their entry points';
 const declared = 'libraries that are imported are declared';
 const ports = 'time, chance and timers come through ports';
 
-it('finds nothing in a house that obeys every rule', () => {
+it('finds nothing in a repository that obeys every rule', () => {
   expect(found(house())).toEqual([]);
 });
 
@@ -49,7 +49,7 @@ describe.each([
   });
 });
 
-describe('an import in any form is seen', () => {
+describe('an import in any form is detected', () => {
   it.each([
     `import { x } from '@smalti/raft';`,
     `import type { X } from '@smalti/raft';`,

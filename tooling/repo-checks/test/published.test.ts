@@ -25,7 +25,7 @@ async function found(...paths: readonly string[]): Promise<readonly string[]> {
   }
 }
 
-it('finds nothing in a package that has all that it names', async () => {
+it('finds nothing in a package that contains every file it names', async () => {
   expect(await found('dist/index.js', 'dist/index.d.ts')).toEqual([]);
 });
 

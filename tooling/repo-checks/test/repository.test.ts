@@ -16,18 +16,18 @@ describe('this repository', () => {
     expect(checks[name]?.(repository).map(format)).toEqual([]);
   });
 
-  it('is looked at', () => {
+  it('is actually scanned', () => {
     expect(repository.packages.map(({ folder }) => folder)).toContain('packages/core');
     expect(repository.files.map(({ path }) => path)).toContain('packages/core/src/index.ts');
   });
 
-  it('has examples that compile, and run if they say so', { timeout: 120_000 }, () => {
+  it('has examples that compile, and run if they are marked to', { timeout: 120_000 }, () => {
     const documents = [...readDocuments(repositoryRoot), ...readComments(repositoryRoot)];
     expect(checkExamples(documents.flatMap(examplesOf)).map(format)).toEqual([]);
   });
 
   it.each(['DOM', 'Node.js'] as const)(
-    'compiles where it is used, declarations and all, with the types of %s',
+    'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {
       const published = publishedPackages(repository);
@@ -35,7 +35,7 @@ describe('this repository', () => {
     },
   );
 
-  it('has guides that show whole files as they are', () => {
+  it('has guides that show whole files unchanged', () => {
     const read = (path: string) => {
       const file = join(repositoryRoot, path);
       return existsSync(file) ? readFileSync(file, 'utf8') : undefined;

@@ -39,7 +39,7 @@ function problemsWith(fields: Partial<Manifest>): string {
     .join();
 }
 
-it('names for npm what the packages need that are made one', () => {
+it('the root manifest lists what the bundled packages need from npm', () => {
   expect(problemsWith({})).toBe('');
   const missing = 'dependencies have undefined of ws, and smalti needs 8.0.0';
   expect(problemsWith({ dependencies: {} })).toBe(missing);

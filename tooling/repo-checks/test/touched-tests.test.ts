@@ -28,20 +28,20 @@ const house: Repository = {
 const touchedBy = (...changed: readonly string[]) =>
   touchedTests(house, changed).map(({ path, distance }) => `${path.split('/').at(-1)} ${distance}`);
 
-describe('a change touches', () => {
-  it('tests that import it, of other packages as well, the nearest first, and none of real processes', () => {
+describe('a change affects', () => {
+  it('tests that import it, also in other packages, nearest first, and no process tests', () => {
     expect(touchedBy('packages/core/src/term.ts')).toEqual(['term.test.ts 1', 'group.test.ts 3']);
     expect(touchedBy('packages/core/src/steps/index.ts')).toEqual(['group.test.ts 2']);
   });
 
-  it('itself, if it is a test, and what is nearest to any of several files', () => {
+  it('itself if it is a test, and the tests nearest to any of several files', () => {
     expect(touchedBy('packages/core/test/other.test.ts', 'packages/raft/src/group.ts')).toEqual([
       'other.test.ts 0',
       'group.test.ts 1',
     ]);
   });
 
-  it('all tests of its package, if nobody can import it, and nothing if it is in none', () => {
+  it('all tests of its package if it cannot be imported, and none if it is outside all packages', () => {
     expect(touchedBy('packages/core/proto/group.proto')).toEqual(['other.test.ts 1000', 'term.test.ts 1000']);
     expect(touchedBy('README.md')).toEqual([]);
   });

@@ -8,7 +8,7 @@ import { root } from '../src/turbo.ts';
 const repository = readRepository();
 
 it.each(publishedPackages(repository).map((each) => [each.manifest.name, each] as const))(
-  '%s has documents whose links lead somewhere',
+  '%s has documents without broken links',
   (_, each) => {
     const shipped = isShipped(root, each);
     const documents = documentsOf(each.folder, shipped, linksOf(root, repository));
@@ -23,7 +23,7 @@ it.each(publishedPackages(repository).map((each) => [each.manifest.name, each] a
   },
 );
 
-describe('a link of a packed document', () => {
+describe('a link in a packed document', () => {
   const texts: Readonly<Record<string, string>> = {
     'packages/a/README.md':
       '[guide](../../docs/guide.md#one) [b](../b) [source](src/a.ts) [tool](../../tooling/x.ts)',
@@ -40,7 +40,7 @@ describe('a link of a packed document', () => {
     return [documents.get('README.md'), documents.get('docs/guide.md')];
   };
 
-  it('leads to what the package has, and to the pages of others', () => {
+  it('leads to the files of the package, and to the pages of other packages', () => {
     const [readme, guide] = packed(null);
     expect(readme).toBe(
       '[guide](docs/guide.md#one) [b](https://www.npmjs.com/package/@smalti/b) [source](src/a.ts) tool',
@@ -50,7 +50,7 @@ describe('a link of a packed document', () => {
     );
   });
 
-  it('leads to the repository, where that has an address', () => {
+  it('leads to the repository if that has a URL', () => {
     const [readme, guide] = packed('https://example.com/house/blob/HEAD/');
     expect(readme).toContain('[tool](https://example.com/house/blob/HEAD/tooling/x.ts)');
     expect(guide).toContain('[other](https://example.com/house/blob/HEAD/docs/other.md)');

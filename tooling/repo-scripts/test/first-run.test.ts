@@ -10,7 +10,7 @@ import { root } from '../src/turbo.ts';
 const read = (path: string) => readFileSync(join(root, path), 'utf8');
 
 describe('the first command', () => {
-  it('runs with any pnpm, and with the one that corepack takes by its hash', () => {
+  it('runs with any pnpm, including the one that corepack pins by hash', () => {
     const manifest = JSON.parse(read('package.json'));
     expect(manifest, 'is downloaded, or refused, before anything runs').not.toHaveProperty('packageManager');
     const { name, version, onFail } = manifest.devEngines.packageManager;
@@ -49,7 +49,7 @@ describe('without the tools', () => {
     });
   afterAll(() => rmSync(clone, { recursive: true }));
 
-  it('one line says what to type', () => {
+  it('one line shows the command to run', () => {
     const needs = 'this needs pnpm, and the tools that it installs';
     const byNpm = start('');
     expect(byNpm.stderr).toBe(`${needs}; type: npx pnpm@10 start\n`);
@@ -61,7 +61,7 @@ describe('without the tools', () => {
   });
 });
 
-describe('the line that says what goes on', () => {
+describe('the status line', () => {
   const output = (isTTY: boolean) => {
     const written: string[] = [];
     const write = (text: string | Uint8Array) => written.push(String(text)) > 0;
@@ -72,6 +72,7 @@ describe('the line that says what goes on', () => {
     return written;
   };
 
-  it('fits a terminal, and goes away', () => expect(output(true)).toEqual(['\r\x1b[Kbuilding ', '\r\x1b[K']));
-  it('is not there in a pipe', () => expect(output(false)).toEqual([]));
+  it('fits the terminal, and is cleared', () =>
+    expect(output(true)).toEqual(['\r\x1b[Kbuilding ', '\r\x1b[K']));
+  it('is not printed to a pipe', () => expect(output(false)).toEqual([]));
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { LocalRegistry } from '../src/release/local-registry.ts';
 
-it('has what was published to it, sends for other packages elsewhere, and for its own nowhere', async () => {
+it('serves the packages published to it, and redirects requests for others but never for its own scope', async () => {
   await using registry = await LocalRegistry.start('http://127.0.0.1:1/', (name) => name.startsWith('@own/'));
   const tarball = `${registry.url}@own/a/-/@own/a-1.0.0.tgz`;
   const body = JSON.stringify({

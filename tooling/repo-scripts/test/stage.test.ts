@@ -2,7 +2,7 @@ import { type Manifest, publishedPackages, readRepository } from '@smalti/repo-c
 import { expect, it } from 'vitest';
 import { publicManifest } from '../src/release/stage.ts';
 
-it('packages are published with versions and ranges that every package manager knows', () => {
+it('packages are published with versions and ranges that every package manager understands', () => {
   const repository = readRepository();
   const ranges = publishedPackages(repository).flatMap((each) => {
     const { dependencies, peerDependencies } = publicManifest(repository, each) as Manifest;

@@ -3,7 +3,7 @@ import { unreadableFile } from '../src/faults/unreadable-file.ts';
 import type { World } from '../src/world/world.ts';
 import { BusyWorld } from './busy-world.ts';
 
-describe('faults that cost a voter what it counts with', () => {
+describe('faults that destroy the data of a voter', () => {
   let busy: BusyWorld;
   let world: World;
   let ids: readonly string[];
@@ -15,7 +15,7 @@ describe('faults that cost a voter what it counts with', () => {
     await busy.until(() => ids.every((id) => world.truth.checkpoints.newestAgreed(id) !== null));
   });
 
-  it('leave most of them theirs where a file of a node cannot be read', () => {
+  it('spare a majority when they make a file unreadable', () => {
     const struck = ids.filter((target) => {
       // The fraction refers to the node's files other than its checkpoints.
       const particulars = { target, where: 0.528, after: 0, times: 1, restarts: false };

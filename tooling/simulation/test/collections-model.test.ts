@@ -11,7 +11,7 @@ const look: KvQuery = { op: 'scombine', how: 'union', keys: ['k'], limit: 0 };
 const add: KvPlainCommand = { op: 'sadd', key: 'k', members: ['a', 'b'] };
 
 describe('the model of collections', () => {
-  it('says what a result should have been', () => {
+  it('reports the expected result', () => {
     const command = { op: 'transaction', conditions: [], steps: [add, look] } as const;
     const right = new Keyspace().apply(command, { time: 1 });
     expect(new CollectionsModel().judge(command, right, 1)).toBeNull();
@@ -20,7 +20,7 @@ describe('the model of collections', () => {
     expect(new CollectionsModel().judge(command, wrong, 1)).toBe('sadd left a at k, and not a,b');
   });
 
-  it('agrees with the machine on all that clients do', () => {
+  it('agrees with the machine on all client operations', () => {
     const random = new SimRandom('collections');
     const scene = new Scene(collectionsFollowTheLog);
     const machine = new KvMachine(

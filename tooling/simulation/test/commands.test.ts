@@ -29,7 +29,7 @@ describe('sim', () => {
     expect(text).toContain('--plan FILE');
   });
 
-  it('takes 300 seeds if it is told nothing else, or the one that it is told', () => {
+  it('runs 300 seeds by default, or the given seed', () => {
     expect(parseFlags([])).toMatchObject({ seeds: 300, first: 1, seed: null, hours: null });
     expect(parseFlags(['--seed', '2', '--trace'])).toMatchObject({ seed: '2', trace: true });
   });
@@ -50,7 +50,7 @@ describe('sim', () => {
       expect(text).toContain(reported);
   });
 
-  it('tells of plans in their order, however many run at once', async () => {
+  it('reports plans in order, however many run at once', async () => {
     const plans = [1, 2].map((seed) => draw(seed, { lengthMs: 1 }));
     const digests = async (jobs: number): Promise<readonly string[]> => {
       const found: string[] = [];
@@ -62,13 +62,13 @@ describe('sim', () => {
 });
 
 describe('sim:mutants', () => {
-  it('refuses names that it does not know', async () => {
+  it('refuses unknown names', async () => {
     const { code, text } = await run(mutants, '--only', 'no-such-bug');
     expect(code).toBe(2);
     expect(text).toContain('no mutant is called no-such-bug');
   });
 
-  it('lists what there is', async () => {
+  it('lists the mutants', async () => {
     const { code, text } = await run(mutants, '--list');
     expect(code).toBe(0);
     expect(text.split('\n').length).toBeGreaterThanOrEqual(25);

@@ -12,7 +12,7 @@ const reply = {
   session: 0,
 } as const;
 
-it('a node says nothing that cannot be, until it has a bug', () => {
+it('a node sends no impossible message until it has a bug', () => {
   const confusion = new Confusion(new SimRandom('bug'));
   const bytes = encodeMessage(1, reply);
   expect(confusion.before(bytes)).toEqual([]);
@@ -22,7 +22,7 @@ it('a node says nothing that cannot be, until it has a bug', () => {
   expect(confusion.told).toBe(1);
 });
 
-it('of a catch-up it says all that can be wrong, and never the truth', () => {
+it('a confused node corrupts a catch-up request in every possible way, and never sends it intact', () => {
   const confusion = new Confusion(new SimRandom('catch-up'));
   confusion.share = 1;
   const at = (index: number) => ({ index: index as Index, term: 2 as Term });

@@ -15,7 +15,7 @@ function mistakes(source: string): readonly string[] {
   );
 }
 
-describe('small mistakes', () => {
+describe('small mutations', () => {
   it.each([
     ['f(a < b);', 'a comparison moved: f(a <= b);'],
     ['f(a === b);', 'a comparison turned: f(a !== b);'],
@@ -46,15 +46,15 @@ describe('small mistakes', () => {
     // biome-ignore lint/suspicious/noTemplateCurlyInString: a source
     'throw new Error(`${a ? 1 : 2}`);',
     'logger.warn(a ? 1 : 2);',
-  ])('are not made in what only people read: %s', (source) => {
+  ])('are not made in text that only people read: %s', (source) => {
     expect(mistakes(source)).toEqual([]);
   });
 });
 
-describe('a drawn change', () => {
+describe('a random mutation', () => {
   const source = 'f(a < b);\nf(a < b);\ng(a < b);\n';
 
-  it('is found by its text, wherever that stands', () => {
+  it('is found by its text, wherever that has moved', () => {
     const changes = changesOf('a.ts', source);
     for (const { find } of changes) expect(source.split(find)).toHaveLength(2);
     const moved = changesOf('a.ts', `// One more line.\n${source}`);
@@ -62,7 +62,7 @@ describe('a drawn change', () => {
     expect(moved.find(({ id }) => id === last?.id)).toMatchObject({ line: 4, replace: 'g(a <= b);' });
   });
 
-  it('comes from each folder in turn, and of each kind before any comes again', () => {
+  it('comes from each folder in turn, and uses each kind before repeating one', () => {
     const folders = [changesOf('a.ts', source), changesOf('b.ts', source)];
     const order = shuffled(folders, '1');
     expect(order.slice(0, 4).map(({ file }) => file)).toEqual(['a.ts', 'b.ts', 'a.ts', 'b.ts']);
@@ -71,7 +71,7 @@ describe('a drawn change', () => {
     expect(shuffled(folders, '2')).not.toEqual(order);
   });
 
-  it('is harmless for a reason, as long as its text is there', () => {
+  it('that is listed as harmless has a reason, and its text still exists', () => {
     const [first, ...others] = changesOf('a.ts', source);
     if (first === undefined) throw new Error('there are changes');
     const known = [
@@ -82,7 +82,7 @@ describe('a drawn change', () => {
   });
 });
 
-describe('places', () => {
+describe('mutation sites', () => {
   const source = `export function f(a: number): string {
   if (a === 0) return 'none';
   for (let i = 0; i < a; i++) if (i === 2) break;
@@ -90,7 +90,7 @@ describe('places', () => {
 }
 `;
 
-  it('are counted, and change nothing', async () => {
+  it('are counted without changing behaviour', async () => {
     const { places, source: counting } = counted('some.ts', source);
     const text = encodeURIComponent(stripTypeScriptTypes(counting));
     const { f } = (await import(/* @vite-ignore */ `data:text/javascript,${text}`)) as {
@@ -110,7 +110,7 @@ describe('places', () => {
     expect(takeEntered()).toEqual({});
   });
 
-  it('are none where a file is run as it is loaded', () => {
+  it('exclude code that runs when a file is loaded', () => {
     const constant = 'const A = 1 < 2;';
     expect(placeOf(counted('a.ts', constant).places, { start: 10, end: 15 })).toBeNull();
   });
@@ -154,7 +154,7 @@ describe('sim:drawn', () => {
     expect(text).toContain(why);
   });
 
-  it('lists what it would try, and finds each again by its id', async () => {
+  it('lists the mutations that it would try, and finds each again by its id', async () => {
     const { code, text } = await run('--list', '--count', '10', '--in', 'packages/storage-wal');
     const ids = text.split('\n').map((line) => line.split(' ')[0] ?? '');
     expect([code, ids.length]).toEqual([0, 10]);

@@ -2,7 +2,7 @@ import { logReplay } from '@smalti/log-replay';
 import { expect, it } from 'vitest';
 import { Liar } from '../src/world/liar.ts';
 
-it('a guest waits until its answer comes, and nobody else hears of it', () => {
+it('a guest waits for its response, and no other node receives it', () => {
   const liar = new Liar();
   const output: object[] = [];
   const asked: { readonly type: string }[] = [];

@@ -20,7 +20,7 @@ function worldOf() {
 }
 
 describe('a slow disk', () => {
-  it('is slow, and then as it was', () => {
+  it('is slow, and then back to normal', () => {
     const { usualMs, strike, longest } = worldOf();
     const end = strike();
     expect(longest()).toBeGreaterThan(SLOW_MS / 2);
@@ -28,14 +28,14 @@ describe('a slow disk', () => {
     expect(longest()).toBeLessThanOrEqual(usualMs);
   });
 
-  it('is as it was once all that made it slow has ended, in whatever order', () => {
+  it('is back to normal once all its faults have ended, in any order', () => {
     const { usualMs, strike, longest } = worldOf();
     const ends = [strike(), strike()];
     for (const end of ends) end();
     expect(longest()).toBeLessThanOrEqual(usualMs);
   });
 
-  it('is as it was when everything has healed, and stays so', () => {
+  it('is back to normal after healing, and stays so', () => {
     const { world, usualMs, strike, longest } = worldOf();
     const ends = [strike(), strike()];
     heal(world);

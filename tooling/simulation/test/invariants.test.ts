@@ -59,7 +59,7 @@ describe('one group has one cluster', () => {
     };
   };
 
-  it('objects to another one', () => {
+  it('rejects a second cluster', () => {
     const founded = (...clusters: readonly string[]) =>
       after(oneCluster, (scene) => {
         for (const cluster of clusters) scene.append(birth(cluster), ['n1']);
@@ -69,12 +69,12 @@ describe('one group has one cluster', () => {
   });
 });
 
-describe('checkpoints of an index are the same', () => {
-  it('objects to another root', () => {
+describe('checkpoints at one index are equal', () => {
+  it('rejects a different root', () => {
     expect(after(rootsAreEqual, (scene, at) => scene.keeps('n2', at, rootOf(2)))).toContain('n2 has 2222');
   });
 
-  it('bears one of a state that was changed, until it is taken for the right one', () => {
+  it('tolerates the root of a corrupted state, until it is treated as agreed', () => {
     const changed = (scene: Scene, agreed: boolean): void => {
       scene.truth.checkpoints.flip('n2', 1);
       const at = scene.marker();
@@ -86,7 +86,7 @@ describe('checkpoints of an index are the same', () => {
     expect(after(rootsAreEqual, (scene) => changed(scene, true))).toContain('changed state');
   });
 
-  it('bears no other root after the state was replaced', () => {
+  it('tolerates no different root after the state was replaced', () => {
     const happens = (scene: Scene): void => {
       scene.truth.checkpoints.flip('n2', 1);
       scene.truth.ended('n2');
@@ -99,7 +99,7 @@ describe('checkpoints of an index are the same', () => {
 });
 
 describe('one marker is open at a time', () => {
-  it('objects to a second one', () => {
+  it('rejects a second one', () => {
     expect(after(oneMarkerOpen, (scene) => scene.marker())).toBeNull();
     const twice = (scene: Scene): void => {
       scene.marker();
@@ -108,7 +108,7 @@ describe('one marker is open at a time', () => {
     expect(after(oneMarkerOpen, twice)).toContain('nobody knows what becomes');
   });
 
-  it('objects to a second outcome, and to one of another marker', () => {
+  it('rejects a second outcome, and the outcome of another marker', () => {
     const again = (scene: Scene, marker: number): number =>
       scene.outcome({ verdict: 'abandoned', marker: marker as Index });
     expect(after(oneMarkerOpen, again)).toContain('not open');
@@ -132,8 +132,8 @@ describe('one marker is open at a time', () => {
   });
 });
 
-describe('a majority has reported what is agreed', () => {
-  it('objects to an outcome that a minority has the root of', () => {
+describe('a majority has reported each agreed root', () => {
+  it('rejects an outcome whose root only a minority has', () => {
     const happens = (scene: Scene): void => {
       const marker = scene.marker() as Index;
       scene.keeps('n1', marker, rootOf(2));
@@ -142,13 +142,13 @@ describe('a majority has reported what is agreed', () => {
     expect(after(agreedByAMajority, happens)).toContain('no majority has it');
   });
 
-  it('objects to what a node takes for agreed by itself', () => {
+  it('rejects a checkpoint that a node treats as agreed on its own', () => {
     const happens = (scene: Scene): void => scene.keeps('n2', scene.marker(), rootOf(2), true);
     expect(after(agreedByAMajority, happens)).toContain('the log does not say so');
   });
 });
 
-describe('nothing is pruned that no checkpoint holds', () => {
+describe('only entries that a checkpoint covers are pruned', () => {
   it('lets a log be pruned up to the newest agreed checkpoint, and no further', () => {
     expect(after(prunedBehindCheckpoints, (scene, at) => scene.truth.prunes('n1', at))).toBeNull();
     expect(after(prunedBehindCheckpoints, (scene, at) => scene.truth.prunes('n1', at + 1))).toContain(
@@ -162,12 +162,12 @@ describe('nothing is pruned that no checkpoint holds', () => {
     expect(after(prunedBehindCheckpoints, younger)).toContain('prunes up to');
   });
 
-  it('objects to a log that begins at a checkpoint which is not on the disk', () => {
+  it('rejects a log that begins at a checkpoint which is not on disk', () => {
     const happens = (scene: Scene): void => scene.resets('n3', scene.marker(), scene.now.last);
     expect(after(prunedBehindCheckpoints, happens)).toContain('has no agreed checkpoint of it');
   });
 
-  it('objects when the checkpoint that a log needs is forgotten, and when a crash has lost it', () => {
+  it('fails when the checkpoint that a log needs is dropped, or lost in a crash', () => {
     const drops = (scene: Scene, at: number): void => {
       scene.truth.prunes('n1', at);
       scene.truth.drops('n1', scene.at(at));
@@ -185,7 +185,7 @@ describe('leases hold', () => {
   const lease = (scene: Scene, at: number) => ({ peer: 'n2', nonce: 7, at: scene.at(at), root: rootOf(1) });
   const leases = (scene: Scene, at: number): void => scene.truth.leased('n1', lease(scene, at), false);
 
-  it('objects when the log is pruned that a session needs, until the session says that it does not', () => {
+  it('fails when entries that a session needs are pruned before it releases them', () => {
     const prunes = (through: number, release: boolean) => (scene: Scene, at: number) => {
       leases(scene, at);
       if (release) scene.truth.leased('n1', lease(scene, at), true);
@@ -196,7 +196,7 @@ describe('leases hold', () => {
     expect(after(leasesHold, prunes(1, true))).toBeNull();
   });
 
-  it('objects when the checkpoint is gone, but for one that a damaged disk has lost', () => {
+  it('fails when the checkpoint is gone, unless a damaged disk has lost it', () => {
     const looks = (has: boolean, rotten: boolean) => (scene: Scene, at: number) => {
       leases(scene, at);
       if (rotten) scene.truth.checkpoints.rotten.add('n1');
@@ -207,7 +207,7 @@ describe('leases hold', () => {
     expect(after(leasesHold, looks(false, true))).toBeNull();
   });
 
-  it('expects nothing of a node that was asked for what it does not have, or that has ended since', () => {
+  it('expects nothing of a node that lacked the requested data, or has stopped since', () => {
     const unknown = (scene: Scene, at: number): void => {
       scene.truth.leased('n1', { ...lease(scene, at), root: rootOf(2) }, false);
       scene.truth.prunes('n1', at + 1);
@@ -221,7 +221,7 @@ describe('leases hold', () => {
     expect(after(leasesHold, ended)).toBeNull();
   });
 
-  it('expects nothing new of a node while it shows no checkpoints, as its state is not what a majority has', () => {
+  it('expects nothing new of a diverged node, which offers no checkpoints', () => {
     const hides = (before: boolean, repaired: boolean) => (scene: Scene, at: number) => {
       if (before) leases(scene, at);
       scene.truth.checkpoints.hides('n1');
@@ -235,14 +235,14 @@ describe('leases hold', () => {
   });
 });
 
-describe('checkpoints say what the log says', () => {
+describe('checkpoints match the log', () => {
   const brings = (version: number) => ({ kind: EntryKind.version, payload: encodeMachineVersion(version) });
 
   it.each([
     ['what is right', 5, 3, null],
     ['another time', 4, 3, 'of 4 ms, and that entry is of 5 ms'],
     ['another version', 5, 2, 'by version 2, and 3 is in force'],
-  ])('looks at group time and version: %s', (_what, time, version, output) => {
+  ])('checks group time and version: %s', (_what, time, version, output) => {
     const happens = (scene: Scene): void => {
       scene.append(brings(3), scene.truth.nodes, 5);
       const at = scene.append(empty, scene.truth.nodes, 5);
@@ -253,7 +253,7 @@ describe('checkpoints say what the log says', () => {
     else expect(after(checkpointsSayWhatTheLogSays, happens)).toContain(output);
   });
 
-  it('objects to a version that a member does not know', () => {
+  it('rejects a version that a member does not support', () => {
     const happens = (known: number) => (scene: Scene) => {
       for (const node of scene.truth.nodes) scene.truth.programs.set(node, 2);
       scene.truth.programs.set('n3', known);
@@ -266,14 +266,14 @@ describe('checkpoints say what the log says', () => {
 });
 
 describe('a reset keeps what follows', () => {
-  it('objects when the tail of a log that has the entry is gone', () => {
+  it('fails when a log that has the entry loses its tail', () => {
     const kept = (scene: Scene, at: number): void => scene.resets('n2', at, scene.now.last);
     expect(after(resetsKeepWhatFollows, kept)).toBeNull();
     const lost = (scene: Scene, at: number): void => scene.resets('n2', at, at);
     expect(after(resetsKeepWhatFollows, lost)).toContain('it ended at');
   });
 
-  it('objects to what is not committed', () => {
+  it('rejects a reset to an uncommitted entry', () => {
     const happens = (scene: Scene): void => {
       const at = scene.append(empty, ['n1']);
       scene.resets('n1', at, at);
@@ -282,8 +282,8 @@ describe('a reset keeps what follows', () => {
   });
 });
 
-describe('what is on disk stays', () => {
-  it('objects to a reset that forgets the term', () => {
+describe('durable data is kept', () => {
+  it('rejects a reset that forgets the term', () => {
     const happens = (scene: Scene, at: number): void => {
       const hard = { ...scene.now.hard, term: 1 as Cursor['term'] };
       scene.truth.resets('n2', scene.at(at), { ...scene.now, base: scene.at(at), hard });
@@ -291,7 +291,7 @@ describe('what is on disk stays', () => {
     expect(after(storageKeeps, happens)).toContain('writes term 1 over 2');
   });
 
-  it('lets a log be shorter after a reset that cuts it and that a crash interrupted', () => {
+  it('lets a log be shorter after a truncating reset that a crash interrupted', () => {
     const comesBack = (cut: boolean) => (scene: Scene, at: number) => {
       const mirror = scene.truth.mirror('n2');
       const last = mirror.last;
@@ -308,7 +308,7 @@ describe('what is on disk stays', () => {
 });
 
 describe('group time never goes back', () => {
-  it('objects to an entry of an earlier time than the one before it', () => {
+  it('rejects an entry with an earlier time than its predecessor', () => {
     const happens = (stamp: number) => (scene: Scene) => {
       scene.append(empty, ['n1'], 7);
       scene.append(empty, ['n1'], stamp);
@@ -317,7 +317,7 @@ describe('group time never goes back', () => {
     expect(after(groupTimeNeverGoesBack, happens(6))).toContain('after one of 7 ms');
   });
 
-  it('goes no faster than time does, for whoever has seen most of it', () => {
+  it('advances no faster than real time, measured by the node that has seen the most of it', () => {
     const happens =
       (stamp: number) =>
       (scene: Scene): void => {
@@ -336,7 +336,7 @@ describe('group time never goes back', () => {
   });
 });
 
-it('whoever changes the members goes by the clocks of those who were in force', () => {
+it('is checked during a membership change against the clocks of the previous members', () => {
   const happens = (reported: number) => (scene: Scene) => {
     scene.time = 1_000;
     scene.append(empty, ['n1'], 1_000);
@@ -351,7 +351,7 @@ it('whoever changes the members goes by the clocks of those who were in force', 
   expect(after(oneClockMovesNothing, happens(2_000))).toContain('of 900000 ms');
 });
 
-describe('a state is what replay gives', () => {
+describe('a state equals the result of replay', () => {
   const set = (id: number) =>
     ({ id, op: 'set', key: 'k', value: `${id}.`, expected: null, more: 0 }) as const;
   const apply = (scene: Scene, node: string, ...indices: number[]): void => {
@@ -364,7 +364,7 @@ describe('a state is what replay gives', () => {
   const trail = (...indices: number[]) =>
     indices.reduce((before, index) => trailAfter(before, index, index), NO_TRAIL);
 
-  it('objects to a command that is left out, or applied again', () => {
+  it('rejects a command that is omitted or applied twice', () => {
     const happens = (index: number) => (scene: Scene) => {
       apply(scene, 'n1', 1, 2, 3);
       apply(scene, 'n2', 1, index);
@@ -389,7 +389,7 @@ describe('a state is what replay gives', () => {
     ['a key too few', [], trail(1, 2), 'with null at k'],
     ['another way to it', [['k', '2.']], trail(2), 'no state after 2'],
   ] as [string, [string, string][], ReturnType<typeof trail>, string | null][])(
-    'looks at what is restored: %s',
+    'checks a restored state: %s',
     (_what, values, way, output) => {
       const happens = (scene: Scene): void => {
         apply(scene, 'n1', 1, 2, 3);
@@ -400,7 +400,7 @@ describe('a state is what replay gives', () => {
     },
   );
 
-  it('goes on after what is restored', () => {
+  it('continues after a restored state', () => {
     const happens = (next: number) => (scene: Scene) => {
       apply(scene, 'n1', 1, 2, 5);
       scene.truth.restored('n2', [['k', '2.']], trail(1, 2));
@@ -410,7 +410,7 @@ describe('a state is what replay gives', () => {
     expect(after(stateIsReplayed, happens(2))).toContain('5 comes next');
   });
 
-  it('objects to a state on which nobody has agreed', () => {
+  it('rejects a state that was not agreed', () => {
     const happens = (scene: Scene): void => {
       apply(scene, 'n1', 1, 2, 5);
       scene.keeps('n2', scene.marker(), rootOf(2));
@@ -420,7 +420,7 @@ describe('a state is what replay gives', () => {
   });
 });
 
-describe('what is skipped was applied by nobody', () => {
+describe('no node has applied a skipped command', () => {
   const poison = (id: number) =>
     ({ id, op: 'poison', key: 'k', value: `${id}.`, expected: null, more: 0 }) as const;
   const result = { before: null, value: '1.' };
@@ -435,7 +435,7 @@ describe('what is skipped was applied by nobody', () => {
     return scene.append({ kind: EntryKind.skip, payload }, nodes);
   };
 
-  it('objects to a skip when not every machine has failed there', () => {
+  it('rejects a skip unless every machine has failed at that command', () => {
     const happens =
       (...nodes: string[]) =>
       (scene: Scene) => {
@@ -446,7 +446,7 @@ describe('what is skipped was applied by nobody', () => {
     expect(after(skippedByAll, happens('n1', 'n2'))).toContain('n3 has not failed there');
   });
 
-  it('objects to a machine that is given what its log skips', () => {
+  it('rejects a machine that is given a command which its log skips', () => {
     const happens = (knows: boolean) => (scene: Scene) => {
       fails(scene, 'n1', 'n2', 'n3');
       skip(scene, knows ? undefined : ['n1', 'n2']);
@@ -456,7 +456,7 @@ describe('what is skipped was applied by nobody', () => {
     expect(after(skippedByAll, happens(true))).toContain('n3 is given entry 1, which its log skips');
   });
 
-  it('lets whoever has applied it go on to the skip, and no further', () => {
+  it('lets a node that applied it continue up to the skip, and no further', () => {
     const happens = (next: number) => (scene: Scene, at: number) => {
       fails(scene, 'n1', 'n2', 'n3');
       skip(scene, ['n1', 'n2']);
@@ -467,7 +467,7 @@ describe('what is skipped was applied by nobody', () => {
     expect(after(skippedByAll, happens(3))).toContain('which skips what it has applied');
   });
 
-  it('objects when somebody relies on a state with it, before or after the skip', () => {
+  it('fails when a state that includes it is relied on, before or after the skip', () => {
     const happens = (order: 'first' | 'last' | 'never') => (scene: Scene) => {
       fails(scene, 'n1', 'n2', 'n3');
       scene.truth.applied('n3', place(1), poison(1), result);
@@ -480,7 +480,7 @@ describe('what is skipped was applied by nobody', () => {
     expect(after(skippedByAll, happens('last'))).toContain('n3 is relied on with entry 1');
   });
 
-  it('tells what such a process has done when somebody relies on it, and not before', () => {
+  it('reports the results of such a process only once they are relied on', () => {
     const happens = (relied: boolean) => (scene: Scene) => {
       for (const node of ['n1', 'n2']) {
         scene.truth.applied(node, place(1), poison(1), result);
@@ -492,7 +492,7 @@ describe('what is skipped was applied by nobody', () => {
     expect(after(appliedAlike, happens(true))).toContain('and others');
   });
 
-  it('bears checkpoints with it, until they are agreed on', () => {
+  it('tolerates checkpoints that include it, until they are agreed', () => {
     const happens = (skipped: boolean, agreed: boolean) => (scene: Scene) => {
       scene.truth.applied('n3', place(1), poison(1), result);
       if (skipped) skip(scene, ['n1', 'n2']);

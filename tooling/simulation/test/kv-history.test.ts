@@ -26,7 +26,7 @@ const get = (call: number, value: string | null): Op => done({ op: 'get', key: '
 const judge = (...history: Op[]) => checkLinearizability(kvHistoryModel, withoutUnseen(history)).outcome;
 
 describe('the history of a key', () => {
-  it('leaves out what nobody has seen, and keeps what somebody has', () => {
+  it('omits unobserved operations, and keeps observed ones', () => {
     const history = [
       open(write('set', '1.'), 0),
       open(write('append', '2.'), 0),
@@ -35,7 +35,7 @@ describe('the history of a key', () => {
     expect(withoutUnseen([...history, get(5, '2.')])).toEqual([history[1], history[2], get(5, '2.')]);
   });
 
-  it('is right with writes that took effect late, or never', () => {
+  it('is valid with writes that took effect late, or never', () => {
     expect(
       judge(done(write('set', '1.'), 0, null, '1.'), open(write('set', '2.'), 2), get(5, '1.'), get(7, '2.')),
     ).toBe('linearizable');
@@ -56,7 +56,7 @@ describe('the history of a key', () => {
       'two that both were first',
       [done(write('cas', '1.'), 0, null, '1.'), done(write('cas', '2.'), 0, null, '2.')],
     ],
-  ])('is wrong with %s', (_what, history) => {
+  ])('is invalid with %s', (_what, history) => {
     expect(judge(...history)).toBe('violation');
   });
 });

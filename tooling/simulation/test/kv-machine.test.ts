@@ -16,7 +16,7 @@ function command(random: Random): KvCommand {
 
 registerCases(
   { describe, it },
-  'the machine of the seeds',
+  'the machine of the simulation',
   stateMachineSuite({
     abilities: ['snapshot'],
     create: () =>
@@ -29,7 +29,7 @@ registerCases(
   }),
 );
 
-describe('the machine of the seeds', () => {
+describe('the machine of the simulation', () => {
   const at = (index: number) => ({ at: cursor(1, index), version: 1 });
   const set = (id: number): KvCommand => ({
     id,
@@ -52,7 +52,7 @@ describe('the machine of the seeds', () => {
     return JSON.stringify(snapshot.items(0, snapshot.length).map(({ key, value }) => [[...key], [...value]]));
   };
 
-  it('tells states apart that clients cannot: by what led there, and by a bit that turned over', () => {
+  it('distinguishes states that clients cannot: by their history, and by a flipped bit', () => {
     expect(items(machine(1, 2))).toBe(items(machine(1, 2)));
     // The earlier write is gone, and the last write is the same.
     expect(items(machine(2))).not.toBe(items(machine(1, 2)));
@@ -62,7 +62,7 @@ describe('the machine of the seeds', () => {
     expect(flipped.query('k')).toEqual(machine(1, 2).query('k'));
   });
 
-  it('tells of a state that takes the place of its own', () => {
+  it('reports when its state is replaced', () => {
     const reported: unknown[] = [];
     const other = new KvMachine(
       () => {},
@@ -72,7 +72,7 @@ describe('the machine of the seeds', () => {
     expect(reported).toEqual([[['k', '2.']], 2]);
   });
 
-  it('fails at poison after half of its change, if its program cannot apply it', () => {
+  it('fails halfway through a poison command if its program cannot apply it', () => {
     const reported: number[] = [];
     const weak = (able: number) =>
       new KvMachine(

@@ -27,8 +27,8 @@ const answer = (nonce: number, id: number, ...parts: Uint8Array[]): PartsAnswer 
   parts,
 });
 
-describe('a liar that serves checkpoints', () => {
-  it('says what its strategy says, until it is told to lie', () => {
+describe('a lying checkpoint provider', () => {
+  it('sends the messages of its strategy until it is set to lie', () => {
     const liar = new Liar();
     const say = speaker(liar);
     const truth = answer(1, 1, bytes(1, 2), bytes(3));
@@ -36,7 +36,7 @@ describe('a liar that serves checkpoints', () => {
     expect(liar.told).toBe(0);
   });
 
-  it.each(LIES)('has a way of its own to be wrong: %s', (lie) => {
+  it.each(LIES)('has a distinct lie: %s', (lie) => {
     const liar = new Liar();
     const say = speaker(liar);
     say(answer(1, 1, bytes(7, 7, 7)));
@@ -46,7 +46,7 @@ describe('a liar that serves checkpoints', () => {
     expect(liar.told).toBe(1);
   });
 
-  it('answers an older session, and tells of what nobody has', () => {
+  it('answers an older session, and offers data that no node has', () => {
     const liar = new Liar();
     const say = speaker(liar);
     say(answer(1, 1, bytes(7)));
@@ -65,7 +65,7 @@ describe('a liar that serves checkpoints', () => {
     ]);
   });
 
-  it('answers what another may have been asked, and tells of entries that are pruned', () => {
+  it('answers requests meant for another peer, and offers pruned entries', () => {
     const liar = new Liar();
     const say = speaker(liar);
     liar.lie = 'other request';
@@ -76,7 +76,7 @@ describe('a liar that serves checkpoints', () => {
     expect(say(answer(1, 4, bytes(1)))).toEqual([answer(1, 4, bytes(1))]);
   });
 
-  it('gives more than it was asked for', () => {
+  it('sends more than was requested', () => {
     const liar = new Liar();
     const say = speaker(liar);
     liar.lie = 'too much';
@@ -87,7 +87,7 @@ describe('a liar that serves checkpoints', () => {
     expect(liar.isToBlame).toBe(true);
   });
 
-  it('lies of the entries that follow a checkpoint as well', () => {
+  it('also lies about the entries after a checkpoint', () => {
     const liar = new Liar();
     const say = speaker(liar);
     liar.lie = 'boastful';

@@ -14,7 +14,7 @@ const IDLE = 'core/session-limits:SESSION_IDLE_MS';
 afterEach(() => setLimits({}));
 
 describe('limits of a run', () => {
-  it('hold for whoever has imported them, until they are set again', () => {
+  it('apply to modules that have imported them, until they are set again', () => {
     const usual = SESSION_IDLE_MS;
     setLimits({ [IDLE]: 5 });
     expect(SESSION_IDLE_MS).toBe(5);
@@ -23,15 +23,15 @@ describe('limits of a run', () => {
     expect(SESSION_IDLE_MS).toBe(usual);
   });
 
-  it('are all there', () => {
+  it('all exist in the source', () => {
     expect(lostLimits(), 'to be changed in tooling/simulation/src/limits/catalogue.ts').toEqual([]);
   });
 
-  it('have to be in the list', () => {
+  it('must be in the catalogue', () => {
     expect(() => setLimits({ 'core/session-limits:NONE': 5 })).toThrow('is no limit');
   });
 
-  it('are each drawn by some seed, and none by many', () => {
+  it('are each sampled by some seed, and none by many', () => {
     const plans = Array.from({ length: 300 }, (_, seed) => draw(seed).settings.limits ?? {});
     const drawn = new Set(plans.flatMap((limits) => Object.keys(limits)));
     const all = Object.entries(LIMITS).flatMap(([file, some]) => some.map(({ name }) => `${file}:${name}`));
@@ -79,7 +79,7 @@ const KNOWN = new Set([
   ...Object.values(FIXED).flat(),
 ]);
 
-it('every bound of the product is a limit that runs change, or it is said why they do not', () => {
+it('every bound of the product is either varied by runs or listed with a reason', () => {
   const numbers = PACKAGES.flatMap(numbersOf).filter(({ id }) => BOUND.test(id));
   expect(numbers.length).toBeGreaterThan(100);
   const forgotten = numbers.filter(({ file, id }) => !KNOWN.has(id) && !KNOWN.has(file)).map(({ id }) => id);
@@ -88,7 +88,7 @@ it('every bound of the product is a limit that runs change, or it is said why th
   );
 });
 
-it('nothing is said of files that are gone', () => {
+it('no listed file is missing', () => {
   const there = new Set(PACKAGES.flatMap(numbersOf).map(({ file }) => file));
   const files = [...KNOWN].map((known) => known.replace(/:.*/, ''));
   expect(files.filter((file) => !there.has(file))).toEqual([]);

@@ -9,7 +9,7 @@ const node = busy.world.member('n1');
 beforeAll(() => busy.until(() => (node.live?.status().log.first ?? 0) > 2));
 
 it.each([...Object.keys(MIXED_UP), null])(
-  'a copy of a directory with a checkpoint %s does as it should',
+  'a copy of a directory with a checkpoint %s behaves correctly',
   async (what) => {
     let ended: unknown = null;
     tryCopy(busy.world, node, what).then(

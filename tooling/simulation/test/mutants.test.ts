@@ -15,7 +15,7 @@ const SAMPLE_MUTANTS = {
   'slow-leader-stays': 16,
 };
 
-it('every bug has its place in the source, and a name of its own', () => {
+it('every bug matches the source, and has a unique name', () => {
   for (const mutant of MUTANTS) {
     // A mutant that cannot be loaded would be detected by any test.
     for (const [file, source] of mutated(mutant))
@@ -25,7 +25,7 @@ it('every bug has its place in the source, and a name of its own', () => {
   expect(MUTANTS.length).toBeGreaterThanOrEqual(25);
 });
 
-it('a bug whose place is gone is not planted in silence', () => {
+it('planting a bug whose target is gone fails', () => {
   const [some] = MUTANTS;
   if (some === undefined) throw new Error('there are mutants');
   expect(() => mutated({ ...some, find: 'what stands nowhere' })).toThrow('0 times, and must have it once');

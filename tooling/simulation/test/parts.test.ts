@@ -5,13 +5,13 @@ import { checkpointHistory } from '../src/parts/checkpoints/histories.ts';
 import { logHistory } from '../src/parts/logs/histories.ts';
 import { StandaloneProgram } from '../src/parts/standalone-program.ts';
 
-describe('a part by itself', () => {
-  it.each(COMPONENT_SCENARIOS)('keeps its word: $name', async ({ run, weight = 1 }) => {
+describe('a standalone component', () => {
+  it.each(COMPONENT_SCENARIOS)('keeps its contract: $name', async ({ run, weight = 1 }) => {
     const times = weight < 1 ? 1 : often(10, 300);
     for (let i = 0; i < times; i++) await run(new StandaloneProgram(`test ${i}`));
   });
 
-  it.each([logHistory, checkpointHistory])('that does not keep its word is found: $name', async ({ run }) => {
+  it.each([logHistory, checkpointHistory])('that breaks its contract is detected: $name', async ({ run }) => {
     const lying = async (seed: string): Promise<void> => {
       const program = new StandaloneProgram(seed);
       program.node.disk.ignoreSync = true;

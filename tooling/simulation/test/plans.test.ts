@@ -7,7 +7,7 @@ import { runPlan } from '../src/run/run-plan.ts';
 
 const FOLDER = join(import.meta.dirname, 'plans');
 
-describe('what once led to a violation does not any more', () => {
+describe('plans that once caused a violation now pass', () => {
   it.each(readdirSync(FOLDER))('%s', async (file) => {
     const plan = JSON.parse(readFileSync(join(FOLDER, file), 'utf8')) as Plan;
     const outcome = await runPlan(plan);

@@ -6,8 +6,8 @@ import { runPlan } from '../src/run/run-plan.ts';
 import { courierCodec } from '../src/world/ways/courier-messages.ts';
 import { Unruly } from '../src/world/ways/unruly.ts';
 
-describe('ways to catch up that others have written', () => {
-  it('bring a follower up to date, though they do wrong at times', async () => {
+describe('third-party sync strategies', () => {
+  it('bring a follower up to date, although they sometimes misbehave', async () => {
     const plan = draw('plugins', { lengthMs: 4_000 });
     const plugins = { first: true, choose: 'first' } as const;
     const settings = { ...plan.settings, founding: 'first', plugins, quiet: false } as const;
@@ -53,8 +53,8 @@ function lenientHost(): object {
   };
 }
 
-describe('an unruly way', () => {
-  it('objects when it is given what nobody may have', () => {
+describe('a misbehaving strategy', () => {
+  it('fails the run if it is given something forbidden', () => {
     const violated: string[] = [];
     const unruly = new Unruly({
       random: new SimRandom('lenient'),
@@ -74,7 +74,7 @@ describe('an unruly way', () => {
     expect(violated).toContain('to commit above the ceiling: nothing is said, and not SYNC_REFUSED');
   });
 
-  it('objects when it goes on after what ends it', () => {
+  it('fails the run if it continues after an action that should end it', () => {
     const violated: string[] = [];
     const hooks = {
       random: new SimRandom('deaf'),
@@ -94,7 +94,7 @@ describe('an unruly way', () => {
   });
 });
 
-it('couriers read what others of them say, and nothing else', () => {
+it('couriers decode the messages of other couriers, and nothing else', () => {
   const root = 'a'.repeat(64) as never;
   const messages = [
     { kind: 'entries', nonce: 7, first: 1, last: 9, maxBytes: 100 },

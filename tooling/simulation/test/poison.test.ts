@@ -21,7 +21,7 @@ function reported(outcome: Outcome): string {
   return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
 }
 
-describe('commands at which machines fail', () => {
+describe('poison commands', () => {
   const counts = { skipped: 0, refused: 0, failures: 0 };
 
   it.each(oneIn(3, SEEDS))('are skipped, and nothing is violated (seed %i)', async (seed) => {
@@ -32,7 +32,7 @@ describe('commands at which machines fail', () => {
   });
 
   it.each(oneIn(3, SEEDS))(
-    'are skipped or applied while nodes get what can apply them (seed %i)',
+    'are skipped or applied while nodes are upgraded to code that can apply them (seed %i)',
     async (seed) => {
       const outcome = await poisoned(seed, { nodes: ALL, mends: true });
       expect(reported(outcome)).toBe('');
@@ -40,13 +40,13 @@ describe('commands at which machines fail', () => {
     },
   );
 
-  it('were no idle talk', () => {
+  it('occurred in these runs', () => {
     expect(counts.skipped).toBeGreaterThan(often(0, 2));
     expect(counts.refused).toBeGreaterThan(often(0, 4));
     expect(counts.failures).toBeGreaterThan(often(0, 8));
   });
 
-  it.each(oneIn(3, [1, 2, 3]))('are never skipped if one machine alone does (seed %i)', async (seed) => {
+  it.each(oneIn(3, [1, 2, 3]))('are never skipped if only one machine fails (seed %i)', async (seed) => {
     const outcome = await poisoned(seed, { nodes: ['n2'], mends: seed === 2 });
     expect(reported(outcome)).toBe('');
     expect(outcome.counts.skipped).toBe(0);

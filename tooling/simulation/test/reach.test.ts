@@ -55,7 +55,7 @@ describe('a branch', () => {
       ['f: case 3: value--; break;', 'f: default: value++'],
     ],
     ['catch', 'try { value++; } catch { value--; }', ['f: catch { value--; }']],
-  ])('is made by %s', (_, body, missed) => {
+  ])('is created by %s', (_, body, missed) => {
     const text = `export const f = (value: number): unknown => { const typed: { readonly a?: 'é' } = {}; void typed; ${body} };`;
     const { source, module } = load<{ readonly f: Call }>(text);
     const reach = new Reach([source]);
@@ -83,8 +83,8 @@ export function unused(): void {
 }
 `;
 
-describe('what seeds reach', () => {
-  it('is told by lines, and who was the first', () => {
+describe('the coverage of seeds', () => {
+  it('is reported by line, with the seeds that added to it', () => {
     const { source, module } = load<{ readonly Box: new () => { open: Call } }>(TWO);
     const reach = new Reach([source]);
     new module.Box().open(1);
@@ -108,7 +108,7 @@ describe('what seeds reach', () => {
     expect(reach).toMatchObject({ seeds: 3, newcomers: 2, newestSeed: 'c' });
   });
 
-  it('is all that a text has, but for what has a reason; what is missed as a whole is named once', () => {
+  it('excludes branches that have a reason, and lists a wholly missed block once', () => {
     const { source, module } = load<{ readonly Box: new () => { open: Call } }>(TWO);
     const reach = new Reach([source]);
     new module.Box().open(1);
@@ -141,7 +141,7 @@ It is gone.
     expect(share && enteredOf(share)).toBe(37.5);
   });
 
-  it('has fallen if it is less by more than chance', () => {
+  it('has regressed if it drops by more than random noise', () => {
     const share = { all: 1000, entered: 900, reasoned: 20, unreachable: 0 };
     expect(hasFallen(share, 92.9)).toBe(false);
     expect(hasFallen(share, 93.1)).toBe(true);

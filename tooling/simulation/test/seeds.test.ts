@@ -14,7 +14,7 @@ function reported(outcome: Outcome): string {
   return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
 }
 
-describe('whatever goes wrong, nothing is violated', () => {
+describe('random faults violate no invariant', () => {
   const totals = new Totals();
   for (let seed = 1; seed <= SEEDS; seed++) {
     it(`seed ${seed}`, async () => {
@@ -24,7 +24,7 @@ describe('whatever goes wrong, nothing is violated', () => {
     });
   }
 
-  it('was no idle talk', () => {
+  it('the runs covered the situations that matter', () => {
     const { calls, virtualMs, elections, sessions, truncations, crashes } = totals.counts;
     expect((calls * 1000) / virtualMs).toBeGreaterThan(200);
     for (const count of [elections, sessions, truncations, crashes]) expect(count).toBeGreaterThan(SEEDS / 4);
@@ -34,7 +34,7 @@ describe('whatever goes wrong, nothing is violated', () => {
   });
 });
 
-describe('each fault by itself', () => {
+describe('each fault on its own', () => {
   it.each(oneIn(4, [...FAULTS, ...STAGED]).map(({ name }) => name))(
     '%s happens, and nothing is violated',
     async (name) => {

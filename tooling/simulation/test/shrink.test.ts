@@ -19,7 +19,7 @@ const nobodyEndsTwice: WatchMaker = (truth) => {
 
 const run = (plan: Plan): Promise<Outcome> => runPlan(plan, [nobodyEndsTwice]);
 
-it('leaves of the faults of a failure those without which it passes, and tells how to see it again', async () => {
+it('keeps only the faults that a failure needs, and prints how to reproduce it', async () => {
   const failed = await run(draw(1, { lengthMs: 12_000 }));
   expect(failed.violation?.invariant).toBe('nobody ends twice');
   const { outcome, shrunk } = await shrinkPlan(failed, { run });
@@ -40,7 +40,7 @@ it('leaves of the faults of a failure those without which it passes, and tells h
   }
 });
 
-it('does not shrink what does not fail', async () => {
+it('does not shrink a plan that passes', async () => {
   const outcome = await runPlan(draw(1, { lengthMs: 500 }));
   await expect(shrinkPlan(outcome)).rejects.toThrow('does not fail');
 });

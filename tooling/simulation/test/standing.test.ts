@@ -44,7 +44,7 @@ describe('joint configurations are left in time', () => {
     ['one that has had no time yet', 800, MEMBERS.slice(1), {}, null],
     ['one that has left it', 4_000, [], {}, null],
     ['one whose disk is full', 4_000, MEMBERS.slice(1), { ofNode: () => Number.POSITIVE_INFINITY }, null],
-  ] as const)('looks at %s', (_what, forMs, outgoing, sound, output) => {
+  ] as const)('checks %s', (_what, forMs, outgoing, sound, output) => {
     const happens = (scene: Scene): void => {
       scene.change(outgoing);
       stands(scene, 'n1', forMs, { role: 'leader' }, sound);
@@ -54,7 +54,7 @@ describe('joint configurations are left in time', () => {
   });
 });
 
-it('a joint configuration may wait to be committed while voters catch up among liars', () => {
+it('a joint configuration may wait to be committed while voters catch up from lying providers', () => {
   const happens =
     (isHonest: boolean) =>
     (scene: Scene): void => {
@@ -74,7 +74,7 @@ describe('a follower makes progress', () => {
       stands(scene, 'n2', forMs, { committed: scene.at(at + has) }, sound);
     };
 
-  it('objects when it lacks something for long, and its leader is within reach', () => {
+  it('fails when it lags for long although its leader is reachable', () => {
     expect(after(followersMakeProgress, lacking(7_000, 0))).toContain('it has made no progress');
     expect(after(followersMakeProgress, lacking(5_000, 0))).toBeNull();
     expect(after(followersMakeProgress, lacking(7_000, 1))).toBeNull();
@@ -83,7 +83,7 @@ describe('a follower makes progress', () => {
   });
 });
 
-describe('agreed checkpoints are whole', () => {
+describe('agreed checkpoints are complete', () => {
   const looks =
     (has: boolean, rotten = false) =>
     (scene: Scene) => {
@@ -94,19 +94,19 @@ describe('agreed checkpoints are whole', () => {
       expect(marker).toBeGreaterThan(0);
     };
 
-  it('objects when a part is gone, but for what a fault has damaged', () => {
+  it('fails when a part is missing, unless a fault has damaged it', () => {
     expect(after(agreedCheckpointsAreWhole, looks(true))).toBeNull();
     expect(after(agreedCheckpointsAreWhole, looks(false))).toContain('lacks its part');
     expect(after(agreedCheckpointsAreWhole, looks(false, true))).toBeNull();
   });
 });
 
-describe('at rest nothing is in use', () => {
+describe('an idle node holds no resources', () => {
   it.each([
     ['nothing', {}, 0, null],
     ['a read', { reads: 1 }, 0, 'reads that wait: 1'],
     ['a lease', {}, 1, 'leases of its store: 1'],
-  ] as const)('looks for what is left: %s', (_what, left, leases, output) => {
+  ] as const)('checks for leftovers: %s', (_what, left, leases, output) => {
     const happens = (scene: Scene): void => {
       const pending = { commands: 0, commandBytes: 0, reads: 0, ...left };
       const status = { pending, members: [], sync: null, checkpoints: null } as unknown as GroupStatus;
@@ -117,7 +117,7 @@ describe('at rest nothing is in use', () => {
   });
 });
 
-describe('what a node says of itself is true', () => {
+describe('the status of a node is accurate', () => {
   const says = (lie: Partial<GroupStatus>) => (scene: Scene) => {
     scene.truth.leaders.set(2, 'n1');
     const { key, configuration } = scene.truth.mirror('n2');
@@ -146,20 +146,20 @@ describe('what a node says of itself is true', () => {
     ['another leader', { leader: 'n3' }, 'n3 leads term 2'],
     ['that it has no vote', { voter: false }, 'it is no voter'],
     ['that nothing is committed', { committed: { index: 0, term: 0 } }, 'is applied, and 0 committed'],
-  ] as [string, Partial<GroupStatus>, string | null][])('hears %s', (_what, lie, output) => {
+  ] as [string, Partial<GroupStatus>, string | null][])('checks %s', (_what, lie, output) => {
     if (output === null) expect(after(statusIsTrue, says(lie))).toBeNull();
     else expect(after(statusIsTrue, says(lie))).toContain(output);
   });
 });
 
-describe('who is ready says so', () => {
+describe('a ready node reports that it is ready', () => {
   it.each([
     [true, 'n1', 0, null],
     [false, null, 0, null],
     [true, null, 0, 'n2 is ready, and its leader is null'],
     [false, 'n1', 0, 'n2 is not ready, and its leader is n1'],
     [false, 'n1', 1, null],
-  ] as const)('ready: %s, leader: %s, and entries that it lacks: %s', (ready, leader, lacks, output) => {
+  ] as const)('ready: %s, leader: %s, missing entries: %s', (ready, leader, lacks, output) => {
     const happens = (scene: Scene): void => {
       const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) {
@@ -183,7 +183,7 @@ describe('who is ready says so', () => {
     expect(after(readyIsTrue, happens)).toBeNull();
   });
 
-  it('unless its leader is gone, and it waits with an election', () => {
+  it('unless its leader is gone and it is waiting to start an election', () => {
     const happens = (scene: Scene): void => {
       scene.truth.ended('n1');
       const status = { leader: 'n1', term: 2, trouble: null, applied: scene.at(1) } as unknown as GroupStatus;
@@ -194,12 +194,12 @@ describe('who is ready says so', () => {
   });
 });
 
-describe('who comes online has what was committed', () => {
+describe('a node that comes online has all committed entries', () => {
   it.each([
     [3, 0, null],
     [3, 1, 'n2 is online in term 3 with'],
     [2, 1, null],
-  ] as const)('in term %s, and entries of term 2 that it lacks: %s', (term, lacks, output) => {
+  ] as const)('in term %s, with missing entries of term 2: %s', (term, lacks, output) => {
     const happens = (scene: Scene): void => {
       const applied = scene.at(scene.marker() - lacks);
       scene.truth.online('n2', { term, applied } as unknown as GroupStatus);

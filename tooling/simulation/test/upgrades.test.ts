@@ -35,11 +35,11 @@ describe('nodes that are upgraded one by one', () => {
   }
 
   // A run in which a member is gone for good cannot upgrade, because that member never reports its version.
-  it('come to the new version in many runs', () => {
+  it('reach the new version in many runs', () => {
     expect(raised).toBeGreaterThan(seeds.length / 4);
   });
 
-  it('are found out if they do at once what is new', async () => {
+  it('are detected if they enable new behaviour too early', async () => {
     const expected = 'checkpoints of an index are the same';
     const found: string[] = [];
     for (let seed = 1; seed <= 16 && !found.includes(expected); seed++) {

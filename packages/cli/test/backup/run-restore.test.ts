@@ -120,7 +120,7 @@ async function look() {
 }
 
 describe('smalti restore', () => {
-  it('makes the only member of a new cluster, with the whole state', async () => {
+  it('creates the only member of a new cluster, with the whole state', async () => {
     const { code, out } = await restore();
     expect(code).toBe(0);
     const facts = JSON.parse(out);
@@ -172,13 +172,13 @@ describe('smalti restore', () => {
     expect(sessions.head.floor).toBe(42);
   });
 
-  it('makes another cluster each time', async () => {
+  it('creates a different cluster each time', async () => {
     const [first, second] = [await restore(), await restore({ data: join(dir, 'other') })];
     expect(JSON.parse(first.out).cluster).not.toBe(JSON.parse(second.out).cluster);
     expect(JSON.parse(first.out).group).toBe(JSON.parse(second.out).group);
   });
 
-  it('tells people how to go on, with a command that works as it is', async () => {
+  it('prints the next steps, with a command that works unchanged', async () => {
     const keyFile = join(dir, 'group.key');
     writeFileSync(keyFile, 'the key of the new group\n', { mode: 0o600 });
     const { out } = await restore({ json: false, keyFile });
@@ -197,7 +197,7 @@ describe('smalti restore', () => {
     ['n7.example:443', '--listen 0.0.0.0:9007 --advertise n7.example:443 ', '--join n7.example:443 '],
     ['', '--listen 0.0.0.0:9007 ', '--join HOST:9007 '],
   ])(
-    'names the flags of a node that is reached elsewhere than it listens: %j',
+    'prints the flags for a node whose advertised address differs from its listen address: %j',
     async (address, own, join) => {
       const { out } = await restore({ json: false, listen: '0.0.0.0:9007', address });
       expect(out).toContain(` --id n7 ${own}--data`);
@@ -205,14 +205,14 @@ describe('smalti restore', () => {
     },
   );
 
-  it('takes an empty directory, for its owner alone', async () => {
+  it('accepts an empty directory, and keeps it private to its owner', async () => {
     mkdirSync(settings.data, { mode: 0o700 });
     await restore();
     expect(readdirSync(settings.data)).not.toContain('restore-unfinished');
     expect(statSync(settings.data).mode & 0o077).toBe(0);
   });
 
-  it('never writes over other data', async () => {
+  it('never overwrites other data', async () => {
     mkdirSync(settings.data);
     writeFileSync(join(settings.data, 'mine'), 'x');
     await expect(restore()).rejects.toMatchObject({
@@ -225,7 +225,7 @@ describe('smalti restore', () => {
     await expect(restore()).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
   });
 
-  it('touches nothing while somebody else works there, be it another restore', async () => {
+  it('changes nothing while another process, even another restore, uses the directory', async () => {
     const unfinished = await beginRestore(settings.data);
     writeFileSync(join(unfinished.log, 'identity'), 'half of one');
     const locked = {
@@ -239,7 +239,7 @@ describe('smalti restore', () => {
     await restore();
   });
 
-  it('touches nothing if the backup is damaged, or is none', async () => {
+  it('changes nothing if the file is damaged or is not a backup', async () => {
     const bytes = readFileSync(settings.file);
     bytes[bytes.length - 100] = (bytes[bytes.length - 100] as number) ^ 1;
     writeFileSync(settings.file, bytes);
@@ -250,7 +250,7 @@ describe('smalti restore', () => {
   });
 });
 
-describe('a restore that was not finished', () => {
+describe('an unfinished restore', () => {
   async function start(): Promise<void> {
     const nodeSettings: NodeSettings = {
       id: 'n7',
@@ -281,7 +281,7 @@ describe('a restore that was not finished', () => {
     await node.close();
   }
 
-  it('is refused by a node, and begins anew', async () => {
+  it('is refused by a node, and can be started over', async () => {
     mkdirSync(join(settings.data, 'restore-unfinished'), { recursive: true });
     writeFileSync(join(settings.data, 'restore-unfinished', 'identity'), 'half of one');
     mkdirSync(join(settings.data, CHECKPOINTS));
@@ -296,7 +296,7 @@ describe('a restore that was not finished', () => {
     expect((await look()).base).not.toEqual(ORIGIN);
   });
 
-  it('is so until the very end', async () => {
+  it('counts as unfinished until the last rename', async () => {
     await restore();
     const complete = readdirSync(settings.data).toSorted();
     // Recreate the state just before the last rename.

@@ -122,7 +122,7 @@ function lastSector(file: string): number {
 }
 
 describe('smalti doctor', () => {
-  it('says what a node has, and changes nothing', async () => {
+  it('reports the data of a node, and changes nothing', async () => {
     const before = files();
     const { code, error, report } = await doctor();
     expect({ code, error }).toEqual({ code: 0, error: '' });
@@ -158,7 +158,7 @@ describe('smalti doctor', () => {
     expect(files()).toEqual(before);
   });
 
-  it('looks at a directory that is used, and says by whom', async () => {
+  it('inspects a directory that is in use, and names the process that holds it', async () => {
     const wal = await openWal({ ...platform, disk: await openDisk(data), node: toPeerId('n3') });
     const { code, report } = await doctor();
     expect(code).toBe(0);
@@ -167,7 +167,7 @@ describe('smalti doctor', () => {
     await called((done) => wal.close(done));
   });
 
-  it('finds a wrong bit in the log, and says where, and what to do', async () => {
+  it('finds a flipped bit in the log, and reports its location and what to do', async () => {
     flip('wal-0000000001.log', 3 * SECTOR + 100);
     const { code, report } = await doctor();
     expect(code).toBe(1);
@@ -178,7 +178,7 @@ describe('smalti doctor', () => {
     expect((await doctor(data, false)).out).toMatch(/: damaged: 1 problem found, see above\n$/);
   });
 
-  it('tells a write that was not finished from one that may have been acknowledged', async () => {
+  it('distinguishes an unfinished write from one that may have been acknowledged', async () => {
     flip('wal-0000000001.log', lastSector('wal-0000000001.log') + 100);
     const { code, report } = await doctor();
     expect(code).toBe(1);
@@ -199,7 +199,7 @@ describe('smalti doctor', () => {
     ]);
   });
 
-  it('says what became of a directory that was given up, or not made to the end', async () => {
+  it('explains a directory that was abandoned or only partly restored', async () => {
     await giveUp(data, { cluster: 'd4'.repeat(16), data: '/elsewhere' });
     const { code, report } = await doctor();
     expect(code).toBe(0);
@@ -213,7 +213,7 @@ describe('smalti doctor', () => {
     );
   });
 
-  it('looks at several nodes, and at all backups of a folder', async () => {
+  it('inspects several nodes, and all backups in a folder', async () => {
     cpSync(made, join(dir, 'n10'), { recursive: true });
     expect((await doctor(dir)).report.nodes).toMatchObject([
       { directory: join(dir, 'n3') },
@@ -243,7 +243,7 @@ describe('smalti doctor', () => {
     ]);
   });
 
-  it('says what is no data of Smalti', async () => {
+  it('reports a path that holds no Smalti data', async () => {
     const others = join(dir, 'others');
     mkdirSync(others);
     const cases: [string, RegExp][] = [
@@ -261,7 +261,7 @@ describe('smalti doctor', () => {
     );
   });
 
-  it('tells a directory of a start whose key is gone, or was never written', async () => {
+  it('reports a directory of smalti start whose key file is missing or empty', async () => {
     await writeMarker(dir, { nodes: 3, cluster: null, basePort: 7000 });
     const key = join(dir, 'group.key');
     const findings = async () => (await doctor(dir)).report.findings;
@@ -275,7 +275,7 @@ describe('smalti doctor', () => {
     expect(await findings()).toEqual([]);
   });
 
-  it('tells a directory whose log or checkpoints are gone', async () => {
+  it('reports a directory whose log or checkpoints are missing', async () => {
     renameSync(join(data, 'identity'), join(data, 'identity.old'));
     const { code, report } = await doctor();
     expect(code).toBe(1);

@@ -52,25 +52,28 @@ class Descriptor {
   }
 }
 
-describe('the output of a log', () => {
-  it('writes lines in their order, whatever a write takes at once', () => {
+describe('log output', () => {
+  it('writes lines in order, however few bytes each write accepts', () => {
     const to = new Descriptor();
     to.say('a', 'b', 'ü');
     expect(to.written).toBe('a\nb\nü\n');
   });
 
-  it.each(['ENOSPC', 'EPIPE', 'EIO', 'EDQUOT'])('drops what fails with %s, and tells how much', (error) => {
-    const to = new Descriptor();
-    Object.assign(to, { room: 0, error });
-    to.say('a');
-    to.say('b', 'c');
-    to.room = Number.POSITIVE_INFINITY;
-    to.say('d');
-    to.say('e');
-    expect(to.written).toBe(`d\n3 lost: ${error}\ne\n`);
-  });
+  it.each(['ENOSPC', 'EPIPE', 'EIO', 'EDQUOT'])(
+    'drops output that fails with %s, and reports how much',
+    (error) => {
+      const to = new Descriptor();
+      Object.assign(to, { room: 0, error });
+      to.say('a');
+      to.say('b', 'c');
+      to.room = Number.POSITIVE_INFINITY;
+      to.say('d');
+      to.say('e');
+      expect(to.written).toBe(`d\n3 lost: ${error}\ne\n`);
+    },
+  );
 
-  it('leaves no half line before the next, and counts it', () => {
+  it('does not join a partial line to the next one, and counts it', () => {
     const to = new Descriptor();
     to.room = 3;
     to.say('a', 'bcd', 'e');
@@ -80,7 +83,7 @@ describe('the output of a log', () => {
     expect(to.written).toBe('a\nb\ng\n3 lost: ENOSPC\n');
   });
 
-  it('waits for a slow reader, and drops what is too much', () => {
+  it('waits for a slow reader, and drops the excess', () => {
     const to = new Descriptor();
     Object.assign(to, { room: 2, error: 'EAGAIN' });
     to.say('first');
@@ -100,7 +103,7 @@ describe('the output of a log', () => {
     expect(to.written.endsWith('\nlast\n')).toBe(true);
   });
 
-  it('gives up what waits when the process ends', () => {
+  it('discards pending output when the process ends', () => {
     const to = new Descriptor();
     for (const line of ['a\n', 'b\n', 'c\n']) to.output.write(line);
     // The operating system is already writing the first line.

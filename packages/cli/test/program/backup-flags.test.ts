@@ -68,8 +68,8 @@ function restoreArgs(without: string): string[] {
   return ['restore', 'a.backup', ...given.map(([name, value]) => `--${name}=${value}`)];
 }
 
-describe('commands about backups', () => {
-  it('take their flags', async () => {
+describe('backup commands', () => {
+  it('accept their flags', async () => {
     expect((await run('backup', 'a.backup')).settings).toEqual({
       file: 'a.backup',
       http: ['127.0.0.1:8001'],
@@ -111,7 +111,7 @@ describe('commands about backups', () => {
     expect(everywhere.settings).toMatchObject({ listen: '0.0.0.0:9001', address: '' });
   });
 
-  it('recover takes the words, or only looks', async () => {
+  it('recover accepts a confirmation phrase or a dry run', async () => {
     const args = restoreArgs('').with(0, 'recover').with(1, 'old');
     const all = await run(...args, '--yes', 'lose it', `--group=${'a1'.repeat(32)}`, '--json');
     expect(all).toMatchObject({ code: 0, keys: 1 });
@@ -133,7 +133,7 @@ describe('commands about backups', () => {
     ['restore', 'recover'].flatMap((command) =>
       ['data', 'id', 'listen', 'key-file'].map((name) => [command, name] as const),
     ),
-  )('%s misses --%s', async (command, name) => {
+  )('%s requires --%s', async (command, name) => {
     const { code, error, settings } = await run(...restoreArgs(name).with(0, command));
     expect({ code, settings }).toEqual({ code: 2, settings: null });
     expect(error).toMatch(new RegExp(`^smalti: BAD_OPTION --${name}: is missing; [^\\n]+\\n$`));

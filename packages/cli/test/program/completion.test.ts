@@ -32,7 +32,7 @@ async function offered(...words: string[]): Promise<string[]> {
 }
 
 describe('smalti completion', () => {
-  it('has bash complete commands and flags', async () => {
+  it('completes commands and flags in bash', async () => {
     expect((await offered('st')).sort()).toEqual(['start', 'status']);
     expect(await offered('')).toEqual(
       expect.arrayContaining(['node', 'backup', 'doctor', 'bench', '--version']),
@@ -42,7 +42,7 @@ describe('smalti completion', () => {
     expect(await offered('verify', '--force')).toEqual([]);
   });
 
-  it('has it complete what stands behind a flag, also after =', async () => {
+  it('completes the value of a flag, also after =', async () => {
     expect(await offered('node', '--log-level', 'de')).toEqual(['debug']);
     expect(await offered('node', '--log-level', '=')).toEqual(['debug', 'info', 'warn', 'error', 'silent']);
     expect(await offered('node', '--log-level', '=', 'w')).toEqual(['warn']);
@@ -51,7 +51,7 @@ describe('smalti completion', () => {
     expect(await offered('node', '--id', '')).toEqual([]);
   });
 
-  it('has it complete files and folders where a command wants one, and nowhere else', async () => {
+  it('completes files and folders only where a command expects one', async () => {
     expect(await offered('verify', '')).toEqual(['files']);
     expect(await offered('doctor', 'a')).toEqual(['files']);
     expect(await offered('recover', '')).toEqual(['directories']);
@@ -59,12 +59,12 @@ describe('smalti completion', () => {
     expect(await offered('nonsense', '')).toEqual([]);
   });
 
-  it('knows the words that the program takes', () => {
+  it('offers the words that the program accepts', () => {
     for (const word of CHOICES['log-level'] ?? []) expect(checks.logLevel(word)).toBe(word);
     for (const word of CHOICES.preference ?? []) expect(checks.preference(word)).toBe(word);
   });
 
-  it('writes scripts for zsh and fish, and says what else there is', async () => {
+  it('prints scripts for zsh and fish, and lists the supported shells', async () => {
     expect((await scriptFor('zsh')).out).toMatch(/^#compdef smalti\n/);
     expect((await scriptFor('zsh')).out).toContain(
       "'--data=[the data directory. It is created if it is missing, and no other process may use it]:directory:_files -/'",

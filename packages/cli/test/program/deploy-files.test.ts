@@ -56,8 +56,8 @@ async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
 
 const PORTS = { listen: '0.0.0.0:9001', resp: '0.0.0.0:7001', http: '0.0.0.0:8001', data: '/data' };
 
-describe('the files to deploy with', () => {
-  it('have Kubernetes start three nodes that found a group, and more that join it', async () => {
+describe('the deployment files', () => {
+  it('make Kubernetes start three nodes that bootstrap a group, and more that join it', async () => {
     const documents = parseAllDocuments(read('kubernetes.yaml')).map((each) => each.toJS());
     const [container] = documents.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers;
     const settings = (id: string, ips = '10.0.0.5') =>
@@ -82,7 +82,7 @@ describe('the files to deploy with', () => {
     expect(services.map(({ spec }) => spec.ipFamilyPolicy)).toEqual(['PreferDualStack', 'PreferDualStack']);
   });
 
-  it('have Docker start three nodes that found a group', async () => {
+  it('make Docker start three nodes that bootstrap a group', async () => {
     const { services } = parse(read('compose.yaml'), { merge: true });
     const nodes = Object.entries<{ hostname: string; entrypoint: string[] }>(services).slice(1);
     const peers = Object.fromEntries(nodes.map(([name]) => [name, `${name}:9001`]));
@@ -97,7 +97,7 @@ describe('the files to deploy with', () => {
     expect(nodes).toHaveLength(3);
   });
 
-  it('have Docker build the image once, and never pull it', () => {
+  it('make Docker build the image once, and never pull it', () => {
     const { services } = parse(read('compose.yaml'), { merge: true });
     const sources = Object.values<{ build?: object; pull_policy: string }>(services).map((each) => [
       each.build !== undefined,
@@ -106,7 +106,7 @@ describe('the files to deploy with', () => {
     expect(sources).toEqual([[true, 'build'], ...Array(3).fill([false, 'never'])]);
   });
 
-  it('have systemd start a node with the configuration that they show', async () => {
+  it('make systemd start a node with the configuration that they show', async () => {
     const unit = read('smalti.service');
     const config = join(place, 'node.json');
     writeFileSync(config, /^# {3}(\{.*?^# {3}\})$/ms.exec(unit)?.[1]?.replaceAll(/^#/gm, '') ?? '');

@@ -109,7 +109,7 @@ function nodeArgs(name?: string, value?: string): string[] {
 }
 
 describe('smalti node', () => {
-  it('takes right flags', async () => {
+  it('accepts valid flags', async () => {
     const { code, node, error } = await run(...nodeArgs(), '--bootstrap');
     expect(error).toBe('');
     expect(code).toBe(0);
@@ -125,7 +125,7 @@ describe('smalti node', () => {
     });
   });
 
-  it.each(['id', 'listen', 'peers', 'resp', 'http', 'data', 'key-file'])('misses --%s', async (name) => {
+  it.each(['id', 'listen', 'peers', 'resp', 'http', 'data', 'key-file'])('requires --%s', async (name) => {
     const { code, error, node } = await run(...nodeArgs(name));
     expect({ code, node }).toEqual({ code: 2, node: null });
     expect(error).toMatch(new RegExp(`^smalti: BAD_OPTION --${name}: is missing: [^\\n]+\\n$`));
@@ -208,7 +208,7 @@ describe('smalti node', () => {
     expect(error).toMatch(rule);
   });
 
-  it('takes a file with the same names, and flags win over it', async () => {
+  it('reads a config file with the same names, which flags override', async () => {
     const { error, node } = await run(...nodeArgs('peers'), '--config', join(dir, 'good.json'));
     expect(error).toBe('');
     expect(node).toMatchObject({
@@ -222,7 +222,7 @@ describe('smalti node', () => {
     expect(node?.limits).not.toHaveProperty('maxOutstanding');
   });
 
-  it('joins a group without naming its members, for what it is meant', async () => {
+  it('joins a group without listing its members, with a role preference', async () => {
     const joining = ['--join', '10.0.0.1:9001, 10.0.0.2:9001', '--preference', 'observer'];
     const { error, node } = await run(...nodeArgs('peers'), ...joining, '--advertise', '10.0.0.9:9001');
     expect(error).toBe('');
@@ -236,7 +236,7 @@ describe('smalti node', () => {
     });
   });
 
-  it('belongs to a cluster by name, and leaves it to the members to find it', async () => {
+  it('accepts a cluster id without peers, and waits to be dialled by the members', async () => {
     const cluster = 'c'.repeat(32);
     const { error, node } = await run(...nodeArgs('peers'), '--cluster', cluster);
     expect({ error, node }).toMatchObject({
@@ -245,13 +245,13 @@ describe('smalti node', () => {
     });
   });
 
-  it('takes checkpoints, and catches up, as it is told', async () => {
+  it('accepts checkpoint and catch-up settings', async () => {
     const { node } = await run(...nodeArgs(), '--sync', 'snapshot', '--checkpoint-bytes=8192');
     expect(node).toMatchObject({ sync: 'snapshot', checkpoints: { everyBytes: 8192 } });
     expect((await run(...nodeArgs())).node).toMatchObject({ sync: 'auto', checkpoints: {} });
   });
 
-  it('founds a group of its own, and keeps it as it is told', async () => {
+  it('bootstraps a group alone, with the given autopilot settings', async () => {
     const policy = ['--max-voters=3', '--promote-after=10', '--replace-after=20', '--forget-after=30'];
     const { node } = await run(...nodeArgs('peers'), '--bootstrap', ...policy);
     expect(node).toMatchObject({
@@ -275,7 +275,7 @@ describe('smalti node', () => {
     expect(error).toMatch(rule);
   });
 
-  it('takes the token from a file or from the environment, and never shows it', async () => {
+  it('reads the token from a file or from the environment, and never prints it', async () => {
     expect((await run(...nodeArgs())).node?.adminToken).toBe(null);
     const { node } = await run(...nodeArgs('admin-token-file', join(dir, 'good.token')));
     expect(node?.adminToken).toBe('t'.repeat(20));
@@ -288,17 +288,17 @@ describe('smalti node', () => {
     expect(error).not.toContain('secret');
   });
 
-  it('takes several keys from a file, whatever ends its lines', async () => {
+  it('reads several keys from a file, with any line endings', async () => {
     expect(await run(...nodeArgs('key-file', join(dir, 'two.key')))).toMatchObject({ code: 0, keys: 2 });
   });
 
-  it('never shows a key', async () => {
+  it('never prints a key', async () => {
     const { error } = await run(...nodeArgs('key-file', join(dir, 'short.key')));
     expect(error).not.toContain('kkkk');
   });
 });
 
-describe('values as people type them', () => {
+describe('values as users type them', () => {
   it('reach a node', async () => {
     const typed = '--max-memory 2G --replace-after 5m --log-level INFO --resp redis://localhost --http 8080';
     const { node } = await run(...nodeArgs(), ...typed.split(' '));
@@ -358,7 +358,7 @@ describe('smalti start', () => {
     expect(start?.data).toMatch(/\/\.smalti$/);
   });
 
-  it('takes a certificate with its key, as a node does', async () => {
+  it('accepts a certificate and its key, as a node does', async () => {
     const cert = ['--tls-cert-file', 'a.crt'];
     const { start } = await run('start', ...cert, '--tls-key-file', 'a.key');
     expect(start?.tls).toEqual({ certFile: 'a.crt', keyFile: 'a.key', optional: false });
@@ -386,7 +386,7 @@ describe('smalti start', () => {
   });
 });
 
-describe('what an operator asks of a group', () => {
+describe('admin commands', () => {
   const incarnation = 'ab'.repeat(16);
 
   it.each([
@@ -404,14 +404,14 @@ describe('what an operator asks of a group', () => {
       ['add', `n4@${incarnation}`, '10.0.0.4:9001', '--preference', 'reluctant'],
       { name: 'add', id: 'n4', incarnation, address: '10.0.0.4:9001', preference: 'reluctant' },
     ],
-  ])('takes %j', async (args, command) => {
+  ])('accept %j', async (args, command) => {
     const { code, error, client } = await run(...args, '--http', '127.0.0.1:1,127.0.0.1:2', '--json');
     expect({ code, error }).toEqual({ code: 0, error: '' });
     const http = ['127.0.0.1:1', '127.0.0.1:2'];
     expect(client).toMatchObject({ command, http, json: true, force: false, timeoutMs: 10_000, token: null });
   });
 
-  it('takes a token from where others cannot see it, or from the command line', async () => {
+  it('read a token from a private source or from the command line', async () => {
     const file = join(dir, 'good.token');
     expect((await run('transfer', '--token-file', file)).client?.token).toBe('t'.repeat(20));
     expect((await run('transfer', '--token', 'x')).client?.token).toBe('x');
@@ -436,7 +436,7 @@ describe('what an operator asks of a group', () => {
     [['transfer', '--force'], /unknown option '--force'/],
     [['transfer', '--token', 'x', '--token-file', 'y'], /--token: cannot be given with --token-file/],
     [['transfer', '--token-file', '/nowhere/token'], /--token-file "\/nowhere\/token": cannot be read/],
-  ])('refuses %j', async (args, rule) => {
+  ])('refuse %j', async (args, rule) => {
     const { code, error, client } = await run(...args);
     expect({ code, client }).toEqual({ code: 2, client: null });
     expect(error).toMatch(rule);
@@ -459,7 +459,7 @@ describe('smalti', () => {
     expect(error.match(/\n/g)).toHaveLength(1);
   });
 
-  it('tells how it is used, and its version', async () => {
+  it('prints its usage and its version', async () => {
     expect((await run('--help')).code).toBe(0);
     expect((await run('node', '--help')).code).toBe(0);
     expect((await run('--version')).code).toBe(0);

@@ -32,25 +32,25 @@ function file(content: Uint8Array): string {
   return path;
 }
 
-describe('a file means the same however it is saved', () => {
+describe('a file has the same meaning however it is saved', () => {
   it.each(SAVED)('%s', (_, save) => {
     expect(readConfig(file(save('{\n  "data": "Bücher"\n}\n')))).toEqual({ data: 'Bücher' });
     expect(adminToken('--token-file', file(save(`${'t'.repeat(20)}\n`)))).toBe('t'.repeat(20));
   });
 });
 
-describe('a file of one token', () => {
+describe('a token file', () => {
   it.each([
     ['', /is empty/],
     [`${'t'.repeat(20)}\n${'u'.repeat(20)}\n`, /more than one line/],
     [`the ${'t'.repeat(20)}`, /contains whitespace/],
     ['tttt', /has 4 characters/],
-  ])('%j is told why it is none', (text, why) => {
+  ])('%j is refused with the reason', (text, why) => {
     expect(() => adminToken('--token-file', file(utf8(text)))).toThrow(why);
   });
 });
 
-describe('a configuration that is no JSON', () => {
+describe('a config file that is not JSON', () => {
   it.each([
     ['{\n  // the first\n  "id": "n1"\n}', /JSON does not allow comments, see line 2/],
     ['# the first\n{ "id": "n1" }', /JSON does not allow comments, see line 1/],
@@ -60,7 +60,7 @@ describe('a configuration that is no JSON', () => {
     ['{ id: "n1" }', /keys need double quotes, see line 1/],
     ['{\n  "max-voters": NaN\n}', /Unexpected token 'N'/],
     ['\n', /it is empty/],
-  ])('%j is told why', (text, why) => {
+  ])('%j is refused with the reason', (text, why) => {
     expect(() => readConfig(file(utf8(text)))).toThrow(why);
   });
 });
@@ -69,7 +69,7 @@ describe('a key file', () => {
   const key = 'k'.repeat(32);
   const bytesOf = (content: Uint8Array) => readKeyFile(file(content)).keys.map((each) => Buffer.from(each));
 
-  it('holds the bytes that it held for the first release, by which groups are known', () => {
+  it('yields the same bytes as in the first release, because they identify groups', () => {
     expect(bytesOf(utf8(`${key}\r\n`))).toEqual([utf8(key)]);
     expect(bytesOf(utf8(`${BOM}${key}\r\n`))).toEqual([utf8(BOM + key)]);
     expect(bytesOf(utf16le(BOM + key))).toEqual([utf16le(BOM + key)]);
@@ -85,19 +85,19 @@ describe('a key file', () => {
       utf8(`${key}\r${'l'.repeat(32)}\r`),
       /CR line endings, which do not separate keys/,
     ],
-  ])('says if another that looks the same is another key: %s', (_, content, doubt) => {
+  ])('warns if an identical-looking file would be a different key: %s', (_, content, doubt) => {
     expect(readKeyFile(file(content)).doubt).toMatch(doubt);
     expect(readKeyFile(file(utf8(`${key}\r\n`))).doubt).toBe(null);
   });
 
-  it('is refused with the reason where it never held a key', () => {
+  it('is refused with the reason if it never held a valid key', () => {
     expect(() => readKeyFile(file(utf16le(`${BOM}${key}\r\n`)))).toThrow(
       /is text in UTF-16: save it as plain ASCII/,
     );
   });
 });
 
-describe('a word on the command line', () => {
+describe('a command-line argument', () => {
   const none = async () => 0;
   const actions: Actions = {
     node: none,
@@ -132,23 +132,23 @@ describe('a word on the command line', () => {
     [['start', '--data=$HOME/smalti'], /variables in it are not expanded/],
     [['start', '--nodes\u00a03'], /an invisible character/],
     [['transfer', '--token', 'the token'], /--token: must be a token, but contains whitespace/],
-  ])('%j is told what nobody sees', async (args, why) => {
+  ])('%j is refused, and its invisible characters are explained', async (args, why) => {
     expect(await refusal(...args)).toMatch(why);
   });
 
-  it('is not shown where it may be secret', async () => {
+  it('is not printed if it may be secret', async () => {
     expect(await refusal('transfer', '--token', 'hidden\r', '--oops')).not.toContain('hidden');
     expect(await refusal('transfer', '--token=hidden\r', '--oops')).not.toContain('hidden');
   });
 
-  it('is found there again if something was made under that name', async () => {
+  it('is accepted if a file of exactly that name exists', async () => {
     writeFileSync(join(dir, 'made\r'), '');
     expect(
       await runProgram(['start', '--data', join(dir, 'made\r')], actions, { out() {}, error() {} }),
     ).toBe(0);
   });
 
-  it('is a token, whatever the line that it was taken from ends with', async () => {
+  it('is accepted as a token, whatever line ending it was copied with', async () => {
     let token: string | null = null;
     const client: Actions['client'] = async (settings) => {
       ({ token } = settings);

@@ -13,12 +13,12 @@ function screen(written: string): string[] {
     .map((line) => line.slice(line.lastIndexOf('\u001b[K') + (line.includes('\u001b[K') ? 3 : 0)));
 }
 
-describe('a bar', () => {
+describe('a progress bar', () => {
   const stage = { what: 'verifying', unit: 'bytes', done: 40 * MIB, all: 100 * MIB } as const;
   const line = (width: number, changes = {}, perSecond = 5 * MIB): string =>
     barLine({ ...stage, ...changes }, perSecond, width);
 
-  it('tells share, rate and time left, and no more than there is room for', () => {
+  it('shows percentage, rate and remaining time, within the available width', () => {
     expect(line(60)).toBe('verifying  [#######-----------]   40 %  5.0 MiB/s  12 s left');
     expect(line(45)).toBe('verifying  [#####---------]   40 %  5.0 MiB/s');
     expect(line(28)).toBe('verifying  [###-----]   40 %');
@@ -28,13 +28,13 @@ describe('a bar', () => {
     for (let width = 0; width < 200; width++) expect(line(width).length).toBeLessThanOrEqual(width);
   });
 
-  it('tells what it knows where nobody knows how much there is', () => {
+  it('shows what is known if the total is unknown', () => {
     expect(line(60, { all: 0 })).toBe('verifying  40.0 MiB  5.0 MiB/s');
     expect(line(60, { done: 0, all: 0 }, 0)).toBe('verifying');
     expect(line(60, { unit: 'entries', done: 5, all: 10 }, 2)).toMatch(/\] {3}50 % {2}2\/s {2}3 s left$/);
   });
 
-  it('says amounts as people do', () => {
+  it('formats amounts for humans', () => {
     expect([0, 999, 1_000, 150 * 1024, 1.5 * MIB, 2_000 * MIB].map(showBytes)).toEqual([
       '0 B',
       '999 B',
@@ -62,7 +62,7 @@ describe('withProgress', () => {
     return { seen, output: { error, lastLine }, now: () => seen.now };
   }
 
-  it('shows a bar below all lines, which is gone in the end', async () => {
+  it('shows a bar below all lines, and removes it at the end', async () => {
     const { seen, output, now } = world();
     await withProgress(
       'verifying',
@@ -99,7 +99,7 @@ describe('withProgress', () => {
     expect(screen(seen.written)).toEqual(['']);
   });
 
-  it('writes a line now and then where lines stay', async () => {
+  it('prints a line periodically if the output cannot be redrawn', async () => {
     const { seen, now } = world();
     let written = '';
     const error = (text: string) => (written += text);
@@ -115,7 +115,7 @@ describe('withProgress', () => {
     expect(written).toBe('verifying: 20 %\nverifying: 40 %\n');
   });
 
-  it('takes a terminal for one only where a line can change', () => {
+  it('treats the output as a terminal only if a line can be redrawn', () => {
     const tty = { isTTY: true };
     expect(isWatched(tty, { TERM: 'xterm' })).toBe(true);
     expect(isWatched({}, {})).toBe(false);

@@ -149,7 +149,7 @@ async function start(data: string): Promise<KvNode> {
 }
 
 describe('smalti recover', () => {
-  it('says in numbers what there is and what may be lost, and changes nothing', async () => {
+  it('summarizes the surviving data and the possible loss, and changes nothing', async () => {
     const before = old();
     const { code, out } = await recover({ into: null, yes: null });
     expect(code).toBe(0);
@@ -178,7 +178,7 @@ describe('smalti recover', () => {
     expect(readdirSync(dir)).toEqual(['old']);
   });
 
-  it('does nothing before somebody has said the words', async () => {
+  it('does nothing without the confirmation phrase', async () => {
     const before = old();
     const refused = { code: 'BAD_OPTION', message: /"lose all after entry 20"; nothing was changed/ };
     await expect(recover({ yes: null })).rejects.toMatchObject(refused);
@@ -191,7 +191,7 @@ describe('smalti recover', () => {
     expect(questions).toEqual([expect.stringContaining(WORDS)]);
   });
 
-  it('makes the only member of a new cluster, and closes the old directory to nodes', async () => {
+  it('creates the only member of a new cluster, and keeps nodes from using the old directory', async () => {
     const before = old();
     const facts = JSON.parse((await recover()).out).new;
     expect(facts).toMatchObject({ data: join(dir, 'new'), member: { id: 'n3', address: '127.0.0.1:9003' } });
@@ -213,7 +213,7 @@ describe('smalti recover', () => {
   });
 
   it.each([null, { ...FIRST, verify: false }])(
-    'makes no other cluster while a member runs, be it with TLS',
+    'creates no new cluster while a member runs, even one with TLS',
     async (tls) => {
       const before = old();
       const { address: listen } = transport;
@@ -249,7 +249,7 @@ describe('smalti recover', () => {
     },
   );
 
-  it('takes no directory in the old one, or around it', async () => {
+  it('refuses a new directory that is inside the old one or contains it', async () => {
     const refused = { code: 'BAD_OPTION', message: /neither directory may contain the other/ };
     symlinkSync(settings.data, join(dir, 'link'));
     for (const data of [settings.data, join(settings.data, 'new'), join(dir, 'link', 'a', 'b'), dir]) {
@@ -259,7 +259,7 @@ describe('smalti recover', () => {
     }
   });
 
-  it('can be done again, and says that it was', async () => {
+  it('can be repeated, and reports the earlier recovery', async () => {
     const first = JSON.parse((await recover()).out).new;
     await expect(recover()).rejects.toMatchObject({ code: 'STORAGE_FOREIGN', message: /is not empty/ });
     const into = { data: join(dir, 'other'), listen: '127.0.0.1:9003', address: '127.0.0.1:9003' };
@@ -268,7 +268,7 @@ describe('smalti recover', () => {
     expect(again.new.cluster).not.toBe(first.cluster);
   });
 
-  it('begins anew after it was interrupted', async () => {
+  it('starts over after an interruption', async () => {
     mkdirSync(join(dir, 'new', 'restore-unfinished'), { recursive: true });
     await giveUp(settings.data, { cluster: 'one that was not finished', data: join(dir, 'new') });
     await expect(start(join(dir, 'new'))).rejects.toMatchObject({
@@ -278,7 +278,7 @@ describe('smalti recover', () => {
     expect((await recover()).code).toBe(0);
   });
 
-  it('leaves out what was never whole on the disk, and says each time what may be missing', async () => {
+  it('omits incomplete writes, and reports each time what may be missing', async () => {
     const path = join(settings.data, 'wal-0000000001.log');
     const bytes = readFileSync(path);
     // Flip a bit in the last batch written.
@@ -296,7 +296,7 @@ describe('smalti recover', () => {
     expect(old()).toEqual(before);
   });
 
-  it('refuses what is no directory of that node, or is in use', async () => {
+  it('refuses a directory that is in use or does not belong to that node', async () => {
     await expect(recover({ id: 'n1' })).rejects.toMatchObject({
       code: 'STORAGE_FOREIGN',
       message: /node n3/,

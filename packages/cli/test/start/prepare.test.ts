@@ -69,8 +69,8 @@ function madeGroup(nodes = 3): void {
   }
 }
 
-describe('the preparation of a start', () => {
-  it('makes a marker, a key and a token for its owner alone', async () => {
+describe('preparing smalti start', () => {
+  it('creates a marker, a key and a token that only their owner can access', async () => {
     const { layout, made } = await prepare(await settingsOf());
     expect(made).toBe(true);
     expect(JSON.parse(readFileSync(layout.marker, 'utf8'))).toMatchObject({
@@ -83,7 +83,7 @@ describe('the preparation of a start', () => {
     expect(statSync(layout.tokenFile).mode & 0o777).toBe(0o600);
   });
 
-  it('lets commands know where its nodes are, also when they have moved', async () => {
+  it('records the addresses of its nodes for other commands, also when they change', async () => {
     expect(startedNodes(data)).toEqual([]);
     const { layout, release } = await prepareOnly(await settingsOf());
     await release();
@@ -94,7 +94,7 @@ describe('the preparation of a start', () => {
     expect(startedNodes(data)).toEqual([]);
   });
 
-  it('goes on with what is there, with as many nodes', async () => {
+  it('resumes with the existing data and the same number of nodes', async () => {
     madeGroup(5);
     const { layout, made } = await prepare(await settingsOf({ nodes: null }));
     expect(made).toBe(false);
@@ -102,7 +102,7 @@ describe('the preparation of a start', () => {
     expect(readFileSync(layout.keyFile, 'utf8')).toBe('a key');
   });
 
-  it('makes the keys in whose making an earlier start was killed', async () => {
+  it('recreates the keys that a killed start left empty', async () => {
     mkdirSync(data);
     await writeMarker(data, { nodes: 3, cluster: null });
     for (const name of ['group.key', 'admin.token']) writeFileSync(join(data, name), '');
@@ -120,7 +120,7 @@ describe('the preparation of a start', () => {
     });
   });
 
-  it('refuses another number of nodes', async () => {
+  it('refuses a different number of nodes', async () => {
     madeGroup(3);
     await expect(prepare(await settingsOf({ nodes: 5 }))).rejects.toMatchObject({
       code: 'BAD_OPTION',
@@ -128,7 +128,7 @@ describe('the preparation of a start', () => {
     });
   });
 
-  it('refuses to go on without the key', async () => {
+  it('refuses to resume without the key', async () => {
     madeGroup();
     rmSync(join(data, 'group.key'));
     await expect(prepare(await settingsOf())).rejects.toMatchObject({
@@ -137,7 +137,7 @@ describe('the preparation of a start', () => {
     });
   });
 
-  it('names the port that is in use, before anything is touched', async () => {
+  it('names the port that is in use, before changing anything', async () => {
     const settings = await settingsOf();
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(settings.basePort + 1_002, '127.0.0.1', resolve));
@@ -153,7 +153,7 @@ describe('the preparation of a start', () => {
     await checkPorts(layoutOf(data, 3, settings.basePort), settings.basePort);
   });
 
-  it.each([false, true])('H35: never takes a directory that is not its own (fresh: %s)', async (fresh) => {
+  it.each([false, true])('H35: never uses a directory that is not its own (fresh: %s)', async (fresh) => {
     mkdirSync(data);
     writeFileSync(join(data, 'precious.txt'), 'precious');
     const refused = {
@@ -170,7 +170,7 @@ describe('the preparation of a start', () => {
     expect(readdirSync(data)).toEqual(['cluster.json', 'precious.txt']);
   });
 
-  it('refuses what another version made', async () => {
+  it('refuses a directory that another version created', async () => {
     mkdirSync(data);
     writeFileSync(
       join(data, 'cluster.json'),
@@ -182,7 +182,7 @@ describe('the preparation of a start', () => {
     });
   });
 
-  it('refuses what is not a directory', async () => {
+  it('refuses a path that is not a directory', async () => {
     writeFileSync(data, '');
     await expect(prepare(await settingsOf())).rejects.toMatchObject({
       code: 'STORAGE_ACCESS',
@@ -199,7 +199,7 @@ describe('the preparation of a start', () => {
 });
 
 describe('--fresh', () => {
-  it('removes what start made, and begins anew', async () => {
+  it('removes what smalti start created, and starts over', async () => {
     madeGroup(3);
     const { made, kept, layout } = await prepare(await settingsOf({ fresh: true, nodes: 1 }));
     expect({ made, kept }).toEqual({ made: true, kept: [] });
@@ -209,7 +209,7 @@ describe('--fresh', () => {
     expect(readFileSync(layout.tokenFile, 'utf8')).not.toBe('a token');
   });
 
-  it('removes nothing under a node that has outlived its start', async () => {
+  it('removes nothing while a node of an earlier start still runs', async () => {
     madeGroup(3);
     const release = await lockDirectory(join(data, 'n2'), NODE_LOCK, 'nobody');
     await expect(prepare(await settingsOf({ fresh: true }))).rejects.toMatchObject({
@@ -221,7 +221,7 @@ describe('--fresh', () => {
     expect((await prepare(await settingsOf({ fresh: true }))).kept).toEqual([]);
   });
 
-  it('removes checkpoints, and nothing else that is among them', async () => {
+  it('removes checkpoints, and no other files beside them', async () => {
     madeGroup(3);
     for (const id of ['n1', 'n2']) {
       const folder = join(data, id, 'checkpoints');
@@ -237,7 +237,7 @@ describe('--fresh', () => {
     expect(readdirSync(join(data, 'n2', 'checkpoints'))).toEqual(['notes.txt']);
   });
 
-  it('leaves what others put there, and follows no link', async () => {
+  it('keeps unrelated files, and follows no link', async () => {
     madeGroup(3);
     const elsewhere = join(dir, 'elsewhere');
     mkdirSync(elsewhere);
@@ -256,7 +256,7 @@ describe('--fresh', () => {
     expect(readdirSync(elsewhere)).toEqual(['identity']);
   });
 
-  it('can be done again after it was interrupted', async () => {
+  it('can be repeated after an interruption', async () => {
     madeGroup(3);
     rmSync(join(data, 'n1'), { recursive: true });
     rmSync(join(data, 'group.key'));
@@ -265,8 +265,8 @@ describe('--fresh', () => {
   });
 });
 
-describe('the command of a node', () => {
-  it('has the ports that were promised, and the first one founds the group', () => {
+describe('the command line of a node', () => {
+  it('has the announced ports, and the first node bootstraps the group', () => {
     const layout = layoutOf('/data of mine', 3, 7_000);
     const [first, second] = layout.nodes;
     if (first === undefined || second === undefined) throw new Error('there are three');
@@ -279,7 +279,7 @@ describe('the command of a node', () => {
     );
   });
 
-  it('has the certificate that start was given', () => {
+  it('has the certificate that smalti start was given', () => {
     const [first] = layoutOf(data, 1, 7_000).nodes;
     if (first === undefined) throw new Error('there is one');
     const tls = { certFile: 'a.crt', keyFile: 'a.key', optional: true };
@@ -287,7 +287,7 @@ describe('the command of a node', () => {
     expect(command.join(' ')).toMatch(/--tls-cert-file a\.crt --tls-key-file a\.key --tls-optional/);
   });
 
-  it('names the cluster once it is known, and founds none then', () => {
+  it('names the cluster once it is known, and then does not bootstrap', () => {
     const layout = layoutOf(data, 3, 7_000);
     const cluster = 'c'.repeat(32);
     for (const place of layout.nodes) {

@@ -57,7 +57,7 @@ beforeEach(() => {
   });
 });
 
-it('does to nodes what is wished, undoes it, and tells all how they are', () => {
+it('injects the requested faults, undoes them, and broadcasts the state of the nodes', () => {
   strike('n1', 'kill');
   strike('n2', 'pause');
   expect(states()).toEqual(['ended', 'paused', 'runs']);
@@ -71,7 +71,7 @@ it('does to nodes what is wished, undoes it, and tells all how they are', () => 
   expect(nodes[2]?.told).toContainEqual({ type: 'cut-off', isCutOff: false });
 });
 
-it('has one node write at a time, whoever is struck', () => {
+it('keeps one node writing at a time, whichever node has a fault', () => {
   rehearsal.fulfil({ type: 'write', isWanted: true });
   expect(writers()).toEqual(['n1']);
   strike('n1', 'pause');

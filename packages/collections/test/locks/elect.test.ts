@@ -19,7 +19,7 @@ function elections(names: readonly string[]) {
   return { bench, events, all };
 }
 
-it('one leads at a time; another one follows when its signal is aborted, it is cut off, or it dies', async () => {
+it('one process leads at a time, and another takes over after an abort, a partition or a crash', async () => {
   const { bench, events, all } = elections(['a', 'b', 'c']);
   const [a, b, c] = all as [(typeof all)[0], (typeof all)[0], (typeof all)[0]];
   await bench.sim.runFor(3_000);
@@ -42,7 +42,7 @@ it('one leads at a time; another one follows when its signal is aborted, it is c
   await bench.sim.complete(b.over);
 });
 
-it('who has done its work lets others have a turn, and has another one', async () => {
+it('a leader whose work has finished gives others a turn, and leads again later', async () => {
   const bench = new LockBench();
   const turns: string[] = [];
   const stop = new AbortController();
@@ -62,7 +62,7 @@ it('who has done its work lets others have a turn, and has another one', async (
   expect(turns.length).toBeLessThan(25);
 });
 
-it('ends with what a leader throws, and gives the lock back', async () => {
+it('rejects with the error that a leader throws, and releases the lock', async () => {
   const bench = new LockBench();
   const [a, b] = [bench.process('a'), bench.process('b')];
   const broken = a.collections.elect('x', () => Promise.reject(new TypeError('a bug')));

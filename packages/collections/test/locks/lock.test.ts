@@ -14,7 +14,7 @@ function lockOf({ collections, node }: Process, permits = 1) {
 }
 
 describe('a lock', () => {
-  it('is held by one at a time for as long as that takes, and goes to whoever came next in a process', async () => {
+  it('has one holder for as long as needed, and passes to the next caller in a process', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     const events: string[] = [];
@@ -40,7 +40,7 @@ describe('a lock', () => {
     expect(await lockOf(a).holders()).toEqual([]);
   });
 
-  it('can have several holders, who say who they are', async () => {
+  it('can have several holders, and identifies them', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     const first = await sim.complete(lockOf(a, 2).acquire());
@@ -55,7 +55,7 @@ describe('a lock', () => {
     expect((await sim.complete(third)).token).toBeGreaterThan(second.token);
   });
 
-  it('is taken at once or not at all by whoever does not want to wait', async () => {
+  it('is acquired immediately or not at all by a caller that does not wait', async () => {
     const { bench, a, b } = two();
     const held = await bench.sim.complete(lockOf(a).tryAcquire());
     expect(await bench.sim.complete(lockOf(b).tryAcquire())).toBeUndefined();
@@ -63,7 +63,7 @@ describe('a lock', () => {
     expect(await bench.sim.complete(lockOf(b).tryAcquire())).toBeDefined();
   });
 
-  it('that many wait for costs a few commands, however long it is held', async () => {
+  it('with many waiters costs only a few commands, however long it is held', async () => {
     const { bench, a, b } = two();
     const held = await bench.sim.complete(lockOf(a).acquire());
     const signal = new AbortController();
@@ -108,7 +108,7 @@ describe('a holder', () => {
     return { ...both, held, next, waiting, began: bench.sim.now };
   }
 
-  it('that is killed is followed by another one when its time has passed', async () => {
+  it('that is killed is succeeded by another when its TTL expires', async () => {
     const { bench, a, held, next, waiting, began } = await begun();
     a.node.kill();
     await bench.sim.complete(waiting);
@@ -116,7 +116,7 @@ describe('a holder', () => {
     expect(next.held?.token).toBeGreaterThan(held.token);
   });
 
-  it('that is cut off knows that it is none before there is another one', async () => {
+  it('that is partitioned learns of the loss before there is a new holder', async () => {
     const { bench, a, held, next, waiting } = await begun();
     a.isCut = true;
     const ended = new Promise<number>((resolve) => {
@@ -130,7 +130,7 @@ describe('a holder', () => {
     expect(held.signal.reason).toMatchObject({ code: 'LOCK_LOST' });
   });
 
-  it('that was paused knows before its timers do, and its transactions do nothing', async () => {
+  it('that was paused detects the loss before its timers fire, and its transactions have no effect', async () => {
     const { bench, a, held, waiting } = await begun();
     a.node.pause();
     await bench.sim.complete(waiting);
@@ -144,7 +144,7 @@ describe('a holder', () => {
     expect(bench.machine.apply(command, { time: bench.time })).toEqual({ kind: 'value', value: null });
   });
 
-  it('goes on after a short cut or a refusal, and ends when the group has let others have it', async () => {
+  it('survives a short partition or a refusal, and loses the lock when the group grants it to another', async () => {
     const { bench, a, held } = await begun();
     a.isCut = true;
     await bench.sim.runFor(TTL / 2);
@@ -161,7 +161,7 @@ describe('a holder', () => {
     expect(() => held.check()).toThrow('lock x is no longer held: the group has granted it to others');
   });
 
-  it('holds nothing once it was given back, its process has left the group, or cannot ask it any more', async () => {
+  it('holds nothing after a release, or once its process has left or cannot reach the group', async () => {
     const { bench, a, b, held, next, waiting } = await begun();
     a.fails = 'MACHINE_FAILED';
     await bench.sim.runFor(TTL / 2);
@@ -178,7 +178,7 @@ describe('a holder', () => {
 });
 
 describe('a wait for a lock ends', () => {
-  it('when its time has passed, and says who holds it', async () => {
+  it('at its timeout, and names the holder', async () => {
     const { bench, a, b } = two();
     await bench.sim.complete(lockOf(a).acquire());
     const late = bench.sim.complete(lockOf(b).acquire({ timeoutMs: 500 }));
@@ -191,7 +191,7 @@ describe('a wait for a lock ends', () => {
     await expect(never).rejects.toMatchObject({ code: 'BAD_OPTION' });
   });
 
-  it('when it is aborted: what has been granted by then is given back, and who comes next has it', async () => {
+  it('on abort: a grant that arrives meanwhile is released to the next waiter', async () => {
     for (const after of [0, 1, 2, 3, 4]) {
       const { bench, a, b } = two();
       const { sim } = bench;
@@ -222,7 +222,7 @@ describe('a wait for a lock ends', () => {
     }
   });
 
-  it('also in a line, which goes on without those who have left', async () => {
+  it('also in a wait queue, which continues without the waiters that left', async () => {
     const { bench, a, b } = two();
     const held = await bench.sim.complete(lockOf(a).acquire());
     const given = new AbortController();

@@ -200,7 +200,7 @@ describe("the producer's options", () => {
   });
 });
 
-describe('what a handler throws', () => {
+describe('an error that a handler throws', () => {
   async function deadAfter(thrown: unknown): Promise<DeadJob<string> | undefined> {
     const { sim, a } = three();
     await sim.complete(queueOf(a, { attempts: 1 }).put('x'));

@@ -19,8 +19,8 @@ async function deadOf(queue: WorkQueue<string>): Promise<unknown[]> {
   return found;
 }
 
-describe('work', () => {
-  it('is done by whoever has time, in the order in which it came, so many at a time', async () => {
+describe('a job', () => {
+  it('runs on any free worker, in order of arrival, up to the concurrency limit', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     const stop = new AbortController();
@@ -50,7 +50,7 @@ describe('work', () => {
     await sim.complete(Promise.all(working));
   });
 
-  it('that has failed is tried again, later each time, and is dead after its last attempt', async () => {
+  it('that fails is retried with backoff, and is dead-lettered after its last attempt', async () => {
     const { bench, a } = two();
     const { sim } = bench;
     const queue = queueOf(a, { attempts: 3 });
@@ -78,7 +78,7 @@ describe('work', () => {
     await sim.complete(working);
   });
 
-  it('goes to another worker if a process is lost, and stays with one that is slow', async () => {
+  it('moves to another worker if a process is lost, and stays with a slow one', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     const story: string[] = [];
@@ -107,7 +107,7 @@ describe('work', () => {
     expect(await queueOf(b).size()).toBe(0);
   });
 
-  it('ends when its process leaves the group, and says what was wrong with its options', async () => {
+  it('is no longer taken once the process leaves the group, and invalid worker options are reported', async () => {
     const { bench, a } = two();
     const working = queueOf(a).work(() => {});
     await bench.sim.runFor(10);
@@ -122,8 +122,8 @@ describe('work', () => {
   });
 });
 
-describe('a job that was taken', () => {
-  it('can be waited for, for some time or until that is given up', async () => {
+describe('a job from take()', () => {
+  it('can be awaited until a timeout or an abort', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 0 }))).toBeUndefined();
@@ -147,7 +147,7 @@ describe('a job that was taken', () => {
     expect(sim.now - began).toBeLessThan(700);
   });
 
-  it('comes when it is due, to whoever waits longest in a process', async () => {
+  it('is delivered when it is due, to the longest waiter in a process', async () => {
     const { bench, a } = two();
     const { sim } = bench;
     const queue = queueOf(a);
@@ -166,7 +166,7 @@ describe('a job that was taken', () => {
     await sim.complete(Promise.all(waits));
   });
 
-  it('belongs to its worker as long as that extends it, and nothing counts that is said of it later', async () => {
+  it('belongs to its worker while that extends the lease, and later calls have no effect', async () => {
     const { bench, a, b } = two();
     const { sim } = bench;
     await sim.complete(queueOf(a).put('x'));

@@ -14,7 +14,7 @@ function slowSchema(turns: number) {
 }
 
 describe('a transaction', () => {
-  it('writes to several collections at once, where clients of the Redis protocol find it', async () => {
+  it('writes to several collections at once, visibly to Redis clients', async () => {
     const { collections, machine, log } = bench();
     const [users, orders, tags] = [
       collections.map('users'),
@@ -43,7 +43,7 @@ describe('a transaction', () => {
     expect(await places.min()).toMatchObject({ key: 'ada', priority: 3 });
   });
 
-  it('has its writes in the order of the calls, however long their values take', async () => {
+  it('keeps its writes in call order, however long their values take', async () => {
     const { collections } = bench();
     const slow = collections.map<number>('m', slowSchema(9));
     const quick = collections.map<number>('m');
@@ -61,7 +61,7 @@ describe('a transaction', () => {
     expect([quick.peek('a'), quick.peek('b'), quick.peek('c')]).toEqual([undefined, 4, 3]);
   });
 
-  it('loses nothing that others write meanwhile, and neither makes nor loses money', async () => {
+  it('loses no concurrent write, and neither creates nor loses money', async () => {
     const account = fc.nat({ max: 3 });
     const transfer = fc.record({
       from: account,
@@ -109,7 +109,7 @@ describe('a transaction', () => {
     expect(tries).toBeGreaterThan(written + 50);
   });
 
-  it('is tried again if what it has read was changed, and not if that was something else', async () => {
+  it('is retried if a value that it read has changed, and not after other changes', async () => {
     const { collections, log } = bench();
     const [map, set, vec] = [
       collections.map<number>('m'),
@@ -204,7 +204,7 @@ describe('a transaction', () => {
     expect(log.length).toBe(before + 1);
   });
 
-  it('takes place only if what is named holds', async () => {
+  it('is applied only if its conditions hold', async () => {
     const { collections } = bench();
     const map = collections.map<number>('m');
     await map.set('a', 1);
@@ -223,7 +223,7 @@ describe('a transaction', () => {
     expect(await write(held.held)).toMatchObject({ applied: false });
   });
 
-  it('does nothing if there is nothing to write, and tells the position that it has seen', async () => {
+  it('writes nothing if it has no writes, and returns the position that it read', async () => {
     const { collections, log } = bench();
     const map = collections.map('m');
     await map.set('a', 1);
@@ -234,7 +234,7 @@ describe('a transaction', () => {
     expect(log).toHaveLength(1);
   });
 
-  it('writes nothing if a part of it fails, and says which', async () => {
+  it('writes nothing if a step fails, and names the step', async () => {
     const { collections, machine, log } = bench();
     const [map, vec] = [collections.map('m'), collections.vec('v')];
     await collections.cell('v').set('a text');
@@ -262,7 +262,7 @@ describe('a transaction', () => {
     expect(log).toHaveLength(sent);
   });
 
-  it('begins anew if its work has failed at what was never so at one moment', async () => {
+  it('is retried if its callback threw after inconsistent reads', async () => {
     const { collections } = bench();
     const map = collections.map<number>('m');
     await map.extend([
@@ -284,7 +284,7 @@ describe('a transaction', () => {
     expect([applied, tries]).toEqual([true, 2]);
   });
 
-  it('says what cannot be a part of it', async () => {
+  it('reports calls that cannot be part of it', async () => {
     const { collections, log } = bench();
     const [map, once] = [collections.map<number>('m'), collections.once<number>('o')];
     const other = bench().collections.map('m');

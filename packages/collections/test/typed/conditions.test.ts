@@ -52,7 +52,7 @@ const VERSIONED_READS: Readonly<
   },
 };
 
-describe('what was seen is a condition for a transaction', () => {
+describe('a versioned read is a condition for a transaction', () => {
   it.each(Object.keys(VERSIONED_READS))('%s', async (name) => {
     const { collections, machine } = bench();
     const { fill, look, change } = VERSIONED_READS[name]?.(collections) ?? expect.unreachable();

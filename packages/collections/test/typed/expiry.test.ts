@@ -76,7 +76,7 @@ describe.each(['cell', 'map'] as const)('the TTL in a %s', (kind) => {
     expect(time).toBe(Math.min(goneAt, 9_000));
   });
 
-  it('starts anew when increment creates the counter again, and expire creates nothing', async () => {
+  it('restarts when increment creates the counter again, and expire creates nothing', async () => {
     const { collections, pass } = bench();
     const value = valueIn(collections, kind);
     expect(await value.expire(100)).toMatchObject({ changed: false });

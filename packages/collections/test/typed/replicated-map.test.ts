@@ -21,7 +21,7 @@ const step = fc.oneof(
 );
 
 describe('a map', () => {
-  it('is what a Map is, and a hash for clients of the Redis protocol', async () => {
+  it('behaves like a Map, and is a hash for Redis clients', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
         const { collections, machine } = bench();
@@ -73,7 +73,7 @@ describe('a map', () => {
     );
   });
 
-  it('writes all of a call at once, and nothing if there is nothing', async () => {
+  it('writes all entries of a call atomically, and nothing for an empty call', async () => {
     const { collections, log } = bench();
     const map = collections.map<number>('m');
     expect(
@@ -86,7 +86,7 @@ describe('a map', () => {
     expect(log).toHaveLength(1);
   });
 
-  it('exchanges what means the same, however it was written', async () => {
+  it('compares by value in compareExchange, however the JSON was formatted', async () => {
     const { collections, machine } = bench();
     machine.apply(
       { op: 'hset', key: 'm', when: 'always', expiry: 'never', items: [['k', '{"b":2, "a":1}']] },
@@ -101,7 +101,7 @@ describe('a map', () => {
     expect(await map.has('k')).toBe(false);
   });
 
-  it('says what is wrong with a value, or with what is at its name', async () => {
+  it('reports an invalid value, and a key of the wrong type', async () => {
     const { collections, machine } = bench();
     const schema = {
       '~standard': {
@@ -130,7 +130,7 @@ describe('a map', () => {
 });
 
 describe('a cell', () => {
-  it('is one value, and a string for clients of the Redis protocol', async () => {
+  it('holds one value, and is a string for Redis clients', async () => {
     const { collections, machine } = bench();
     const cell = collections.cell<{ on: boolean }>('switch');
     await cell.mirror();
@@ -153,7 +153,7 @@ describe('a cell', () => {
 });
 
 describe('once', () => {
-  it('keeps the first value, and tells all who wait', async () => {
+  it('keeps the first value, and resolves all waiters', async () => {
     const { collections } = bench();
     const once = collections.once<string>('winner');
     const told = Promise.all([once.wait(), collections.once('winner').wait()]);
@@ -163,7 +163,7 @@ describe('once', () => {
     expect(await once.wait()).toBe('ada');
   });
 
-  it('has nobody wait longer than the call may take', async () => {
+  it('makes no caller wait beyond its timeout', async () => {
     const { collections } = bench();
     const stop = new AbortController();
     const waits = collections.once('winner').wait({ signal: stop.signal });

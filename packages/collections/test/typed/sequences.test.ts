@@ -29,7 +29,7 @@ describe('a vec', () => {
     fc.record({ do: fc.constant('extend'), values: fc.array(small, { maxLength: 5 }) }),
   );
 
-  it('is what an array is, and a list for clients of the Redis protocol', async () => {
+  it('behaves like an array, and is a list for Redis clients', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
         const { collections, machine } = bench();
@@ -71,7 +71,7 @@ describe('a vec', () => {
     );
   });
 
-  it('refuses an index that is not there', async () => {
+  it('refuses an index that is out of range', async () => {
     const vec = bench().collections.vec('v');
     await vec.push(1);
     await expect(vec.set(1, 2)).rejects.toMatchObject({ code: 'REJECTED' });
@@ -85,7 +85,7 @@ describe('a set', () => {
     values: fc.array(fc.constantFrom('a', 'b', 'ü', ''), { maxLength: 3 }),
   });
 
-  it('is what a Set is', async () => {
+  it('behaves like a Set', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 20 }), async (steps) => {
         const { collections } = bench();
@@ -109,7 +109,7 @@ describe('a set', () => {
     );
   });
 
-  it('has other values than texts by a codec', async () => {
+  it('holds non-string values through a codec', async () => {
     const { collections, machine } = bench();
     const set = collections.set('s', { codec: jsonCodec<readonly number[]>() });
     await set.add([[1, 2], [3]]);
@@ -119,7 +119,7 @@ describe('a set', () => {
     expect(machine.query({ op: 'shas', key: 's', members: ['[1,2]'] })).toMatchObject({ values: ['[1,2]'] });
   });
 
-  it('knows whether another has all of it', async () => {
+  it('checks whether it is a subset of another set', async () => {
     const { collections } = bench();
     await collections.set('few').add(['a']);
     await collections.set('many').add(['a', 'b']);
@@ -129,7 +129,7 @@ describe('a set', () => {
 });
 
 describe('a priority queue', () => {
-  it('has its entries in order, and takes them from both ends', async () => {
+  it('keeps its entries in order, and pops them from both ends', async () => {
     const { collections } = bench();
     const queue = collections.priorityQueue<string>('q');
     const entry = (key: string, priority: number) => ({ key, priority, value: `value of ${key}` });
@@ -149,7 +149,7 @@ describe('a priority queue', () => {
     expect((await queue.popMin()).value).toBeUndefined();
   });
 
-  it('exchanges values, and keeps the priority if no other is named', async () => {
+  it('exchanges values, and keeps the priority unless a new one is given', async () => {
     const queue = bench().collections.priorityQueue<string>('q');
     await expect(queue.compareExchange('a', undefined, 'x')).rejects.toMatchObject({ code: 'BAD_OPTION' });
     expect(await queue.compareExchange('a', undefined, 'x', { priority: 5 })).toMatchObject({
@@ -185,7 +185,7 @@ describe('a priority queue', () => {
   });
 });
 
-it('calls take effect in their order, though nobody waits for them', async () => {
+it('calls take effect in order, even if they are not awaited', async () => {
   const { collections, log } = bench();
   const validate = (value: unknown) => ({ value: value as number });
   const schema = { '~standard': { version: 1, vendor: 'test', validate } } as const;

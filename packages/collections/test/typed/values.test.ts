@@ -125,7 +125,7 @@ describe('increment', () => {
 });
 
 describe('options', () => {
-  it('count null as not given, and take numbers as environment variables have them', async () => {
+  it('treat null as absent, and accept numeric strings from environment variables', async () => {
     const { collections, pass, tick } = bench();
     const map = collections.map('m', { codec: null, schema: null } as never);
     await map.set('lasting', 1, { ttlMs: null, if: null, signal: null, timeoutMs: null } as never);

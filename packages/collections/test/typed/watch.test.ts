@@ -6,7 +6,7 @@ import { bench, take } from './support.ts';
 /** `resume.test.ts` checks the positions. */
 const position = expect.any(String);
 
-describe('who watches is told every change from then on, in order', () => {
+describe('a watcher receives every later change, in order', () => {
   it('of a map', async () => {
     const map = bench().collections.map('m');
     await map.set('before', 0);
@@ -58,7 +58,7 @@ describe('who watches is told every change from then on, in order', () => {
     ]);
   });
 
-  it('of a cell, and of nothing else at its name', async () => {
+  it('of a cell, and of no other type under its name', async () => {
     const { collections } = bench();
     const cell = collections.cell('c');
     const told = take(cell.watch(), 4);
@@ -77,7 +77,7 @@ describe('who watches is told every change from then on, in order', () => {
     ]);
   });
 
-  it('of a vec once for all that came together', async () => {
+  it('of a vec, as one event for changes that arrive together', async () => {
     const vec = bench().collections.vec('v');
     const changes = vec.watch();
     for (let i = 0; i < 9; i++) await vec.push(i);
@@ -85,8 +85,8 @@ describe('who watches is told every change from then on, in order', () => {
   });
 });
 
-describe('who watches is given all that is there', () => {
-  it('where something has taken the place of what was there', async () => {
+describe('a watcher receives the whole content', () => {
+  it('if the collection was replaced', async () => {
     const { collections, machine } = bench();
     const told = take(collections.vec('v').watch(), 1);
     await collections.vec('other').extend([1, 2]);
@@ -128,7 +128,7 @@ describe('who watches is given all that is there', () => {
     expect(value).toEqual({ type: 'lagged', position, at, state: new Map([['large', 'last']]) });
   });
 
-  it('if a checkpoint has taken the place of the state', async () => {
+  it('if a checkpoint has replaced the state', async () => {
     const { collections, machine } = bench();
     const other = bench();
     await other.collections.priorityQueue('q').set('a', 1, 'x');
@@ -140,8 +140,8 @@ describe('who watches is given all that is there', () => {
   });
 });
 
-describe('who watches from a place on', () => {
-  it('is told what came after it, or all that is there if that is not known any more', async () => {
+describe('a watcher that starts at a position', () => {
+  it('receives the later changes, or the whole content if they are no longer kept', async () => {
     const { collections, machine } = bench();
     const set = collections.set('s');
     for (const value of ['a', 'b', 'c']) await set.add(value);
@@ -154,7 +154,7 @@ describe('who watches from a place on', () => {
     expect(await take(set.watch({ from: 1 }), 1)).toEqual([{ type: 'lagged', position, at: 3, state }]);
   });
 
-  it('waits until this process has got there', async () => {
+  it('waits until this process has reached that position', async () => {
     const cell = bench().collections.cell('c');
     const told = take(cell.watch({ from: 2 }), 1);
     for (const value of [1, 2, 3]) await cell.set(value);
@@ -193,7 +193,7 @@ it.skipIf(backend.isClient)('a thousand watchers of one collection decode each c
   expect(await lagged).toBe(2);
 });
 
-it('watching ends with its signal, and with the group', async () => {
+it('a watch ends on abort, and when the group ends', async () => {
   const { collections, leave } = bench();
   const stop = new AbortController();
   const one = take(collections.map('m').watch({ signal: stop.signal }), 1);

@@ -20,7 +20,7 @@ async function errorOf(call: (smalti: Collections) => unknown): Promise<unknown>
   }
 }
 
-describe('an option that nobody knows', () => {
+describe('an unknown option', () => {
   const ttl = { ttl: 60 };
   const timeout = { timeout: 60 };
   it.each<Call>([
@@ -120,7 +120,7 @@ it.each<Call>([
   });
 });
 
-describe('a value that JSON has no text of', () => {
+describe('a value that JSON cannot represent', () => {
   it.each([
     ['undefined', undefined],
     ['a function', () => 1],
@@ -141,7 +141,7 @@ describe('a value that JSON has no text of', () => {
     }
   });
 
-  it('is left out within others, as JSON.stringify does', async () => {
+  it('is omitted when nested, as by JSON.stringify', async () => {
     const { collections } = bench();
     const map = collections.map('x');
     await map.set('a', { f: () => 1, list: [undefined], n: Number.NaN, b: 2 });
@@ -149,7 +149,7 @@ describe('a value that JSON has no text of', () => {
   });
 });
 
-it('has texts in a set, and no others that would be texts when they are read', async () => {
+it('a set without a codec refuses values that are not strings', async () => {
   const error = await errorOf((smalti) => smalti.set<Untyped>('x').add([1]));
   expect(error).toMatchObject({
     code: 'ENCODING',
@@ -157,7 +157,7 @@ it('has texts in a set, and no others that would be texts when they are read', a
   });
 });
 
-it('says how to read what others have written as text', async () => {
+it('explains how to read plain text that other clients have written', async () => {
   const { collections, machine } = bench();
   const written = {
     op: 'set',

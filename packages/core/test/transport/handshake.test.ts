@@ -62,7 +62,7 @@ describe('a handshake', () => {
     ['BAD_PROOF', { keys: [1, 2] }, { keys: [3] }],
     ['VERSION_MISMATCH', { protocol: { min: 1, max: 2 } }, { protocol: { min: 3, max: 5 } }],
     ['ALREADY_BONDED', { incarnation: '7' }, { incarnation: '7', boot: '2' }],
-  ])('refuses with %s, and says what to do', (code, a, b) => {
+  ])('refuses with %s, and explains what to do', (code, a, b) => {
     const name = code === 'ALREADY_BONDED' ? 'n1' : 'n2';
     const refused = refusal(() => shake(opener(party('n1', a)), acceptor(party(name, b))));
     expect(refused.code).toBe(code);
@@ -106,7 +106,7 @@ describe('a handshake', () => {
     expect(refusal(() => secretive.receive(opener(party('n1')).start())).told).not.toMatch(/secret-net/);
   });
 
-  test('notices quietly that a process dialled itself', () => {
+  test('silently detects that a process dialled itself', () => {
     const me = party('n1');
     expect(refusal(() => shake(opener(me), acceptor(me)))).toMatchObject({
       code: 'ALREADY_BONDED',

@@ -71,7 +71,7 @@ function readable(input: Uint8Array): boolean {
   }
 }
 
-describe('messages of the handshake', () => {
+describe('handshake messages', () => {
   test('round-trip', () => {
     fc.assert(
       fc.property(message, (each) => {

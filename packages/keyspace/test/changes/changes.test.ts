@@ -23,7 +23,7 @@ function reported(changes: Changes, key: string, place: number): unknown {
 }
 
 describe('changes', () => {
-  it('are told of each key in their order, from the place on at which one looked', () => {
+  it('are delivered per key in order, from the position of the last read', () => {
     const machine = new KvMachine();
     machine.apply(hset('h', ['a', '1']), { time: 0, at: { index: 4 } });
     const { changes } = machine;
@@ -47,7 +47,7 @@ describe('changes', () => {
     expect(changes.next('h', changes.place, true)).toBe(null);
   });
 
-  it('are lost to who is too far behind, and to nobody else', () => {
+  it('are lost only to a reader that is too far behind', () => {
     let index = 0;
     const changes = new Changes(
       () => index,
@@ -69,7 +69,7 @@ describe('changes', () => {
     quiet();
   });
 
-  it('are all lost when the state is replaced, whatever the entry before that was', () => {
+  it('are all lost when the state is replaced, whatever the previous index was', () => {
     const [machine, other] = [new KvMachine(), new KvMachine()];
     const { changes } = machine;
     const { place } = changes;
@@ -84,8 +84,8 @@ describe('changes', () => {
   });
 });
 
-describe('who follows a key', () => {
-  it('is woken once, however much happens at once, and no more after leaving', async () => {
+describe('a subscriber of a key', () => {
+  it('is woken once per batch of changes, and not after unsubscribing', async () => {
     const machine = new KvMachine();
     const woken: string[] = [];
     const leave = machine.changes.follow('h', () => woken.push('h'));
@@ -100,7 +100,7 @@ describe('who follows a key', () => {
     expect(woken).toEqual(['h']);
   });
 
-  it('and waits for something there is woken in turn: by a change, by who left, by another state', async () => {
+  it('that blocks on it is woken in turn: by a change, by a waiter that leaves, or by a new state', async () => {
     const machine = new KvMachine();
     const woken: string[] = [];
     const wait = (name: string, type: 'hash' | 'list') => {

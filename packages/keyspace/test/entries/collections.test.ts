@@ -115,7 +115,7 @@ function sorted(entries: Iterable<readonly [string, KvItem]>): [string, KvItem][
 }
 
 describe('collections', () => {
-  it('hold what was put into them, and so do their captures and copies', () => {
+  it('keep their contents, as do their captures and copies', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 25, size: 'max' }), (steps) => {
         let pair = new DatabasePair();

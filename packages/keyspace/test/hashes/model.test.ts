@@ -68,7 +68,7 @@ function follow(hash: Hash, command: KvCommand, time: number): number | string |
   }
 }
 
-it('a hash is what a plain map is, whatever comes, and also after it was installed elsewhere', () => {
+it('a hash matches a plain map for any commands, also after an install on another machine', () => {
   const moves = fc.tuple(command, fc.nat(3), fc.boolean());
   fc.assert(
     fc.property(fc.array(moves, { maxLength: 40 }), (all) => {

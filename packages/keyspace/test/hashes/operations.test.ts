@@ -20,7 +20,7 @@ function fields(machine: KvMachine, ...names: readonly string[]): unknown {
   return result.kind === 'values' ? result.values : result;
 }
 
-describe('fields of a hash', () => {
+describe('hash fields', () => {
   it('are set, counted if they are new, and read', () => {
     const machine = new KvMachine();
     expect(fields(machine, 'a')).toEqual([null]);
@@ -57,7 +57,7 @@ describe('fields of a hash', () => {
     ]);
   });
 
-  it('expire one by one, and the last takes the hash along', () => {
+  it('expire individually, and the hash is removed with the last one', () => {
     const machine = new KvMachine();
     machine.apply(hset([['a', '1']], { expiry: 10 }), { time: 0 });
     machine.apply(hset([['b', '2']], { expiry: 20 }), { time: 0 });
@@ -70,7 +70,7 @@ describe('fields of a hash', () => {
     expect([machine.size, machine.memory, machine.nextDeadline()]).toEqual([0, 0, null]);
   });
 
-  it('are not there before version 3, nor are their bytes sent', () => {
+  it('do not exist before version 3, and their commands are not sent', () => {
     const machine = new KvMachine();
     const command = hset([['a', '1']]);
     const context = { time: 0, version: 2 };

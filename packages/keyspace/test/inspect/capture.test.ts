@@ -22,7 +22,7 @@ describe('the digest of a state', () => {
     expect(await machine.capture().digest()).toBe(expected);
   });
 
-  it('goes on with the items of collections, each with the length of its key and of its value', async () => {
+  it('also covers the items of collections, each with its key and value lengths', async () => {
     const items = [['f', 'vw']] as const;
     const hset = { op: 'hset', key: 'h', when: 'always', expiry: 'never', items } as const;
     const head = '04000000' + '0a000000' + '02680000' + '01' + '0100000000000000' + '00';
@@ -33,7 +33,7 @@ describe('the digest of a state', () => {
     expect(await machineAfter(hset).capture().digest()).toBe(expected);
   });
 
-  it('stays what it was when the state changes', async () => {
+  it('is unaffected by later changes of the state', async () => {
     const machine = new KvMachine();
     for (let i = 0; i < 1_000; i++) machine.apply(set(`k${i}`, `${i}`), AT_0);
     const before = await machine.capture().digest();
@@ -44,7 +44,7 @@ describe('the digest of a state', () => {
     expect(await machine.capture().digest()).not.toBe(before);
   });
 
-  it('is one for one state, whatever its history', async () => {
+  it('is the same for equal states, whatever their history', async () => {
     const forward = new KvMachine();
     const backward = new KvMachine();
     for (let i = 0; i < 500; i++) forward.apply(set(`k${i}`, `${i}`), AT_0);
@@ -57,7 +57,7 @@ describe('the digest of a state', () => {
     expect(await forward.capture().digest()).toBe(await backward.capture().digest());
   });
 
-  it('tells values that expire from those that do not, and one expiry from another', async () => {
+  it('distinguishes values with and without an expiry, and different expiries', async () => {
     const digests = new Set<string>();
     for (const expiry of ['never', 1, 2, 2n ** 62n, 2n ** 62n + 1n] as const) {
       digests.add(
@@ -69,7 +69,7 @@ describe('the digest of a state', () => {
     expect(digests.size).toBe(5);
   });
 
-  it('is not fooled by borders that move', async () => {
+  it('changes if bytes move between a key and its value', async () => {
     const digests = new Set<string>();
     for (const [key, value] of [
       ['ab', 'c'],
@@ -82,7 +82,7 @@ describe('the digest of a state', () => {
     expect(digests.size).toBe(4);
   });
 
-  it('takes long values as they are, and lets the event loop go on', async () => {
+  it('hashes long values without blocking the event loop', async () => {
     const machine = new KvMachine();
     for (let i = 0; i < 200; i++) machine.apply(set(`k${i}`, 'v'.repeat(100_000 + i)), AT_0);
     let turns = 0;
@@ -93,7 +93,7 @@ describe('the digest of a state', () => {
     expect(digest).toMatch(/^[0-9a-f]{64}$/);
   });
 
-  it('is given up when it is told to', async () => {
+  it('can be aborted', async () => {
     const capture = machineAfter(set('a', '1')).capture();
     await expect(capture.digest(AbortSignal.abort(new Error('enough')))).rejects.toThrow('enough');
   });

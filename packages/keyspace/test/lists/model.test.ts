@@ -121,7 +121,7 @@ function elements(machine: KvMachine, key: string): unknown {
 }
 
 describe('a list', () => {
-  it('is what an array is, whatever comes', () => {
+  it('matches an array for any commands', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const machine = new KvMachine();
@@ -154,7 +154,7 @@ describe('a list', () => {
     ]);
   });
 
-  it('takes elements at one place without end, in the same order on every replica', () => {
+  it('accepts unlimited inserts at one position, in the same order on every replica', () => {
     const [machine, array] = [new KvMachine(), [...'xyz']];
     machine.apply({ op: 'push', key: 'l', side: 'right', when: 'always', values: array }, { time: 0 });
     for (let at = 0; at < 5_000; at++) {
@@ -168,7 +168,7 @@ describe('a list', () => {
     expect(elements(machine, 'l')).toEqual(array);
   });
 
-  it('gives back what it was shortened by, or nothing is removed', () => {
+  it('removes nothing if the popped elements do not fit into the result', () => {
     const machine = new KvMachine();
     const value = 'x'.repeat(1024 * 1024);
     for (let at = 0; at < 65; at++) {

@@ -15,8 +15,8 @@ function elements(list: OpenCollection): unknown {
   return [...list.walk()].map(([, value]) => value);
 }
 
-describe('places of elements', () => {
-  it('are spread anew where there are none behind the last, or before the first', () => {
+describe('element positions', () => {
+  it('are renumbered if there is no space after the last or before the first', () => {
     const list = listOf(ENDS.first, ENDS.last);
     push(list, ['a', 'b'], 1);
     expect(elements(list)).toEqual(['at 0', 'at 1', 'a', 'b']);
@@ -32,7 +32,7 @@ describe('places of elements', () => {
     expect(elements(list)).toEqual(['at 0', ...inserted, 'at 1']);
   });
 
-  it('move little, however many elements come at one place', () => {
+  it('change little, however many elements are inserted at one point', () => {
     const list = listOf();
     let writes = 0;
     const counted = new Proxy(list, {

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { crc32 } from '../../src/machine/crc32.ts';
 
-it('gives of a latin1 string what zlib gives of it as UTF-8', () => {
+it('returns for a latin1 string what zlib returns for its UTF-8 bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const text = Buffer.from(bytes).toString('latin1');

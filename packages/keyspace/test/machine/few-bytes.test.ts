@@ -3,7 +3,7 @@ import { KvMachine, type KvStep } from '../../src/index.ts';
 import { TOO_MUCH } from '../../src/machine/result.ts';
 import { Turn } from '../../src/machine/turn.ts';
 
-it('many steps that ask for much are answered with little, and soon', () => {
+it('many steps that request much data get a small result, quickly', () => {
   const machine = new KvMachine();
   const items = Array.from({ length: 1_000 }, (_, i) => [`${i}`, 'v'.repeat(1_000)] as const);
   machine.apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items }, { time: 0 });
@@ -19,7 +19,7 @@ it('many steps that ask for much are answered with little, and soon', () => {
   expect(machine.query({ op: 'hget', key: 'h', fields: ['1'] })).toHaveProperty('values');
 });
 
-it('what is looked through without an answer is bounded from the second time on', () => {
+it('scans that return no data are bounded from the second one on', () => {
   const turn = new Turn();
   for (let round = 1; round < 3; round++) {
     turn.begin(round);

@@ -103,7 +103,7 @@ function set(key: string, value: string, more: Partial<Extract<KvCommand, { op: 
 const AT_0 = { time: 0 };
 
 describe('KvMachine', () => {
-  it('gives the results of a simple model, and the same state', () => {
+  it('matches a simple model in results and state', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const machine = new KvMachine();
@@ -124,7 +124,7 @@ describe('KvMachine', () => {
     );
   });
 
-  it('H18: asks no clock for anything that it decides, so replicas agree whatever their clocks say', async () => {
+  it('H18: reads no clock, so replicas agree even if their clocks differ', async () => {
     const clocks = [vi.spyOn(Date, 'now'), vi.spyOn(performance, 'now')];
     for (const clock of clocks) {
       clock.mockImplementation(() => {
@@ -151,7 +151,7 @@ describe('KvMachine', () => {
     }
   });
 
-  it('asks for a tick when the first key expires, and for none if no key does', () => {
+  it('requests a tick for the first expiry, and none if no key expires', () => {
     const machine = new KvMachine();
     machine.apply(set('a', '1'), AT_0);
     expect(machine.nextDeadline()).toBeNull();
@@ -167,7 +167,7 @@ describe('KvMachine', () => {
     expect(machine.nextDeadline()).toBeNull();
   });
 
-  it('hides at once what expires, however much it is, and removes it little by little', () => {
+  it('hides any number of expired keys immediately, and removes them incrementally', () => {
     const machine = new KvMachine();
     for (let i = 0; i < 10_000; i++) machine.apply(set(`k${i}`, 'v', { expiry: 100 }), AT_0);
     machine.apply(set('kept', 'v'), AT_0);
@@ -192,7 +192,7 @@ describe('KvMachine', () => {
     expect(digestOf(machine)).not.toBe(full);
   });
 
-  it('takes a key that has expired and was not removed for one that is not there', () => {
+  it('treats an expired key as missing before it is removed', () => {
     for (const write of [set('k', 'w', { when: 'nx' }), set('k', 'w', { expiry: 'keep' })]) {
       const machine = new KvMachine();
       machine.apply(set('k', 'v', { expiry: 100 }), AT_0);
@@ -228,7 +228,7 @@ describe('KvMachine', () => {
     expect(page.kind === 'page' && page.keys.map((key) => key.charAt(0))).toEqual(['0', '1']);
   });
 
-  it('lets no value grow without an end', () => {
+  it('limits the size of a value', () => {
     const machine = new KvMachine();
     const part = 'v'.repeat(16 * 1024 * 1024);
     for (let i = 1; i <= 4; i++) {
@@ -244,7 +244,7 @@ describe('KvMachine', () => {
     expect(machine.query({ op: 'strlen', key: 'k' })).toEqual({ kind: 'integer', value: 4 * part.length });
   });
 
-  it('counts a key that is named twice twice in EXISTS, and once in DEL', () => {
+  it('counts a repeated key twice in EXISTS, and once in DEL', () => {
     const machine = new KvMachine();
     machine.apply(set('a', '1'), AT_0);
     expect(machine.query({ op: 'exists', keys: ['a', 'a', 'b'] })).toEqual({ kind: 'integer', value: 2 });
@@ -256,7 +256,7 @@ describe('KvMachine', () => {
     ['9223372036854775807', 1],
     ['-9223372036854775808', -1],
     ['1', 9223372036854775807n],
-  ])('H31: refuses an overflow and keeps %s as it was', (before, by) => {
+  ])('H31: refuses an overflow and leaves %s unchanged', (before, by) => {
     const machine = new KvMachine();
     machine.apply(set('n', before), AT_0);
     expect(machine.apply({ op: 'incrby', key: 'n', delta: by }, AT_0)).toEqual({
@@ -266,7 +266,7 @@ describe('KvMachine', () => {
     expect(machine.query({ op: 'get', key: 'n' })).toEqual({ kind: 'value', value: before });
   });
 
-  it('counts exactly where numbers become bigints and back', () => {
+  it('counts exactly across the boundary between numbers and bigints', () => {
     const machine = new KvMachine();
     machine.apply(set('n', String(Number.MAX_SAFE_INTEGER)), AT_0);
     expect(machine.apply({ op: 'incrby', key: 'n', delta: 2 }, AT_0)).toEqual({
@@ -281,7 +281,7 @@ describe('KvMachine', () => {
 });
 
 describe('the codecs of the machine', () => {
-  it('give back commands, queries and results', () => {
+  it('round-trip commands, queries and results', () => {
     fc.assert(
       fc.property(command, query, (c, q) => {
         expect(kvCommands.decode(kvCommands.encode(c))).toEqual(c);
@@ -300,7 +300,7 @@ describe('the codecs of the machine', () => {
     );
   });
 
-  it('H31: take only bytes that they made, and refuse all others with a DecodeError', () => {
+  it('H31: accept only bytes that they produce, and refuse all others with a DecodeError', () => {
     const machine = new KvMachine();
     fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 40 }), mutated), (bytes) => {
@@ -320,7 +320,7 @@ describe('the codecs of the machine', () => {
     );
   });
 
-  it('refuse a number of keys that the bytes do not hold, without making room for them', () => {
+  it('refuse a key count that exceeds the input, without allocating for it', () => {
     const bytes = Uint8Array.of(2, 0xff, 0xff, 0xff, 0xff, 0x0f);
     expect(() => kvCommands.decode(bytes)).toThrow(DecodeError);
   });
@@ -333,7 +333,7 @@ const mutated = fc.tuple(command, fc.nat(), fc.integer({ min: 0, max: 255 })).ma
 });
 
 describe('KvCapture', () => {
-  it('holds the state still', () => {
+  it('is unaffected by later writes', () => {
     const machine = new KvMachine();
     for (let i = 0; i < 1_000; i++) machine.apply(set(`k${i}`, `${i}`), AT_0);
     const before = [...machine.capture().entries()];

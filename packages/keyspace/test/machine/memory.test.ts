@@ -28,7 +28,7 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.constant({ op: 'flushall' as const }),
 );
 
-it('what the state takes is what its items take, however it came about', () => {
+it('the memory of the state is the sum over its items, whatever its history', () => {
   fc.assert(
     fc.property(fc.array(command, { maxLength: 30 }), (commands) => {
       const machine = new KvMachine();
@@ -47,7 +47,7 @@ it('what the state takes is what its items take, however it came about', () => {
   );
 });
 
-it('counts keys and values, with what is around them', () => {
+it('counts keys and values with their overhead', () => {
   const machine = new KvMachine();
   const set = { op: 'set', key: 'key', value: 'v'.repeat(100), when: 'always', get: false } as const;
   machine.apply({ ...set, expiry: 'never' }, { time: 1 });
@@ -56,7 +56,7 @@ it('counts keys and values, with what is around them', () => {
   expect(machine.memory).toBe(103 + 12 + 24 + 3 + 104);
 });
 
-it('what can make the state larger needs memory, be it in a transaction', () => {
+it('a command that can grow the state needs memory, also in a transaction', () => {
   const del: KvStep = { op: 'del', keys: ['a'] };
   const add: KvStep = { op: 'incrby', key: 'a', delta: 1 };
   expect([needsMemory(del), needsMemory(add)]).toEqual([false, true]);

@@ -28,7 +28,7 @@ function scanAll(machine: KvMachine, count: number, between: () => void = () => 
 }
 
 describe('a scan', () => {
-  it('gives each key that is there all the time once, whatever comes and goes meanwhile', () => {
+  it('returns each key that exists throughout exactly once, despite concurrent changes', () => {
     const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c', '\xff'), maxLength: 4 });
     const change = fc.record({ key, op: fc.constantFrom('set', 'del', 'expire', 'install') });
     fc.assert(
@@ -58,14 +58,14 @@ describe('a scan', () => {
     );
   });
 
-  it('gives keys of one hash together, and neither of them twice', () => {
+  it('returns keys with the same hash together, and neither twice', () => {
     const machine = machineOf([...TWINS, 'other']);
     expect(scanAll(machine, 1).sort()).toEqual([...TWINS, 'other'].sort());
     machine.apply({ op: 'del', keys: [TWINS[0]] }, { time: 0 });
     expect(scanAll(machine, 1).sort()).toEqual([TWINS[1], 'other'].sort());
   });
 
-  it('gives nothing that has expired, and begins anew after a long pause', () => {
+  it('returns no expired keys, and restarts after a long pause', () => {
     const machine = machineOf(['a', 'b']);
     put(machine, 'gone', 5);
     expect(scanAll(machine, 10)).toHaveLength(3);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { KvMachine } from '../../src/index.ts';
 
 describe('a snapshot of the key-value machine', () => {
-  it('refuses items that it does not know, and versions that it does not know', () => {
+  it('refuses unknown items and unknown versions', () => {
     const machine = new KvMachine();
     const snapshot = machine.emptySnapshot(1);
     const lasting = Uint8Array.of(0, 65);
@@ -25,7 +25,7 @@ describe('a snapshot of the key-value machine', () => {
     expect(() => machine.emptySnapshot(5)).toThrow(RangeError);
   });
 
-  it('refuses collections that are none, and those of newer versions', () => {
+  it('refuses invalid collections, and those of newer versions', () => {
     const hash = (...more: readonly number[]): Item => [
       [2, 104, 0, 0, ...more],
       [1, 5, 0, 0, 0, 0, 0, 0, 0, 0],
@@ -97,7 +97,7 @@ describe('a snapshot of the key-value machine', () => {
     expect(() => take(2, hash(), field(102))).toThrow(DecodeError);
   });
 
-  it('takes in any number of items, in any pieces, and changes like the state that it is of', () => {
+  it('installs any number of items in any batches, and then behaves like the original state', () => {
     const set = { op: 'set', when: 'always', expiry: 'never', get: false } as const;
     for (const count of [0, 1, 33, 2048, 2049, 5000]) {
       const machine = new KvMachine();
@@ -122,7 +122,7 @@ describe('a snapshot of the key-value machine', () => {
     }
   });
 
-  it('hides after an install what had expired before', () => {
+  it('hides already expired keys after an install', () => {
     const machine = new KvMachine();
     const set = { op: 'set', key: 'k', value: 'v', when: 'always', get: false } as const;
     machine.apply({ ...set, expiry: 10 }, { time: 1000 });

@@ -34,7 +34,7 @@ function changesOf({ changes }: KvMachine, key: string): unknown[] {
 const UNMET = { kind: 'value', value: null };
 
 describe('a transaction', () => {
-  it('is carried out as its steps by themselves would be, at one time, if what was looked at is the same', () => {
+  it('has the effect of its separate steps at one instant, if its conditions hold', () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const expiry = fc.oneof(fc.constant('never' as const), fc.integer({ min: 1, max: 30 }));
     const step: fc.Arbitrary<KvStep> = fc.oneof(
@@ -75,7 +75,7 @@ describe('a transaction', () => {
     expect(Math.min(seen.met, seen.unmet)).toBeGreaterThan(100);
   });
 
-  it('is refused by a key that was changed, made, removed, or has expired', () => {
+  it('is refused if a key was changed, created or removed, or has expired', () => {
     const machine = new KvMachine();
     machine.apply(set('lasts', 'v'), { time: 0 });
     machine.apply(set('short', 'v', 10), { time: 0 });
@@ -96,7 +96,7 @@ describe('a transaction', () => {
     expect(tried(14)).toEqual([done(6), UNMET, done(7)]);
   });
 
-  it('goes on after a step that ends with an error', () => {
+  it('continues after a step that returns an error', () => {
     const machine = new KvMachine();
     const steps = [set('a', 'x'), { op: 'incrby', key: 'a', delta: 1 }, set('b', 'y')] as const;
     expect(machine.apply(transaction([], ...steps), { time: 0 })).toEqual({
@@ -110,7 +110,7 @@ describe('a transaction', () => {
     expect(machine.query({ op: 'mget', keys: ['a', 'b'] })).toEqual({ kind: 'values', values: ['x', 'y'] });
   });
 
-  it('that is to be whole is carried out as any other, or leaves all as it was', () => {
+  it('that is atomic either runs like any other or changes nothing', () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const items = fc.array(fc.tuple(key, fc.constantFrom('1', 'x')), { maxLength: 2 });
     const step: fc.Arbitrary<KvStep & KvCommand> = fc.oneof(
@@ -160,7 +160,7 @@ describe('a transaction', () => {
     expect(Math.min(seen.applied, seen.undone)).toBeGreaterThan(30);
   });
 
-  it('answers with no more than its bound, and removes nothing that it does not show', () => {
+  it('limits the size of its result, and removes nothing that it does not return', () => {
     const machine = new KvMachine();
     const long = 'v'.repeat(30 * 1024 * 1024);
     machine.apply(set('long', long), { time: 0 });
@@ -193,7 +193,7 @@ describe('a transaction', () => {
     ]);
   });
 
-  it('H31: holds no other transaction, and no scan, however its bytes are made', () => {
+  it('H31: cannot contain another transaction or a scan, even with crafted bytes', () => {
     let bytes: Uint8Array = Uint8Array.of(8);
     for (let depth = 0; depth < 20_000; depth++) {
       const inner = Math.min(bytes.length, 120);
@@ -214,7 +214,7 @@ describe('the versions of the machine', () => {
   const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
   const bytesOf = (text: string): Uint8Array => Buffer.from(text, 'hex');
 
-  it.each([1, 2])('with %i in force, what was stored by the first one means the same', (version) => {
+  it.each([1, 2])('with %i in force, data stored by version 1 has the same meaning', (version) => {
     const machine = new KvMachine();
     for (const [time, command, result] of VERSION_1.steps) {
       const decoded = kvCommands.decode(bytesOf(command));
@@ -232,7 +232,7 @@ describe('the versions of the machine', () => {
     expect(digestOf(restored)).toBe(VERSION_1.digest);
   });
 
-  it('refuse what is newer than the one in force, and change nothing', () => {
+  it('refuse commands that are newer than the version in force, and change nothing', () => {
     const machine = new KvMachine();
     machine.apply(set('a', '1'), { time: 0 });
     const newer: KvCommand[] = [

@@ -11,8 +11,8 @@ function withHash(): KvMachine {
   return machine;
 }
 
-describe('what strings have, at a key with a collection', () => {
-  it('is refused where it would read or change the value', () => {
+describe('a string command on a key that holds a collection', () => {
+  it('is refused if it would read or change the value', () => {
     const machine = withHash();
     const commands: readonly KvCommand[] = [
       { ...set, get: true },
@@ -32,7 +32,7 @@ describe('what strings have, at a key with a collection', () => {
     expect(machine.query({ op: 'hget', key: 's', fields: ['f'] })).toEqual(WRONG);
   });
 
-  it('counts, scans, expires, deletes and replaces it as any other', () => {
+  it('counts, scans, expires, deletes and replaces it like any other key', () => {
     const machine = withHash();
     machine.apply({ ...set, key: 'a' }, { time: 0 });
     machine.apply({ ...set, key: 'z' }, { time: 0 });

@@ -4,7 +4,7 @@ import { Generation } from '../../src/tree/index.ts';
 
 const key = (i: number): string => `key ${String(i).padStart(3, '0')}`;
 
-it('has no more room than it needs once much has gone, or become shorter', () => {
+it('shrinks its buffer after many strings were removed or shortened', () => {
   const [one, other] = [new Block(new Generation()), new Block(new Generation())];
   for (const block of [one, other]) for (let i = 0; i < 64; i++) block.insert(i, key(i), 'v'.repeat(100));
   expect(one.room).toBeLessThan(1.3 * one.bytes);
@@ -26,7 +26,7 @@ const itemsOf = (block: Block) => Array.from({ length: block.size }, (_, i) => b
 it.each([
   ['what it is allowed', 0, 13],
   ['as much as a copy', 1_000_000, 64],
-])('copies its bytes only when the strings that have come take %s', (_, allowance, count) => {
+])('copies its bytes only when the added strings take %s', (_, allowance, count) => {
   const [block, before] = full();
   const copy = block.copy(new Generation(), 7, allowance);
   const came = Array.from({ length: count }, (_, at) => ({ value: 'later', at }));
@@ -39,7 +39,7 @@ it.each([
   expect(itemsOf(block)).toEqual(before);
 });
 
-it('copies its bytes at once for a long string', () => {
+it('copies its bytes immediately for a long string', () => {
   const [block, before] = full();
   const copy = block.copy(new Generation(), 7, 1_000_000);
   copy.replace(3, 'w'.repeat(1_000));

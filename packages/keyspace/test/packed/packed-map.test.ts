@@ -90,7 +90,7 @@ function itemOf(random: SimRandom): KvItem {
   return { value, at: random.below(2) === 0 ? random.below(1_000) : 2n ** 62n };
 }
 
-it.each([100, 1_000])('holds what a plain map holds, and so do its copies, of up to %i keys', (most) => {
+it.each([100, 1_000])('matches a plain map, as do its copies, with up to %i keys', (most) => {
   const random = new SimRandom(`packed ${most}`);
   const pairs = [new Pair()];
   for (let step = 0; step < 1_500; step++) {
@@ -105,7 +105,7 @@ it.each([100, 1_000])('holds what a plain map holds, and so do its copies, of up
   }
 });
 
-it('gives the same items, whether strings came before it was copied or afterwards', () => {
+it('yields the same items whether strings were added before or after a copy', () => {
   const random = new SimRandom('copies');
   const pairs = [new Pair()];
   for (let i = 0; i < 250; i++) pairs[0]?.set(keyOf(random, 1_000), itemOf(random));
@@ -130,7 +130,7 @@ it('gives the same items, whether strings came before it was copied or afterward
   for (const pair of pairs) pair.check('');
 });
 
-it('holds what a plain map holds, whichever of its copies are released', () => {
+it('matches a plain map, whichever of its copies are released', () => {
   const random = new SimRandom('released');
   const pairs = [new Pair()];
   for (let i = 0; i < 200; i++) pairs[0]?.set(keyOf(random, 400), itemOf(random));
@@ -165,7 +165,7 @@ it('holds what a plain map holds, whichever of its copies are released', () => {
   for (const [items, then] of read) expect(shown(items)).toBe(then);
 });
 
-it('gives the items of a copy as they were, when a block gets bytes of its own in the middle of being read', () => {
+it('yields the original items of a copy if a block is copied in the middle of a read', () => {
   const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
   const pair = new Pair();
   for (const key of keys) pair.set(key, 'first');
@@ -182,7 +182,7 @@ it('gives the items of a copy as they were, when a block gets bytes of its own i
   expect(shown(items)).toBe(expected);
 });
 
-it('takes any number of short strings beside a very long key while a copy is held', () => {
+it('accepts any number of short strings beside a very long key while a copy is held', () => {
   const [map, key] = [new PackedMap(), 'k'.repeat(2 ** 22)];
   for (const each of ['a', key]) map.set(each, 'first');
   const copy = map.clone();
@@ -204,7 +204,7 @@ it('copies no block for a copy that is released', () => {
   copies.mockRestore();
 });
 
-it('answers nothing once it is released, and neither does what walks it', () => {
+it('cannot be read once it is released, even by an open iterator', () => {
   const map = new PackedMap();
   for (const key of ['a', 'b']) map.set(key, 'v');
   const walk = map.keys();
@@ -214,7 +214,7 @@ it('answers nothing once it is released, and neither does what walks it', () => 
   for (const use of [...uses, () => walk.next()]) expect(use).toThrow('not used after they were released');
 });
 
-it('gives each key once and in order, whatever is written meanwhile', () => {
+it('yields each key once and in order, despite concurrent writes', () => {
   const random = new SimRandom('walk');
   const map = new PackedMap();
   for (let i = 0; i < 1_000; i++) map.set(keyOf(random, 2_000), 'v');
@@ -233,7 +233,7 @@ it('gives each key once and in order, whatever is written meanwhile', () => {
   expect(given).toEqual(expect.arrayContaining(stays));
 });
 
-it('takes no item whose key is not after all others', () => {
+it('refuses to append an item whose key is not after all others', () => {
   const map = new PackedMap();
   const item = (key: string) => ({ key: Buffer.from(`\x01${key}`, 'latin1'), value: Buffer.from('\0v') });
   expect(['b', 'b', 'a', 'b\0', '', 'c', 'bb'].map((key) => map.append(item(key)))).toEqual([
@@ -242,7 +242,7 @@ it('takes no item whose key is not after all others', () => {
   expect([...map.keys()]).toEqual(['b', 'b\0', 'c']);
 });
 
-it('has nothing at a key that is no latin1, however much it is like another', () => {
+it('finds nothing for a key that is not latin1, however much it resembles another', () => {
   const map = new PackedMap();
   for (const key of ['ka', 'kb', 'kc', 'k1aaaaaa']) map.set(key, 'v');
   // If truncated to bytes, each of these would equal an existing key.

@@ -62,7 +62,7 @@ function valuesOf(result: KvResult): readonly string[] {
 }
 
 describe('sets', () => {
-  it('are what plain sets are, whatever comes', () => {
+  it('match plain sets for any commands', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 40 }), how, keys, (commands, how, keys) => {
         const machine = new KvMachine();
@@ -88,7 +88,7 @@ describe('sets', () => {
     );
   });
 
-  it('are made anew by what is kept of others: also their expiry is forgotten, and what was there before', () => {
+  it('that are stored from other sets replace the destination and its expiry', () => {
     const machine = new KvMachine();
     const text = { op: 'set', value: 'x', when: 'always', expiry: 5, get: false } as const;
     machine.apply({ op: 'sadd', key: 'a', members: ['1'] }, { time: 0 });
@@ -103,8 +103,8 @@ describe('sets', () => {
   });
 });
 
-describe('chance', () => {
-  it('is the same for the same seed, and fair', () => {
+describe('random sampling', () => {
+  it('is the same for the same seed, and uniform', () => {
     const counts = new Map<number, number>();
     for (let seed = 0; seed < 6_000; seed++) {
       const drawn = new Draw(seed).several(2, 4);
@@ -116,7 +116,7 @@ describe('chance', () => {
     for (const count of counts.values()) expect(Math.abs(count - 1_000)).toBeLessThan(120);
   });
 
-  it('gives all there are, or any again and again', () => {
+  it('returns all members, or samples with replacement', () => {
     const machine = new KvMachine();
     const members = Array.from({ length: 50 }, (_, at) => String(at + 10));
     machine.apply({ op: 'sadd', key: 'a', members }, { time: 0 });

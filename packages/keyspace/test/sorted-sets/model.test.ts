@@ -161,7 +161,7 @@ function unsigned(value: unknown): unknown {
 }
 
 describe('a sorted set', () => {
-  it('is what a sorted array is, whatever comes', () => {
+  it('matches a sorted array for any commands', () => {
     fc.assert(
       fc.property(
         fc.array(command, { maxLength: 40 }),
@@ -196,7 +196,7 @@ describe('a sorted set', () => {
     );
   });
 
-  it('has ranges of members, where scores are equal', () => {
+  it('supports lexicographic ranges if scores are equal', () => {
     fc.assert(
       fc.property(fc.uniqueArray(member), lex, fc.constantFrom('up', 'down'), (members, range, direction) => {
         const machine = new KvMachine();
@@ -217,7 +217,7 @@ describe('a sorted set', () => {
     );
   });
 
-  it('is built anew where much of it goes', () => {
+  it('is rebuilt if most of it is removed', () => {
     const machine = new KvMachine();
     const members = Array.from({ length: 5_000 }, (_, at) => String(at).padStart(4, '0'));
     const items = members.map((member, at) => [5_000 - at, member, 'kept'] as const);

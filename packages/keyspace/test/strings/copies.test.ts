@@ -15,7 +15,7 @@ const range = { by: 'rank', from: 0, to: -1 } as const;
 const copy = { op: 'copy', key: 'a', to: 'b', when: 'always' } as const;
 
 describe('a copy of a key', () => {
-  it.each([3, 300])('and what it was made of change apart: %i members', (count) => {
+  it.each([3, 300])('and its source change independently: %i members', (count) => {
     const some = members.slice(0, count);
     const machine = machineWith(
       { op: 'zadd', key: 'a', when, options, items: some.map((member, i) => [i, member, null]) },
@@ -35,7 +35,7 @@ describe('a copy of a key', () => {
     expect(loaded.memory).toBe(machine.memory);
   });
 
-  it('has its expiry, and takes the place of what is there only if it may', () => {
+  it('keeps the expiry, and replaces an existing key only if allowed', () => {
     const set = { op: 'set', when: 'always', get: false } as const;
     const machine = machineWith(
       { ...set, key: 'a', value: '1', expiry: 50 },

@@ -29,12 +29,12 @@ describe('decimal numbers', () => {
     ['-9e308', '-1e308', null],
     ['inf', '1', null],
     ['1', '-Infinity', null],
-  ])('%s and %s are %s', (a, b, expected) => {
+  ])('%s plus %s is %s', (a, b, expected) => {
     expect([sum(a, b), sum(b, a)]).toEqual([expected, expected]);
   });
 
   it.each(['', '.', '-', 'e5', '1e', '1e309', '1e-309', ' 1', '1 ', '0x10', 'nan', '1,5', '1'.repeat(401)])(
-    '%j is none',
+    '%j is invalid',
     (text) => {
       expect(parseDecimal(text)).toBeNull();
     },

@@ -44,8 +44,8 @@ function follow(model: Map<string, string>, step: Step): void {
   }
 }
 
-describe('parts and names of strings', () => {
-  it('are as in a plain map, whatever comes', () => {
+describe('substrings and renames of strings', () => {
+  it('match a plain map for any commands', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), index, index, (steps, from, to) => {
         const machine = new KvMachine();
@@ -66,7 +66,7 @@ describe('parts and names of strings', () => {
     );
   });
 
-  it('keep when they expire', () => {
+  it('keep their expiry', () => {
     const machine = new KvMachine();
     const set = { op: 'set', when: 'always', expiry: 10, get: false } as const;
     machine.apply({ ...set, key: 'f', value: '1.5' }, { time: 0 });
@@ -82,7 +82,7 @@ describe('parts and names of strings', () => {
     expect(machine.size).toBe(0);
   });
 
-  it('are not made longer than a value may be, nor again and again', () => {
+  it('cannot exceed the maximum value size, or allocate it repeatedly in one transaction', () => {
     const machine = new KvMachine();
     const long = { op: 'setrange', key: 'a', offset: 64 * 1024 * 1024, value: 'x' } as const;
     expect(machine.apply(long, { time: 0 })).toMatchObject({
@@ -94,7 +94,7 @@ describe('parts and names of strings', () => {
     expect(machine.size).toBe(1);
   });
 
-  it('are refused without memory where they can make it fuller', () => {
+  it('are refused when memory is full if they can use more of it', () => {
     const grows = (command: KvCommand): boolean => needsMemory(command);
     expect([
       grows({ op: 'incrbyfloat', key: 'a', delta: '1' }),
@@ -105,7 +105,7 @@ describe('parts and names of strings', () => {
 });
 
 describe('keys of any type', () => {
-  it('tell what they hold, and go under another name as they are', () => {
+  it('report their type, and are renamed unchanged', () => {
     const machine = new KvMachine();
     const items = [['f', 'x']] as const;
     machine.apply({ op: 'hset', key: 'h', when: 'always', expiry: 'never', items }, { time: 0 });
@@ -121,7 +121,7 @@ describe('keys of any type', () => {
     expect([typeOf('h'), machine.nextDeadline()]).toEqual([{ kind: 'value', value: null }, 10]);
   });
 
-  it('give their members page by page', () => {
+  it('return their members page by page', () => {
     const machine = new KvMachine();
     const members = Array.from({ length: 10 }, (_, at) => String(at));
     const items = members.map((member) => [member, ''] as const);

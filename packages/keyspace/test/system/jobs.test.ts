@@ -82,8 +82,8 @@ function countOf(result: KvResult): unknown {
 
 const ATTEMPTS = 2;
 
-describe('a queue of work', () => {
-  it('hands out what a plain program would, whatever happens, and each time with a greater token', () => {
+describe('a job queue', () => {
+  it('hands out the same jobs as a simple model, each time with a greater fencing token', () => {
     const how = fc.constantFrom<Settle['how'][]>('done', 'again', 'back', 'keep', 'dead');
     const step = fc.record({
       does: fc.constantFrom('put', 'put', 'take', 'take', 'settle', 'settle', 'dead', 'flush', 'install'),
@@ -164,7 +164,7 @@ describe('a queue of work', () => {
     expect(Math.min(...Object.values(seen))).toBeGreaterThan(20);
   });
 
-  it('is not seen by anything that clients do to keys, and counts in memory', () => {
+  it('is invisible to key commands, and counts as memory', () => {
     const machine = new KvMachine();
     machine.apply({ op: 'put', name: 'x', delay: 0, payloads: ['work'] }, { time: 1 });
     expect(machine.memory).toBeGreaterThan(0);
@@ -177,7 +177,7 @@ describe('a queue of work', () => {
     expect(stateOf(machine, 'x')).toMatchObject({ open: 1 });
   });
 
-  it('hands out no more at once than every replica can do in between', () => {
+  it('limits the jobs per take, so that no replica blocks for long', () => {
     const machine = new KvMachine();
     const payloads = Array.from({ length: 2_500 }, () => '');
     machine.apply({ op: 'put', name: 'x', delay: 0, payloads }, { time: 1 });
@@ -192,7 +192,7 @@ describe('a queue of work', () => {
     expect(stateOf(machine, 'x')).toMatchObject({ open: 0, dead: 2_500 });
   });
 
-  it('is not there before version 3, and has one form in the log', () => {
+  it('does not exist before version 3, and has one encoding in the log', () => {
     const machine = new KvMachine();
     const put: KvCommand = { op: 'put', name: 'x', delay: 5, payloads: ['a', ''] };
     const take: KvCommand = { op: 'take', name: 'x', lease: 5, attempts: 2, count: 1 };
@@ -215,7 +215,7 @@ describe('a queue of work', () => {
     });
   });
 
-  it('shows ids as people can type them, in their order', () => {
+  it('has ids that are easy to type and sort in order', () => {
     for (const [token, place] of [
       [0, 0],
       [1_798_140_000_000_123, 4_000_000_000],

@@ -26,7 +26,7 @@ function answerOf(result: KvResult): unknown {
 }
 
 describe('a lock', () => {
-  it('has one holder until that gives it back, or its time has passed', () => {
+  it('has one holder until it is released or its TTL expires', () => {
     const machine = new KvMachine();
     const at = (time: number, command: KvCommand) => answerOf(machine.apply(command, { time }));
     const first = at(1_000, acquire('a', { note: 'host 1' }));
@@ -44,7 +44,7 @@ describe('a lock', () => {
     expect(at(1_150, acquire('a'))).toBe(1_150_001);
   });
 
-  it('never has more holders than permits, and tokens rise whatever happens', () => {
+  it('never has more holders than permits, and its fencing tokens always rise', () => {
     const holder = fc.constantFrom('a', 'b', 'c', 'd');
     const name = fc.constantFrom('x', 'y');
     const command: fc.Arbitrary<KvCommand> = fc.oneof(
@@ -96,7 +96,7 @@ describe('a lock', () => {
     );
   });
 
-  it('has greater tokens after a restart from an older backup, though the log begins where that ended', () => {
+  it('has greater fencing tokens after a restore from an older backup, although the log restarts there', () => {
     const machine = new KvMachine();
     machine.apply(acquire('a', { ttl: 5 }), { time: 1_000, at: { index: 7 } });
     const backup = machine.createSnapshot();
@@ -106,7 +106,7 @@ describe('a lock', () => {
     expect(Number(answerOf(next))).toBeGreaterThan(Number(answerOf(lost)));
   });
 
-  it('counts in memory and in snapshots, and nothing that clients do to keys reaches it', () => {
+  it('counts as memory, is in snapshots, and is unaffected by key commands', () => {
     const machine = new KvMachine();
     const { memory } = machine;
     const token = answerOf(machine.apply(acquire('a'), { time: 0 }));
@@ -126,7 +126,7 @@ describe('a lock', () => {
     expect(answerOf(other.apply(acquire('a', { when: 'held' }), { time: 9 }))).toBe(token);
   });
 
-  it('is not there before version 3, is no step, and has one form in the log', () => {
+  it('does not exist before version 3, cannot be a transaction step, and has one encoding in the log', () => {
     const machine = new KvMachine();
     const command = acquire('a', { note: 'n', when: 'held' });
     const context = { time: 0, version: 2 };
@@ -151,7 +151,7 @@ describe('a lock', () => {
   });
 });
 
-it('a transaction can have it as a condition that a token is still valid', () => {
+it('a transaction can require that a fencing token is still valid', () => {
   const machine = new KvMachine();
   const write = (member: string, token: number, time: number) => {
     const conditions = [{ key: 'lx', member, token }];

@@ -61,7 +61,7 @@ function keyOf(random: SimRandom, most: number): string {
 }
 
 describe('an ordered tree', () => {
-  it.each([1, 2, 3, 4])('does what a sorted list does, and so do all its copies (seed %i)', (seed) => {
+  it.each([1, 2, 3, 4])('matches a sorted list, as do all its copies (seed %i)', (seed) => {
     const random = new SimRandom(seed);
     const pairs = [new Pair()];
     for (let round = 0; round < 50; round++) {
@@ -84,7 +84,7 @@ describe('an ordered tree', () => {
     }
   });
 
-  it('is emptied from any side', () => {
+  it('can be emptied from any side', () => {
     const keys = Array.from({ length: 5_000 }, (_, i) => i);
     for (const order of [keys, keys.toReversed(), keys.toSorted((a, b) => (a % 10) - (b % 10))]) {
       const tree = new OrderedTree<number, string>(numbers);
@@ -99,7 +99,7 @@ describe('an ordered tree', () => {
     }
   });
 
-  it('leaves full nodes behind where keys come in order, appended or set', () => {
+  it('fills its nodes if keys arrive in order, by append or by set', () => {
     const [appended, set] = [new OrderedTree<number, true>(numbers), new OrderedTree<number, true>(numbers)];
     for (let i = 0; i < 10_000; i++) {
       appended.append(i, true);
@@ -111,7 +111,7 @@ describe('an ordered tree', () => {
     }
   });
 
-  it('keeps no nodes that are nearly empty when most keys have gone', () => {
+  it('keeps no nearly empty nodes after most keys are removed', () => {
     const random = new SimRandom(8);
     const tree = new OrderedTree<number, true>(numbers);
     for (let i = 0; i < 20_000; i++) tree.append(i, true);
@@ -120,7 +120,7 @@ describe('an ordered tree', () => {
     expect(leavesOf(tree)).toBeLessThan(tree.size / 16 + 1);
   });
 
-  it('is copied at the first write alone, and there only what leads to the key', () => {
+  it('is copied only on the first write, and only along the path to the key', () => {
     const tree = new OrderedTree<number, number>(numbers);
     for (let i = 0; i < 100_000; i++) tree.append(i, i);
     const before = tree.root;
@@ -140,7 +140,7 @@ describe('an ordered tree', () => {
     expect([tree.get(5), copy.get(5), tree.get(6), copy.get(6)]).toEqual([5, -5, 6, -6]);
   });
 
-  it('is itself in its own generation, and may be written after it was copied', () => {
+  it('is not copied within its own generation, and may be written after a copy', () => {
     const [generation, next] = [new Generation(), new Generation()];
     const tree = new OrderedTree<number, number>(numbers, generation);
     tree.set(1, 1);
@@ -154,32 +154,35 @@ describe('an ordered tree', () => {
   });
 });
 
-describe('a walk', () => {
-  it.each([false, true])('gives what is there all the time once and in order (backwards: %s)', (back) => {
-    const random = new SimRandom(back ? 1 : 2);
-    for (let round = 0; round < 40; round++) {
-      const tree = new OrderedTree<number, number>(numbers);
-      const steady = new Set(Array.from({ length: 200 }, () => random.below(1_000) * 2));
-      for (const key of steady) tree.set(key, key);
-      const seen: number[] = [];
-      for (const [key, value] of tree.entries(undefined, back)) {
-        expect(value).toBe(key);
-        seen.push(key);
-        for (let i = random.below(4); i > 0; i--) {
-          const key = random.below(1_000) * 2 + 1;
-          if (random.chance(0.5)) tree.set(key, key);
-          else tree.delete(key);
+describe('an iterator', () => {
+  it.each([false, true])(
+    'yields each key that exists throughout once and in order (backwards: %s)',
+    (back) => {
+      const random = new SimRandom(back ? 1 : 2);
+      for (let round = 0; round < 40; round++) {
+        const tree = new OrderedTree<number, number>(numbers);
+        const steady = new Set(Array.from({ length: 200 }, () => random.below(1_000) * 2));
+        for (const key of steady) tree.set(key, key);
+        const seen: number[] = [];
+        for (const [key, value] of tree.entries(undefined, back)) {
+          expect(value).toBe(key);
+          seen.push(key);
+          for (let i = random.below(4); i > 0; i--) {
+            const key = random.below(1_000) * 2 + 1;
+            if (random.chance(0.5)) tree.set(key, key);
+            else tree.delete(key);
+          }
+          if (random.chance(0.1)) tree.of(new Generation());
         }
-        if (random.chance(0.1)) tree.of(new Generation());
+        const inOrder = seen.toSorted((a, b) => (back ? b - a : a - b));
+        expect(seen).toEqual(inOrder);
+        expect(new Set(seen).size).toBe(seen.length);
+        expect(seen.filter((each) => each % 2 === 0)).toHaveLength(steady.size);
       }
-      const inOrder = seen.toSorted((a, b) => (back ? b - a : a - b));
-      expect(seen).toEqual(inOrder);
-      expect(new Set(seen).size).toBe(seen.length);
-      expect(seen.filter((each) => each % 2 === 0)).toHaveLength(steady.size);
-    }
-  });
+    },
+  );
 
-  it('gives the values that are there when it comes by, and nothing after its end', () => {
+  it('yields the current values, and nothing after its end', () => {
     const tree = new OrderedTree<number, string>(numbers);
     for (const key of [1, 2]) tree.set(key, 'old');
     const walk = tree.entries();

@@ -30,8 +30,8 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const removal = { order: 'members', detail: 'remove n3', by: '10.0.0.9', outcome: 'done' } as const;
 
-describe('the audit of a node', () => {
-  it('outlasts it, and is said in its log', async () => {
+describe('the audit log of a node', () => {
+  it('survives a restart, and is also written to the logger', async () => {
     const first = await AuditLog.open(directory, 'n1', parts);
     first.record(removal);
     first.record({ ...removal, detail: 'skip entry 7: "a\nb"' });
@@ -45,7 +45,7 @@ describe('the audit of a node', () => {
     expect(statSync(join(directory, AUDIT_FILE)).mode & 0o077).toBe(0);
   });
 
-  it('has the newest, and they are short', async () => {
+  it('keeps the newest records, and truncates long ones', async () => {
     const audit = await AuditLog.open(directory, 'n1', parts);
     for (let i = 0; i < 600; i++) audit.record({ ...removal, detail: `${i} ${'long '.repeat(1_000)}` });
     await audit.close();
@@ -55,7 +55,7 @@ describe('the audit of a node', () => {
     expect(await readAudit(directory)).toEqual(audit.entries);
   });
 
-  it('reads what it can of a file in which somebody has written', async () => {
+  it('reads the valid records of a file that was edited', async () => {
     const audit = await AuditLog.open(directory, 'n1', parts);
     audit.record(removal);
     await audit.close();
@@ -69,7 +69,7 @@ describe('the audit of a node', () => {
     expect(await readAudit(directory)).toEqual(audit.entries);
   });
 
-  it('goes on where it cannot be written, warns once, and tries again', async () => {
+  it('continues if the file cannot be written, warns once, and retries', async () => {
     const inTheWay = join(directory, `${AUDIT_FILE}.new`);
     mkdirSync(inTheWay);
     const audit = await AuditLog.open(directory, 'n1', parts);
@@ -87,7 +87,7 @@ describe('the audit of a node', () => {
     expect(readFileSync(join(directory, AUDIT_FILE), 'utf8').split('\n')).toHaveLength(2);
   });
 
-  it('keeps nobody waiting who closes it', async () => {
+  it('does not block on close', async () => {
     const audit = await AuditLog.open(join(directory, 'gone'), 'n1', parts);
     audit.record(removal);
     await audit.close();

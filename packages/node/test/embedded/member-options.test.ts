@@ -3,7 +3,7 @@ import { keysOf, memberSettings } from '../../src/embedded/member-options.ts';
 
 const common = { data: 'data', listen: '10.0.0.1:9001', key: 'k'.repeat(32) };
 
-it('names processes by their addresses, alike wherever that is done', () => {
+it('derives node ids from addresses, identically in every process', () => {
   const [one, two] = ['10.0.0.1:9001', '[fe80::1]:9001'];
   const names = { '10.0.0.1-9001': one, 'fe80-1-9001': two };
   expect(memberSettings({ ...common, peers: [two] })).toMatchObject({
@@ -22,7 +22,7 @@ it('names processes by their addresses, alike wherever that is done', () => {
   });
 });
 
-it('is a group by itself without others, and founds none where it joins one', () => {
+it('bootstraps alone without peers, and not if it joins a group', () => {
   expect(memberSettings(common)).toMatchObject({
     bootstrap: true,
     peers: { '10.0.0.1-9001': '10.0.0.1:9001' },
@@ -35,7 +35,7 @@ it('is a group by itself without others, and founds none where it joins one', ()
   });
 });
 
-it('has no servers, and serves whoever reaches those that it is to have', () => {
+it('has no servers by default, and passes on the configured ones with their passwords', () => {
   expect(memberSettings(common)).toMatchObject({ resp: null, http: null, passwords: [], tls: null });
   const { redis, http, password } = { redis: '127.0.0.1:6379', http: '127.0.0.1:8080', password: ['a', 'b'] };
   expect(memberSettings({ ...common, redis, http, password })).toMatchObject({
@@ -89,7 +89,7 @@ it.each([
   [{ password: 'p', passwordFile: 'f' }, 'give only one of them'],
   [{ adminToken: 'short' }, 'adminToken: must contain a token of 16 to 1024'],
   [{ maxMemoryBytes: 512 }, 'maxMemoryBytes 512: must be a size from 32MiB'],
-])('says what is wrong with %j', (wrong, message) => {
+])('explains what is wrong with %j', (wrong, message) => {
   const options = { ...common, ...wrong };
   expect(() => [memberSettings(options), keysOf(options)]).toThrow(message);
 });
@@ -121,11 +121,11 @@ it.each([
   ],
   [{ checkpoints: { everyMs: '5m' } }, { checkpoints: { everyMs: 300_000 } }],
   [{ cluster: 'a'.repeat(32) }, { cluster: 'a'.repeat(32), bootstrap: false }],
-])('understands %j', (given, expected) => {
+])('accepts %j', (given, expected) => {
   expect(memberSettings({ ...common, ...(given as object) })).toMatchObject(expected);
 });
 
-it('says what it needs to who gives it nothing', () => {
+it('names the required options if none are given', () => {
   expect(() => memberSettings(undefined as never)).toThrow('options must be an object with');
 });
 
@@ -139,7 +139,7 @@ describe('a key that was read from a file', () => {
     expect(keysOf({ ...common, key: bytes }).keys).toEqual([one, bytes]);
   });
 
-  it('may be one of several, each in its line', () => {
+  it('may be one of several, one per line', () => {
     const keys = keysOf({ ...common, key: `${one}\n${two}\n` }).keys.map((key) => Buffer.from(key));
     expect(keys).toEqual([one, two, Buffer.from(`${one}\n${two}`)]);
   });
@@ -148,7 +148,7 @@ describe('a key that was read from a file', () => {
     ['bytes by chance', Buffer.from([...one, 0x0a, 0xff, ...two, 0x0a])],
     ['PEM, of which everybody knows the first line', Buffer.from(`-----BEGIN PRIVATE KEY-----\n${one}\n`)],
     ['a text with lines that are no keys', Buffer.from(`${one}\nabc`)],
-  ])('stays as it is if it is %s', (_, key) => {
+  ])('is unchanged if it is %s', (_, key) => {
     expect(keysOf({ ...common, key }).keys).toEqual([key]);
   });
 });

@@ -27,17 +27,17 @@ function reported(
   return percents;
 }
 
-describe('the pace of the collector', () => {
-  it('gives a heap room while it is small, and leaves a large one to V8', () => {
+describe('the pace of the garbage collector', () => {
+  it('lets a small heap grow, and leaves a large one to V8', () => {
     expect(reported(16_384, [20, 30, 128, 129, 900, 40])).toEqual([300, 0, 300]);
   });
 
-  it('takes no room where there is little', () => {
+  it('adds no headroom if memory is short', () => {
     expect(reported(256, [20, 30])).toEqual([]);
     expect(reported(1024, [20, 33])).toEqual([300, 0]);
   });
 
-  it.each(['--heap-growing-percent=20', '--heap_growing_percent=20'])('leaves %s as it is', (option) => {
+  it.each(['--heap-growing-percent=20', '--heap_growing_percent=20'])('leaves %s unchanged', (option) => {
     expect(reported(4096, [20, 30], ['--v8-pool-size=1', option])).toEqual([]);
   });
 });

@@ -78,14 +78,14 @@ beforeEach(() => {
 });
 
 describe('the memory of a node', () => {
-  it('spares a sixteenth of the heap for the state, and 40 MiB at most', () => {
+  it('reserves a sixteenth of the heap for the state, and at most 40 MiB', () => {
     expect(state.allowHeap).toHaveBeenLastCalledWith(LIMIT / 16);
     heap.limit = 2 ** 32;
     make(null);
     expect(state.allowHeap).toHaveBeenLastCalledWith(40 * 2 ** 20);
   });
 
-  it('grows and shrinks with the state, whatever V8 has not collected yet', () => {
+  it('grows and shrinks with the state, ignoring uncollected garbage', () => {
     state.memory = 600;
     heap.used = 5_000;
     timer?.();
@@ -99,7 +99,7 @@ describe('the memory of a node', () => {
     expect(memory.full).toEqual([]);
   });
 
-  it('is what is left when V8 has collected all of it, or less than was thought', () => {
+  it('is the heap after a full collection, or the current heap if that is smaller', () => {
     state.memory = 500;
     Object.assign(heap, { used: 1_150, lasting: 1_100 });
     looks();
@@ -112,12 +112,12 @@ describe('the memory of a node', () => {
     expect(memory.use.used).toBe(300);
   });
 
-  it('may be three quarters of the heap, whatever else was asked for', () => {
+  it('is limited to three quarters of the heap, whatever limit was configured', () => {
     expect(make(null).use.limit).toBe(1_200);
     expect(make(5_000).use.limit).toBe(1_200);
   });
 
-  it('is also that of long strings, which are not in the heap', () => {
+  it('includes long strings, which are outside the heap', () => {
     memory = make(null);
     memory.serve(group());
     state.memory = 59_999;
@@ -129,7 +129,7 @@ describe('the memory of a node', () => {
     expect(memory.full).toEqual(['n1']);
   });
 
-  it('has V8 look whether what filled it is gone, less and less often', () => {
+  it('forces a garbage collection while full, at growing intervals', () => {
     timer?.();
     Object.assign(heap, { used: 1_300, lasting: 1_300 });
     looks();
@@ -184,7 +184,7 @@ describe('the memory of a node', () => {
     expect(measure({ state: 16_000, resident: 70_000, allocated: 37_000 })).toEqual(['n1']);
   });
 
-  it('says once a minute that none is left, and nothing after its end', () => {
+  it('logs once a minute that memory is full, and nothing after it is closed', () => {
     state.memory = 2_000;
     for (now of [0, 30_000, 59_999, 60_000]) timer?.();
     expect(warned).toHaveLength(2);

@@ -12,9 +12,9 @@ const series = allMetrics.flatMap((metric) => {
   return metric.kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((part) => name + part) : [name];
 });
 
-describe('of the description of all metrics', () => {
+describe('the metrics catalogue', () => {
   // `pnpm generate` rewrites the file.
-  it('the dashboard is made', async () => {
+  it('generates the dashboard', async () => {
     await expect(dashboard()).toMatchFileSnapshot('../../src/metrics/generated/grafana-dashboard.json');
   });
 
@@ -25,13 +25,13 @@ describe('of the description of all metrics', () => {
       readFileSync(join(import.meta.dirname, '../../../../docs/metrics.md'), 'utf8'),
       [...names, ...series],
     ],
-  ])('%s asks for no metric that there is not', (_, text, known) => {
+  ])('%s queries only metrics that exist', (_, text, known) => {
     const asked = text.match(/\bsmalti_\w+/g) ?? [];
     expect(asked.length).toBeGreaterThan(10);
     expect(asked.filter((name) => !known.includes(name))).toEqual([]);
   });
 
-  it('names are as Prometheus and OpenTelemetry want them, and there once', () => {
+  it('has unique names that follow the Prometheus and OpenTelemetry conventions', () => {
     expect(new Set(names).size).toBe(names.length);
     for (const { name, help } of allMetrics) {
       expect(name).toMatch(/^smalti(\.[a-z]+)+$/);

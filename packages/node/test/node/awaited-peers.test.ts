@@ -13,8 +13,8 @@ function refusal(code: string, claimed: string | null = null): object {
   return { code, detail: '', address: 'n2:9001', claimed };
 }
 
-describe('a blank node passes for ready', () => {
-  it('once it has waited for five seconds for others who do not answer', () => {
+describe('an uninitialized node reports ready', () => {
+  it('after waiting five seconds for peers that do not answer', () => {
     expect(awaitedPeers(status(), 4_999)).toBeNull();
     expect(awaitedPeers(status(), 5_000)).toBe(why);
     expect(awaitedPeers(status({ refusals: [refusal('LINK_LOST')] }), 5_000)).toBe(why);
@@ -30,7 +30,7 @@ describe('a blank node passes for ready', () => {
     expect(awaitedPeers(status(changes), 60_000)).toBeNull();
   });
 
-  it('also if somebody refused it who came in later', () => {
+  it('also if it was refused by a peer that has since connected', () => {
     const refusals = [refusal('UNKNOWN_GROUP', 'n2')];
     expect(awaitedPeers(status({ refusals, bonds: [{ id: 'n2', address: '' }] }), 5_000)).toBe(why);
   });

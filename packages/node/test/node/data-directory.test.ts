@@ -15,7 +15,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(dir, { recursive: true }));
 
-it('makes a directory for its owner, and each new name durable in the folder that it is in', async () => {
+it('creates an owner-only directory, and syncs the parent of each new folder', async () => {
   const made = join(dir, 'a', 'b');
   await makeDirectory(made);
   expect(statSync(made).mode & 0o777).toBe(0o700);

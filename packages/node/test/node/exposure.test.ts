@@ -6,7 +6,7 @@ const port = (flag: string, boundTo: string) => ({ flag, given: `${boundTo}:1`, 
 const open = new Access();
 
 describe('ports without a password', () => {
-  it('that other machines may reach are told, with what to do', () => {
+  it('that other machines can reach are reported, with what to do', () => {
     const ports = [port('--resp', '0.0.0.0'), port('--http', '::')];
     expect(exposureOf(ports, open)).toMatch(
       /^anyone who can reach --resp 0.0.0.0:1 or --http :::1 can read and change all data: .*--password-file/,
@@ -16,7 +16,7 @@ describe('ports without a password', () => {
     );
   });
 
-  it('are nobody else’s matter on a machine alone, in protected mode, or with a password', () => {
+  it('are not reported on loopback, in protected mode, or with a password', () => {
     expect(exposureOf([port('--resp', '127.0.0.1'), port('--http', '::1')], open)).toBeNull();
     expect(exposureOf([port('--resp', '0.0.0.0')], new Access([], true))).toBeNull();
     expect(exposureOf([port('--resp', '0.0.0.0')], new Access(['secret']))).toBeNull();

@@ -35,7 +35,7 @@ function take([bytes]: readonly Buffer[]): void {
 }
 
 describe('a file that changes', () => {
-  it('is taken when it has stayed the same for a while, and once', async () => {
+  it('is reloaded once, after it has been stable for a while', async () => {
     await files.add([{ flag: '--file', file }], take);
     await files.look(false);
     writeFileSync(file, 'sec');
@@ -49,14 +49,14 @@ describe('a file that changes', () => {
     expect(output).toEqual([`reloaded the changed files {"files":["${file}"]}`]);
   });
 
-  it('is taken at once when somebody says that it is whole', async () => {
+  it('is reloaded immediately on request', async () => {
     await files.add([{ flag: '--file', file }], take);
     writeFileSync(file, 'second');
     await files.look(true);
     expect(taken).toEqual(['first', 'second']);
   });
 
-  it('may be another of the same name, or behind a link that is another', async () => {
+  it('may be replaced under the same name, or through a changed link', async () => {
     // As Kubernetes mounts secrets.
     for (const name of ['1', '2']) {
       mkdirSync(join(directory, name));
@@ -75,7 +75,7 @@ describe('a file that changes', () => {
     expect(taken).toEqual(['1', '2', '3']);
   });
 
-  it('changes nothing while it is wrong or gone, which is said once', async () => {
+  it('changes nothing while it is invalid or missing, which is logged once', async () => {
     await files.add([{ flag: '--file', file }], take);
     writeFileSync(file, 'wrong');
     for (let i = 0; i < 3; i++) await files.look(true);
@@ -93,7 +93,7 @@ describe('a file that changes', () => {
     ]);
   });
 
-  it('is refused at the beginning if it is wrong, gone or endless', async () => {
+  it('is refused at the start if it is invalid, missing or endless', async () => {
     const add = (): Promise<void> => files.add([{ flag: '--file', file }], take);
     writeFileSync(file, 'wrong');
     await expect(add()).rejects.toThrow('wrong is wrong');

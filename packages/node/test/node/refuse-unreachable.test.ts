@@ -33,27 +33,27 @@ async function check(changes: Partial<NodeSettings>, refuse = refuseUnreachable)
   return output;
 }
 
-describe('a node that listens where only its own machine reaches it', () => {
-  it('does not join others elsewhere, and is told what to do', async () => {
+describe('a node that listens only on loopback', () => {
+  it('refuses to join remote peers, and explains what to do', async () => {
     const refusal = { code: 'BAD_OPTION', message: expect.stringContaining('--advertise') };
     await expect(check({})).rejects.toMatchObject(refusal);
     const peers = { n1: ELSEWHERE, n2: '127.0.0.1:9001' };
     await expect(check({ join: [], peers })).rejects.toMatchObject(refusal);
   });
 
-  it('goes on, with a warning, if it has been a member like that', async () => {
+  it('continues with a warning if it is already a member', async () => {
     writeFileSync(join(data, 'identity'), '');
     expect(await check({})).toEqual([expect.stringContaining(ELSEWHERE)]);
   });
 
-  it('joins others on its machine, or where it says that others reach it', async () => {
+  it('joins local peers, or any peers if it advertises an address', async () => {
     expect(await check({ join: ['127.0.0.1:9002'] })).toEqual([]);
     expect(await check({ advertise: '203.0.113.8:9001' })).toEqual([]);
     expect(await check({ listen: '0.0.0.0:9001' })).toEqual([]);
   });
 });
 
-describe('a node that is to join', () => {
+describe('a joining node', () => {
   const itself = (changes: Partial<NodeSettings>) => check(changes, refuseItself);
 
   it.each<Partial<NodeSettings>>([
@@ -61,7 +61,7 @@ describe('a node that is to join', () => {
     { join: ['127.0.0.1:9001'] },
     { listen: '0.0.0.0:9001', join: ['127.0.0.1:9001', '0.0.0.0:9001'] },
     { advertise: 'n2.example:443', join: ['n2.example:443'] },
-  ])('is told that it would join nobody but itself: %j', async (changes) => {
+  ])('is refused if it would join only itself: %j', async (changes) => {
     await expect(itself(changes)).rejects.toMatchObject({
       code: 'BAD_OPTION',
       message: expect.stringMatching(
@@ -72,7 +72,7 @@ describe('a node that is to join', () => {
     expect(await itself(changes)).toEqual([expect.stringContaining('own address')]);
   });
 
-  it('may name itself among others, or somebody at another port', async () => {
+  it('may list itself among other peers, or a peer on another port', async () => {
     expect(await itself({ join: ['localhost:9001', ELSEWHERE] })).toEqual([]);
     expect(await itself({ join: ['localhost:9002'] })).toEqual([]);
     expect(await itself({ join: [] })).toEqual([]);

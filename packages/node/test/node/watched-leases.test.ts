@@ -5,7 +5,7 @@ import { WatchedLeases } from '../../src/node/watched-leases.ts';
 
 const ROOT = 'ab'.repeat(32) as never;
 
-it('tells that the store has failed', async () => {
+it('reports that the store has failed', async () => {
   const store = new MemorySnapshotStore(nodePlatform());
   const fault = new Promise<string>((resolve) => {
     new WatchedLeases(store, { now: () => 0 }).onFault(({ code }) => resolve(code));
@@ -14,8 +14,8 @@ it('tells that the store has failed', async () => {
   expect(await fault).toBe('STORAGE_FAILED');
 });
 
-describe('leases on checkpoints', () => {
-  it('are told as long as they last', () => {
+describe('checkpoint leases', () => {
+  it('are reported for as long as they last', () => {
     let time = 1_000;
     const store = new WatchedLeases(new MemorySnapshotStore(nodePlatform()), { now: () => time });
     const [cut, read] = [store.lease(null, 1_500), store.lease(ROOT, 2_000)];

@@ -23,20 +23,20 @@ function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
   return { waits, warnings, outcome: whenRoom(work, { clock, logger }) };
 }
 
-it('waits for room, and says so once', async () => {
+it('waits for free space, and logs that once', async () => {
   const { waits, warnings, outcome } = tried(['STORAGE_FULL', 'STORAGE_FULL', 'STORAGE_FULL']);
   expect(await outcome).toBe('done');
   expect(waits).toEqual([1_000, 1_000, 1_000]);
   expect(warnings).toEqual([expect.stringContaining('waiting for free disk space')]);
 });
 
-it('waits for nothing else', async () => {
+it('does not retry other errors', async () => {
   const { waits, outcome } = tried(['STORAGE_FULL', 'STORAGE_ACCESS']);
   await expect(outcome).rejects.toMatchObject({ code: 'STORAGE_ACCESS' });
   expect(waits).toHaveLength(1);
 });
 
-it('waits no longer than it is to', async () => {
+it('stops waiting on abort', async () => {
   const given = new AbortController();
   const clock = { setTimer: () => ({ cancel: () => {} }) };
   const work = () => Promise.reject(new SmaltiError('STORAGE_FULL', 'no space is left'));

@@ -22,7 +22,7 @@ beforeEach(() => {
 });
 
 describe('recent events', () => {
-  it('are told in words, and those for programs are not', () => {
+  it('are described in words, omitting those meant for programs', () => {
     happens({ type: 'role', role: 'follower', term: 3 as never });
     happens({ type: 'leader', leader: n2, term: 3 as never });
     happens({ type: 'online', online: false });
@@ -36,7 +36,7 @@ describe('recent events', () => {
     ]);
   });
 
-  it('are the newest, and short', () => {
+  it('keep only the newest, and are truncated', () => {
     for (let at = 0; at < 100; at++)
       happens({ type: 'note', level: 'warn', text: `${at} ${'long '.repeat(100)}` });
     expect(events.told).toHaveLength(40);
@@ -44,7 +44,7 @@ describe('recent events', () => {
     expect(events.told.at(-1)?.text).toHaveLength(301);
   });
 
-  it('tell that a node is back, and not that it was found first', () => {
+  it('report that a node is back, but not its first connection', () => {
     const peer = { peer: n2, incarnation: 'ab' as never };
     happens({ type: 'bonded', ...peer, address: '' });
     happens({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
@@ -52,7 +52,7 @@ describe('recent events', () => {
     expect(events.told.map(({ text }) => text)).toEqual(['n2 is unreachable', 'n2 is reachable']);
   });
 
-  it('say for how long somebody has led', () => {
+  it('show how long the leader has led', () => {
     expect(events.ledMs(n2)).toBeNull();
     happens({ type: 'leader', leader: n2, term: 3 as never });
     now += 5_000;
@@ -61,7 +61,7 @@ describe('recent events', () => {
   });
 });
 
-describe('a session that catches up', () => {
+describe('a catch-up session', () => {
   const progress = {
     phase: 'fetching',
     bytesDone: 10,
@@ -72,7 +72,7 @@ describe('a session that catches up', () => {
     remainingMs: 900,
   };
 
-  it('is shown as it goes on, and for a while with what has become of it', () => {
+  it('is shown while it runs, and for a while afterwards with its outcome', () => {
     expect(events.catchUp(null)).toBeNull();
     sources = { n2: 100 };
     happens({
@@ -110,7 +110,7 @@ describe('a session that catches up', () => {
     ['as done if the leader has sent the rest', [], { outcome: 'done', bytesDone: 40 }],
     ['as ended if the disk is full', [true], { outcome: 'ended', bytesDone: 10 }],
     ['as done if the disk was full once', [true, false], { outcome: 'done', bytesDone: 40 }],
-  ])('and is not needed any more is shown %s', (_, fills, shown) => {
+  ])('that is no longer needed is shown %s', (_, fills, shown) => {
     const strategy = 'replay';
     happens({ type: 'catch-up', stage: 'opened', strategy, position: cursor(1, 5), ceiling: toIndex(9) });
     happens({ type: 'catch-up', stage: 'progress', strategy, progress });
@@ -120,7 +120,7 @@ describe('a session that catches up', () => {
   });
 });
 
-it('looks at some commands, and only while somebody wants to know', () => {
+it('samples command latencies only while they are being read', () => {
   const times = new CommandTimes(() => now);
   times.took(5, 1);
   expect(times.report()).toBeNull();

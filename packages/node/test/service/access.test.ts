@@ -13,12 +13,12 @@ describe('protected mode', () => {
     ['::ffff:10.0.0.1', false],
     ['fe80::1%eth0', false],
     ['', false],
-  ])('takes %j for this machine: %j', (address, own) => {
+  ])('treats %j as local: %j', (address, own) => {
     expect(isLoopback(address)).toBe(own);
     expect(new Access([], true).keepsOut(address)).toBe(!own);
   });
 
-  it('keeps nobody out where it is off, or there is a password', () => {
+  it('refuses no client if it is off or a password is set', () => {
     expect(new Access().keepsOut('10.0.0.1')).toBe(false);
     expect(new Access(['secret'], true).keepsOut('10.0.0.1')).toBe(false);
   });
@@ -36,7 +36,7 @@ describe('a password', () => {
     ['"secret"', 'secret', true],
     ['secret', "'secret'", true],
     ['"secret', 'secret', false],
-  ])('%j is known by %j: %j', (password, given, isRight) => {
+  ])('%j is matched by %j: %j', (password, given, isRight) => {
     expect(new Access(['other', password]).isPassword(bytes(given))).toBe(isRight);
   });
 });

@@ -3,13 +3,13 @@ import { unreachable } from '../../src/service/index.ts';
 
 const OWN = ['127.0.0.1', '10.0.0.1'];
 
-it('an address of the loopback is of no use to a node that is surely on another machine', () => {
+it('a loopback address is refused for a node that is certainly on another machine', () => {
   for (const address of ['127.0.0.1:9001', 'localhost:9001', '[::1]:9001']) {
     expect(unreachable(address, ['10.0.0.1:9002', '10.0.0.2:9001'], OWN)).toContain('10.0.0.2:9001');
   }
 });
 
-it('is taken where all may be on one machine, and any other address always', () => {
+it('a loopback address is accepted if all nodes may be local, and any other address always', () => {
   expect(unreachable('localhost:9001', ['', '127.0.0.1:9002', '10.0.0.1:9003', 'n2:9001'], OWN)).toBeNull();
   expect(unreachable('10.0.0.9:9001', ['10.0.0.2:9001'], OWN)).toBeNull();
 });

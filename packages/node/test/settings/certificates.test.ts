@@ -9,7 +9,7 @@ import { SettingsSource } from '../../src/settings/settings-source.ts';
 const files = { certFile: 'c', keyFile: 'k', optional: false };
 
 describe('the certificate of a node', () => {
-  it('is taken with its key, however it was saved, and with a chain', () => {
+  it('is accepted with its key, however it was saved, and with a chain', () => {
     const { until, cert } = certificateOf(files, Buffer.from(FIRST.cert), Buffer.from(FIRST.key));
     expect([until, cert]).toEqual([FIRST.until, FIRST.cert]);
     const windows = Buffer.from(`\ufeff${FIRST.cert.replaceAll('\n', '\r\n')}`, 'utf16le');
@@ -30,7 +30,7 @@ describe('the certificate of a node', () => {
     [FIRST.cert, FIRST.key.slice(0, 100), /"k": contains no unencrypted PEM private key/],
     [FIRST.cert, SECOND.key, /"k": does not match the first certificate in c/],
     [`${SECOND.cert}${FIRST.cert}`, FIRST.key, /"k": does not match the first certificate in c/],
-  ])('is refused if it is half written or another: %#', (cert, key, rule) => {
+  ])('is refused if it is partly written or does not match: %#', (cert, key, rule) => {
     expect(() => certificateOf(files, Buffer.from(cert), Buffer.from(key))).toThrow(rule);
   });
 
@@ -44,14 +44,14 @@ describe('the certificate of a node', () => {
   });
 });
 
-describe('a command that asks over TLS', () => {
+describe('a command that connects over TLS', () => {
   let directory: string;
   beforeEach(() => {
     directory = mkdtempSync(join(tmpdir(), 'smalti-certificates-'));
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  it('trusts those that this machine trusts, or whom it is told', () => {
+  it('trusts the system CAs, or the given CA', () => {
     const file = join(directory, 'ca');
     expect(clientTls({})).toBeNull();
     expect(clientTls({ tls: true })).toEqual({ ca: null });

@@ -12,7 +12,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-it('a key file is exposed if others can read it: its group counts, but not where it alone lets this process in', () => {
+it('a key file is exposed if others can read it, including its group unless this process needs the group for access', () => {
   writeFileSync(file, 'k'.repeat(32));
   const exposed = (mode: number): boolean => {
     chmodSync(file, mode);

@@ -27,7 +27,7 @@ describe('a password in a file', () => {
     ['a\npa\tss', /password 2 contains a control character/],
     [Buffer.from('p\u00e4ss', 'latin1'), /password 1 is not valid UTF-8: save the file as UTF-8/],
     ['é'.repeat(2_049), /password 1 must have at most 4096 bytes, but has 4098/],
-  ])('that nobody could give is refused: %j', (content, rule) => {
+  ])('that no client could send is refused: %j', (content, rule) => {
     expect(() => passwordsOf('p', Buffer.from(content as string))).toThrow(rule);
   });
 });
@@ -42,7 +42,7 @@ describe('a password in the environment', () => {
     expect(passwordsOfEnvironment(environment)).toEqual(passwords);
   });
 
-  it('that is blank is a mistake, and not the wish for none', () => {
+  it('that is blank is an error, and does not disable authentication', () => {
     expect(() => passwordsOfEnvironment({ SMALTI_PASSWORD: ' ' })).toThrow(
       /^SMALTI_PASSWORD: contains no password/,
     );
@@ -56,7 +56,7 @@ describe('the password that a client sends', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  it('is the first of the file', () => {
+  it('is the first one in the file', () => {
     const file = join(directory, 'password');
     writeFileSync(file, 'new\nold\n');
     expect(clientPassword(file)).toBe('new');

@@ -49,7 +49,7 @@ describe('checkpoint options', () => {
     [false, false, 0, true],
     [false, undefined, 0, true],
   ])(
-    'have a log with durable=%s cut for a store with durable=%s that begins with %d checkpoints: %s',
+    'with a log of durable=%s and a store of durable=%s that starts with %d checkpoints, allow compaction: %s',
     (durable, declared, count, cuts) => {
       const manifests = () => Array.from({ length: count }) as never;
       const given = { ...store, manifests, ...(declared === undefined ? {} : { durable: declared }) };

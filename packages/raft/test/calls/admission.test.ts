@@ -37,7 +37,7 @@ describe('pending calls', () => {
     ['maxHandleBytes', { maxHandleBytes: 25 }, 0, 20, 25],
     ['maxPending', { maxPending: 2 }, 1, 2, 2],
     ['maxPendingBytes', { maxPendingBytes: 25 }, 1, 20, 22],
-  ] as const)('is bounded by %s, and by what is given back', (bound, limits, other, inUse, limit) => {
+  ] as const)('are bounded by %s until capacity is released', (bound, limits, other, inUse, limit) => {
     const { admission, take, refusal } = bench(limits);
     const orders = [new HandleCalls(), new HandleCalls()] as const;
     take(orders[0], 10);

@@ -35,7 +35,7 @@ it('a query is strong by default', async () => {
 });
 
 it.each([[null], ['eventual'], [{ timeoutMs: 5 }], [7]])(
-  'a query with consistency %j says what it can be',
+  'a query with consistency %j fails with the valid values',
   async (given) => {
     const { handle } = handleOf();
     await expect(handle.query(undefined, given as never)).rejects.toMatchObject({

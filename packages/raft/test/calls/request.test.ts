@@ -11,7 +11,7 @@ describe('H6: the outcome for a caller that gives up', () => {
     ['unknown', { copies: true }],
     ['unknown', { state: 'sent' }],
     ['unknown', { state: 'placed' }],
-  ] as const)('is %s of a request that is new but for %j', (outcome, changes: Partial<Request>) => {
+  ] as const)('is %s for a new request with %j', (outcome, changes: Partial<Request>) => {
     expect(outcomeOf({ ...request, ...changes })).toBe(outcome);
   });
 });
@@ -19,7 +19,7 @@ describe('H6: the outcome for a caller that gives up', () => {
 it.each([
   ['not-applied', {}],
   ['unknown', { copies: true }],
-] as const)('H6: a command that came before its turn is %s if it is new but for %j', (outcome, changes) => {
+] as const)('H6: an out-of-order command is %s for a new request with %j', (outcome, changes) => {
   const { error } = endOf({ ...request, ...changes }, { type: 'out-of-order', next: 3 });
   expect(error).toMatchObject({ code: 'OUT_OF_ORDER', outcome });
 });
@@ -35,7 +35,7 @@ describe('a run whose commands have results', () => {
   it.each([
     ['unknown', [1, refusal, 3], [1]],
     ['not-applied', [refusal, refusal], [0, 1]],
-  ])('is %s if some were refused, and says which', (outcome, results, refused) => {
+  ])('is %s if some were refused, and names them', (outcome, results, refused) => {
     const { error, settlement } = endOf(request, { type: 'applied', at: cursor(2, 9), results });
     expect(error).toMatchObject({ code: 'REJECTED', outcome, details: { refused, of: results.length } });
     expect(settlement).toBeNull();

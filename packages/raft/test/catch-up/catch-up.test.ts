@@ -98,7 +98,7 @@ describe('a session', () => {
     expect(world.host.status().totals.buffered).toBe(3);
   });
 
-  it.each(['elected', 'replication', 'disk-full'] as const)('is closed when it is over: %s', async (why) => {
+  it.each(['elected', 'replication', 'disk-full'] as const)('is closed when it ends: %s', async (why) => {
     const sync = new Scripted('replay');
     const world = new World([sync]);
     const engineSession = world.open();
@@ -207,7 +207,7 @@ describe('a session that fails', () => {
     ['nothing', () => undefined],
     ['no session', () => ({})],
     ['a promise', () => Promise.reject(new Error('lost'))],
-  ])('because createSession gave %s is named', async (_, made) => {
+  ])('because createSession returned %s is named', async (_, made) => {
     const bad = new Scripted('bad');
     bad.createSession = made as never;
     const world = new World([bad]);

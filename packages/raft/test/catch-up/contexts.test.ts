@@ -129,7 +129,7 @@ describe('a context', () => {
   });
 
   it.each(['poll', 'engine', 'group'] as const)(
-    'H27: leaves a last word to peers: ended by %s',
+    'H27: can send a final message to peers: ended by %s',
     async (by) => {
       const last: SyncFarewell<string>[] = [];
       const sync = new Scripted('replay', {

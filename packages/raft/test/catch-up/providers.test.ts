@@ -7,7 +7,7 @@ import { type Provider, Scripted } from './support/strategy.ts';
 import { codeOf, peer, World } from './support/world.ts';
 
 describe('strategies', () => {
-  it('have one provider each, made once, and one codec for each version', async () => {
+  it('have one provider each, created once, and one codec for each version', async () => {
     const first = new Scripted('first', { versions: { min: 2, max: 3 } });
     const second = new Scripted('second');
     const world = new World([first, second]);
@@ -52,7 +52,7 @@ describe('strategies', () => {
     expect(codeOf(() => new World([sync]))).toBe('PLUGIN_MISMATCH');
   });
 
-  it('that cannot make a provider make the join fail, and the others are closed', () => {
+  it('that cannot create a provider make the join fail, and the others are closed', () => {
     let closed = 0;
     const good = new Scripted('good', { provider: { close: () => closed++ } });
     const bad = new Scripted('bad', {
@@ -134,7 +134,7 @@ describe('a provider', () => {
   });
 
   it.each(['poll', 'receive', 'committed', 'marker', 'completed', 'safeToPrunePrefix', 'close'] as const)(
-    'that throws in %s is told of by name, and everything goes on',
+    'that throws in %s is logged by name, and the group continues',
     async (method) => {
       const fail = (): never => {
         throw new Error('planted');
@@ -173,7 +173,7 @@ describe('a provider', () => {
     ['poll', { poll: () => true as never }, 'neither pending nor again'],
     ['receive', { receive: () => undefined as never }, 'instead of a boolean'],
     ['receive', { receive: async () => true }, 'must be synchronous'],
-  ])('whose %s gives what is no answer is told of', async (method, provider, why) => {
+  ])('whose %s returns an invalid value is logged', async (method, provider, why) => {
     const sync = new Scripted('bad', { provider: provider as Partial<Provider> });
     const world = new World([sync]);
     world.bond('n2');
@@ -192,7 +192,7 @@ describe('a provider', () => {
   });
 
   it.each(['poll', 'committed', 'marker', 'safeToPrunePrefix', 'completed', 'close'] as const)(
-    'whose %s cannot even be looked at makes the join fail, and later hurts nobody',
+    'whose %s throws on access makes the join fail, and is harmless later',
     async (method) => {
       let lives = true;
       const provider = Object.defineProperty({ receive: () => false }, method, {
@@ -253,7 +253,7 @@ describe('the compaction limit', () => {
     [[1.5, 2], 0],
     [[Number.NaN], 0],
     [[], null],
-  ])('if the strategies say %j is %j', (words, least) => {
+  ])('for the strategy limits %j is %j', (words, least) => {
     const strategies = words.map(
       (word, i) => new Scripted(`s${i}`, { provider: { safeToPrunePrefix: () => word as Index | null } }),
     );

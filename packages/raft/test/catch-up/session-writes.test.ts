@@ -197,7 +197,7 @@ describe('a session’s append', () => {
     expect(engineSession.appended).toEqual([]);
   });
 
-  it.each(['verified', 'new'])('is refused if its %s bytes were written into', async (kind) => {
+  it.each(['verified', 'new'])('is refused if its %s bytes were modified', async (kind) => {
     const { world, sync, engineSession, answers } = await session();
     const bytes = frames(3, [1, 2]).slice();
     const verified = sync.cx.verify(bytes);
@@ -221,7 +221,7 @@ describe('a session’s append', () => {
     expect(engineSession.appended).toEqual([]);
   });
 
-  it.each(['verified', 'new'])('stays as it was, whatever is written into %s bytes later', async (kind) => {
+  it.each(['verified', 'new'])('is unaffected by later writes to %s bytes', async (kind) => {
     const { sync, engineSession, answers } = await session();
     const bytes = frames(3, [1, 2]).slice();
     const verified = sync.cx.verify(bytes);
@@ -252,7 +252,7 @@ describe('a session’s append', () => {
     expect(next.appended).toEqual([]);
   });
 
-  it('is refused under an expired epoch, and the node goes on', async () => {
+  it('is refused under an expired epoch, and the node continues', async () => {
     const { world, engineSession, answers } = await session();
     engineSession.over = true;
     answers.append(entriesOf(3, [1]));

@@ -110,7 +110,7 @@ describe('the checkpoints of a session', () => {
     expect(all.sync.providerCx?.snapshots).not.toHaveProperty('put');
   });
 
-  it('are read in its turns, 256 at a time', async () => {
+  it('are read during its turns, 256 at a time', async () => {
     const all = await setup();
     const lengths: (number | null)[] = [];
     all.store.parts.set(part(1), new Uint8Array(9));
@@ -126,7 +126,7 @@ describe('the checkpoints of a session', () => {
     expect(all.store.gets).toHaveLength(1);
   });
 
-  it('H20: are put 16 MiB at a time, unless it is one put alone', async () => {
+  it('H20: are stored 16 MiB at a time, except for a single larger put', async () => {
     const all = await setup();
     const { answers, done } = reported();
     const large = new Map([[part(1), new Uint8Array(17 * 1024 * 1024)]]);
@@ -178,7 +178,7 @@ describe('the checkpoints of a session', () => {
     expect(all.world.faults).toEqual([]);
   });
 
-  it('H27: are kept by leases that lapse within two minutes of its end', async () => {
+  it('H27: are retained by leases that expire within two minutes of its end', async () => {
     const all = await setup();
     const lease = snapshots(all).lease(part(1), Number.POSITIVE_INFINITY);
     const other = snapshots(all).lease(null, 500);

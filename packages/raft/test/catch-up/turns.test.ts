@@ -8,7 +8,7 @@ import { codeOf, peer, World } from './support/world.ts';
 const polling = (name: string, poll: (cx: ProviderCx) => 'pending' | 'again'): Scripted =>
   new Scripted(name, { provider: { poll } });
 
-describe('work that was started', () => {
+describe('a background task', () => {
   const setup = (): { world: World; sync: Scripted; told: string[] } => {
     const told: string[] = [];
     const sync = new Scripted('a', {
@@ -24,7 +24,7 @@ describe('work that was started', () => {
     return { world, sync, told };
   };
 
-  it('comes back in the order in which it settles, and causes a poll', async () => {
+  it('is delivered in the order in which it settles, and causes a poll', async () => {
     const { world, sync, told } = setup();
     await world.run();
     const waits = new Map<string, (value: string) => void>();
@@ -40,7 +40,7 @@ describe('work that was started', () => {
     expect(told).toEqual(['second 2', 'first 1']);
   });
 
-  it('that throws or rejects comes back as an error', async () => {
+  it('that throws or rejects is delivered as an error', async () => {
     const { world, sync, told } = setup();
     await world.run();
     sync.cx.start(() => {
@@ -159,7 +159,7 @@ describe('work that was started', () => {
 });
 
 describe('wakeAfter', () => {
-  it('polls once, at the earliest time that was asked for', async () => {
+  it('polls once, at the earliest requested time', async () => {
     const at: number[] = [];
     const sync = polling('a', (cx) => {
       at.push(cx.clock.now());
@@ -198,7 +198,7 @@ describe('wakeAfter', () => {
 });
 
 describe('a turn', () => {
-  it('polls at most 16 times, and goes on in a later turn', () => {
+  it('polls at most 16 times, and continues in a later turn', () => {
     let polls = 0;
     const world = new World([
       polling('a', () => {

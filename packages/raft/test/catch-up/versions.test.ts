@@ -30,7 +30,7 @@ describe('wire versions', () => {
     [1, 3, 3],
     [4, 4, 4],
     [2, 2, 2],
-  ])('%i to %i of a peer: the highest that both know is used, %i', (min, max, version) => {
+  ])('%i to %i of a peer: the highest common version is used, %i', (min, max, version) => {
     const { world, send } = setup();
     world.bond('n2', offerOf(min, max));
     expect(send('n2')).toBe(true);
@@ -44,7 +44,7 @@ describe('wire versions', () => {
     ['of another strategy', offerOf(2, 4, 'other'), 'info'],
     ['not to be', offerOf(4, 2), 'info'],
     ['none', [], 'info'],
-  ])('that are %s are not used, and told of once for a bond', (_, offers, level) => {
+  ])('that are %s are not used, and are logged once per bond', (_, offers, level) => {
     const { world, send } = setup();
     world.bond('n2', offers);
     expect(send('n2')).toBe(false);
@@ -192,7 +192,7 @@ describe('an incoming message', () => {
     ['of an older version', message(1, '1:x')],
     ['of a newer version', message(5, '5:x')],
     ['that the codec refuses', message(2, 'nonsense')],
-  ])('%s is dropped, counted, and told at a bounded rate', async (_, envelope) => {
+  ])('%s is dropped, counted, and logged at a bounded rate', async (_, envelope) => {
     const { world, sync } = setup();
     world.bond('n2');
     for (let i = 0; i < 50; i++) world.host.received(peer('n2'), envelope);

@@ -41,7 +41,7 @@ describe('the checkpoints of a group', () => {
     }
   });
 
-  it.each([false, true])('have the log cut, if it would not outlast them: %s', async (logLasts) => {
+  it.each([false, true])('allow log compaction unless the log would outlast them: %s', async (logLasts) => {
     const world = new CheckpointerWorld(1, { everyEntries: 10, keepBytes: 0 });
     const node = world.at(0);
     node.logLasts = logLasts;
@@ -101,7 +101,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
   });
 
-  it('are cut by followers first, and by a leader when the others have done so', async () => {
+  it('are chunked by followers first, and then by the leader', async () => {
     const world = await grown();
     for (const node of world.nodes) node.ballast = 1024 * 1024;
     const waits = (): boolean => world.at(0).checkpointer.status().waiting !== null;
@@ -113,7 +113,7 @@ describe('the checkpoints of a group', () => {
     expect(world.at(0).store.manifests()).toHaveLength(1);
   });
 
-  it('are cut by a leader when it has waited twice as long as the first one took, five seconds at least', async () => {
+  it('are chunked by a leader after twice the time that the first one took, and at least five seconds', async () => {
     for (const [stateSeconds, seconds] of [
       [1, 5],
       [10, 20],
@@ -129,7 +129,7 @@ describe('the checkpoints of a group', () => {
     }
   });
 
-  it('are cut by a leader after a quarter of abandonMs if no follower reports', async () => {
+  it('are chunked by a leader after a quarter of abandonMs if no follower reports', async () => {
     const world = await grown(3, { abandonMs: 4 * MINUTE });
     world.loses = true;
     await world.sim.runFor(MINUTE - 1_000);
@@ -138,7 +138,7 @@ describe('the checkpoints of a group', () => {
     expect(world.at(0).store.manifests()).toHaveLength(1);
   });
 
-  it('are cut by a leader in time to be agreed on, if its own report is needed and cutting takes most of that', async () => {
+  it('are chunked by a leader in time for agreement if its own report is needed and chunking takes most of that time', async () => {
     const world = new CheckpointerWorld(3, {
       everyEntries: 10,
       cutBytesPerSecond: PACE,
@@ -152,7 +152,7 @@ describe('the checkpoints of a group', () => {
     expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
   });
 
-  it('are cut by a leader without waiting for voters that are disconnected or keep no checkpoints', async () => {
+  it('are chunked by a leader without waiting for voters that are disconnected or keep no checkpoints', async () => {
     const without: ((world: CheckpointerWorld) => void)[] = [
       (world) => {
         world.at(1).connected = false;
@@ -174,7 +174,7 @@ describe('the checkpoints of a group', () => {
     }
   });
 
-  it('are cut by a leader in time to be agreed on, however short abandonMs is', async () => {
+  it('are chunked by a leader in time for agreement, however short abandonMs is', async () => {
     const world = await grown(3, { abandonMs: 3_000 });
     world.at(1).connected = false;
     await world.sim.runFor(2_000);
@@ -374,7 +374,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
   });
 
-  it('are taken without any change if a node could not cut the previous one', async () => {
+  it('are taken without any change if a node could not chunk the previous one', async () => {
     const world = await grown();
     const odd = world.at(1);
     odd.writes = false;
@@ -385,7 +385,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toEqual([expect.any(Number), taken.at.index]);
   });
 
-  it('are awaited, and not repeated, while an agreed one is still being cut', async () => {
+  it('are awaited, and not repeated, while an agreed one is still being chunked', async () => {
     const world = await grown(3, { cutBytesPerSecond: PACE });
     for (const node of world.nodes) node.ballast = 3 * PACE;
     const leader = world.at(0);
@@ -501,7 +501,7 @@ describe('the checkpoints of a group', () => {
 });
 
 describe('a restart', () => {
-  it('goes on from its checkpoint: it is reported until its outcome is applied, and nothing is cut again', async () => {
+  it('resumes from its checkpoint, which is reported until its outcome is applied and is not chunked again', async () => {
     const world = await grown();
     world.loses = true;
     await world.sim.runFor(10_000);
@@ -594,7 +594,7 @@ describe('a requested checkpoint', () => {
     await expect(over).rejects.toThrow('over');
   });
 
-  it('is released if the group ends while it is being cut', async () => {
+  it('is released if the group ends while it is being chunked', async () => {
     const world = await grown();
     const node = world.at(1);
     node.ballast = 8 * 1024 * 1024;

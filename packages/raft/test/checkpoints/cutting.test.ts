@@ -98,7 +98,7 @@ function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY 
   return { sim, store, cutting, captured, take, seen, under, spent, hold };
 }
 
-describe('cutting', () => {
+describe('chunking', () => {
   it('follows its rate limit, and releases the captured state', async () => {
     const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB / 2 });
     take(captured(5, 2 * MIB));
@@ -166,7 +166,7 @@ describe('cutting', () => {
     expect(sim.now - began).toBeGreaterThan(3.9 * spent.ms);
   });
 
-  it('cuts one state while the newest one waits, and releases those that were replaced', async () => {
+  it('chunks one state while the newest one waits, and releases those that were replaced', async () => {
     const { sim, cutting, captured, take, seen, under } = bench({ bytesPerSecond: MIB });
     take(captured(5, 2 * MIB));
     take(captured(6, 1024));
@@ -244,7 +244,7 @@ describe('cutting', () => {
     expect([seen.faults, seen.gaveUp]).toEqual([['STORAGE_FAILED'], []]);
   });
 
-  it('begins again if its parts were collected, as they are when a process was suspended for long', async () => {
+  it('restarts if its parts were collected, as happens after a long suspension of the process', async () => {
     const { sim, store, captured, take, seen } = bench({ bytesPerSecond: MIB });
     take(captured(5, 4 * MIB));
     await sim.runFor(2_000);

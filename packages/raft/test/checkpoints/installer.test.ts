@@ -106,7 +106,7 @@ class World {
 }
 
 describe('an install', () => {
-  it('replaces the state by what replay to the anchor gives, and applying goes on after it', async () => {
+  it('replaces the state with the result of replay up to the anchor, and applying continues after it', async () => {
     const world = await World.make();
     const { behind, ahead, driver, store } = world;
     expect(world.install()).toBeNull();
@@ -172,7 +172,7 @@ describe('an install', () => {
     expect(behind.machine.said).toEqual(world.ahead.machine.said);
   });
 
-  it('keeps its parts for as long as reading them goes on, however slow that is', async () => {
+  it('keeps its parts for as long as they are being read, however slowly', async () => {
     const world = await World.make();
     const { store, sim } = world;
     const { clock } = world.behind.node.ports;
@@ -244,7 +244,7 @@ describe('an install', () => {
     expect(world.install()).toBe('the group was closed');
   });
 
-  it('stops the node if the store of checkpoints has failed', async () => {
+  it('stops the node if the checkpoint store has failed', async () => {
     const world = await World.make();
     world.store.refusal = new SmaltiError('STORAGE_FAILED', 'broken');
     world.install();
@@ -266,7 +266,7 @@ describe('an install', () => {
   });
 });
 
-describe('a checkpoint that is expected', () => {
+describe('an expected checkpoint', () => {
   /** Returns the checkpoint's chunks, none of which is stored yet, and a function that delivers a few at a time. */
   async function expected() {
     const world = await World.make();

@@ -15,14 +15,14 @@ function waitMs(bonded: readonly string[], reported: readonly string[], afterMs 
   return new LastToCut(ABANDON_MS, reports, key('a'), isBonded).waitMs(MARKER, 0, afterMs);
 }
 
-describe('a leader cuts its checkpoint', () => {
-  it('after the others, as long as it may wait for them', () => {
+describe('a leader chunks its checkpoint', () => {
+  it('after the other nodes, for as long as it may wait', () => {
     expect(waitMs(['b', 'c'], [])).toBe(ABANDON_MS / 4);
     expect(waitMs(['b', 'c'], [], 5_000)).toBe(ABANDON_MS / 4 - 5_000);
     expect(waitMs(['b', 'c'], [], ABANDON_MS)).toBe(0);
   });
 
-  it('sooner if nothing can be agreed on without it', () => {
+  it('sooner if agreement needs its report', () => {
     expect(waitMs(['b'], [])).toBe(ABANDON_MS / 8);
   });
 

@@ -20,7 +20,7 @@ function setup(span: number, refusals: (string | null)[] = []) {
   return { quarantine, notes, stops, entered, diverge };
 }
 
-describe('the span in which a node may not diverge twice', () => {
+describe('the period in which a node may not diverge twice', () => {
   it('is counted in checkpoints, and each once, however often its outcome is applied', () => {
     const { quarantine, stops, entered, diverge } = setup(3);
     for (const index of [10, 20, 30]) quarantine.agreed(cursor(1, index));

@@ -89,8 +89,8 @@ function itemsOf(table: SessionTable): unknown {
   return capture.items(0, capture.length);
 }
 
-describe('a checkpoint that is loaded', () => {
-  it('is what replay to its marker gives', async () => {
+describe('a loaded checkpoint', () => {
+  it('equals the result of replay up to its marker', async () => {
     const world = await World.make();
     for (const [at, state] of world.states.entries()) {
       const loaded = world.load(at) as Loaded;
@@ -139,7 +139,7 @@ describe('a checkpoint that is loaded', () => {
     expect(found).toBeGreaterThan(20);
   });
 
-  it('is refused by a machine of another family, and by one that does not know its version', async () => {
+  it('is refused by a machine of another family, and by one that does not support its version', async () => {
     const world = await World.make();
     const other = Object.assign(new ListMachine(), { signature: 'other' });
     const older = new ListMachine();
@@ -213,7 +213,7 @@ describe('a restart', () => {
     expect(world.restore()).toEqual({ type: 'log' });
   });
 
-  it('H39: finishes half an install: the log begins at the anchor, with the term and the vote that it had', async () => {
+  it('H39: finishes an interrupted install: the log begins at the anchor, and keeps its term and vote', async () => {
     const world = await World.make();
     world.write(world.script.entries.slice(0, 100));
     const restored = world.restore();
@@ -226,7 +226,7 @@ describe('a restart', () => {
     expect(world.restore().type).toBe('checkpoint');
   });
 
-  it('H39: finishes half an install in the anchor’s term, if the log’s term is older', async () => {
+  it('H39: finishes an interrupted install in the anchor’s term, if the log’s term is older', async () => {
     const world = await World.make();
     world.write(world.script.entries.slice(0, 100), { ...VOTED, term: 1 as Term });
     expect(world.restore().type).toBe('checkpoint');

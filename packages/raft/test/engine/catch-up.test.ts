@@ -143,7 +143,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(messages(bench.sync())).toMatchObject([{ type: 'append-reply', match: 11, session: 0 }]);
   });
 
-  it('opens none for what it has already', () => {
+  it('opens no session for entries that it already has', () => {
     const bench = new Bench({ log: LOG.slice(0, 8) });
     const effects = bench.hear('b', catchUp({ term: 3, log: LOG, position: 9, more: 1 }));
     expect(effects.some((effect) => effect.type === 'session-opened')).toBe(false);
@@ -151,7 +151,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.view.verified).toBe(10);
   });
 
-  it('takes committed entries, keeps what it had of them, and commits as it is asked', () => {
+  it('accepts committed entries, keeps those it already had, and commits on request', () => {
     const bench = inSession([1, 1]);
     expect(bench.engine.session?.end).toEqual(at(3, 1));
     expect(ask(bench, entriesOf(LOG, 2, 6))).toBeNull();
@@ -188,7 +188,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.view.last).toEqual(at(5, 1));
   });
 
-  it('refuses what is above the ceiling, does not follow, comes too late, or is nothing', () => {
+  it('refuses a run that is above the ceiling, not contiguous, late or empty', () => {
     const bench = inSession();
     expect(ask(bench, entriesOf(LOG, 2, 12))).toMatch(/entry 11 is above the ceiling 10/);
     expect(ask(bench, entriesOf(LOG, 4, 6))).toMatch(/entry 4 does not follow 1/);
@@ -231,7 +231,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.session?.termAt(13 as Index)).toBeUndefined();
   });
 
-  it('H24: goes on under another leader, with what it has, up to what was announced', () => {
+  it('H24: continues under another leader with its fetched entries, up to the announced position', () => {
     const bench = inSession();
     ask(bench, entriesOf(LOG, 2, 5));
     bench.sync();
@@ -283,7 +283,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.view.last).toEqual(at(10, 3));
   });
 
-  it('H11: holds elections during a session, and is done with it when it is elected', () => {
+  it('H11: holds elections during a session, and ends the session when it is elected', () => {
     const bench = inSession();
     const asked = bench.tick();
     expect(messages(asked).map(({ type }) => type)).toEqual(['pre-vote', 'pre-vote']);
@@ -369,7 +369,7 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.session).toBeNull();
   });
 
-  it('ends the session when the disk is full, and begins anew when it is asked again', () => {
+  it('ends the session when the disk is full, and restarts it on the next request', () => {
     const bench = inSession();
     const effects = bench.step({ type: 'session-append', epoch: 1, entries: entriesOf(LOG, 2, 5) });
     const [write] = persists(effects);
@@ -382,7 +382,7 @@ describe('the catch-up gate, at a follower', () => {
   });
 });
 
-describe('engines together', () => {
+describe('several engines', () => {
   it('H23: a follower with a full disk opens a session only once it has space', () => {
     const cluster = new Cluster({ tune: { windowBytes: 600, maxAppendBytes: 200 } });
     cluster.elect('a');

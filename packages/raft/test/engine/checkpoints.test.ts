@@ -39,7 +39,7 @@ describe('checkpoints, at a leader', () => {
     bench.step({ type: 'prune', through: through as Index });
   }
 
-  it('H41: the log is pruned no further than the checkpoint that it announced, and what is committed', () => {
+  it('H41: the log is pruned no further than the announced checkpoint and the commit index', () => {
     const bench = leads();
     prune(bench, 9);
     expect(bench.engine.base).toEqual(at(0, 0));
@@ -156,7 +156,7 @@ describe('checkpoints, at a follower', () => {
     return catchUp({ ...asked, anchor: anchorAt(9, 2), ...changes });
   }
 
-  it('must install what bridges the gap: nothing else is taken, and the session is not done', () => {
+  it('must install the checkpoint that bridges the gap before it accepts entries or finishes the session', () => {
     const bench = behind();
     expect(bench.engine.session).toMatchObject({
       mustInstall: true,
@@ -229,7 +229,7 @@ describe('checkpoints, at a follower', () => {
     expect(persists(finished)).toMatchObject([{ entries: [{ index: 12 }] }]);
   });
 
-  it('group time does not go back behind what was installed', () => {
+  it('group time does not go back behind an installed checkpoint', () => {
     const bench = behind();
     install(bench, anchorAt(9, 2));
     bench.sync();
@@ -267,7 +267,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.termAt(10 as Index)).toBe(3);
   });
 
-  it('H22: installs nothing that it has already', () => {
+  it('H22: installs nothing that it already has', () => {
     const bench = new Bench({ log: [...LOG.slice(0, 8)], commit: 9 });
     bench.hear('b', asks({ since: at(9, 2), position: 11, more: 0, anchor: anchorAt(9, 2) }));
     const epoch = bench.engine.session?.epoch ?? 0;
@@ -296,7 +296,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.session).toMatchObject({ mustInstall: false, end: at(12, 3) });
   });
 
-  it('H24: a new leader whose log reaches further back needs no install any more', () => {
+  it('H24: needs no install under a new leader whose log reaches further back', () => {
     const bench = behind();
     const log = [...LOG, 4];
     bench.hear(
@@ -309,7 +309,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.session?.end).toEqual(at(6, 2));
   });
 
-  it('H36: deletes nothing that the log holds of what is fetched under a leader whose log reaches further back', () => {
+  it('H36: keeps fetched entries that the log already holds, under a leader whose log reaches further back', () => {
     const bench = behind([1, 1, 1, 1, 2, 2]);
     expect(bench.engine.session).toMatchObject({ end: at(3, 1), mustInstall: true });
     // This leader has a lower commit index, and its term table covers the log only that far.
@@ -321,7 +321,7 @@ describe('checkpoints, at a follower', () => {
     expect(bench.engine.session?.end).toEqual(at(10, 3));
   });
 
-  it('H44: a table that ends before what was installed takes nothing from the one before', () => {
+  it('H44: a term table that ends before the installed checkpoint takes nothing from the previous table', () => {
     const bench = behind();
     install(bench, anchorAt(9, 2));
     bench.sync();
@@ -348,7 +348,7 @@ describe('checkpoints, at a follower', () => {
     expect(refusalOf(install(bench, anchorAt(9, 2), 2))).toBeNull();
   });
 
-  it('H39: begins again from a log that was reset, and takes what follows', () => {
+  it('H39: restarts from a log that was reset, and accepts the following entries', () => {
     const bench = new Bench({ log: LOG.slice(0, 8), base: 9, commit: 0 });
     expect(bench.engine.view).toMatchObject({ commit: 9, last: at(9, 2), durable: 9, configurationIndex: 1 });
     // An old append that ends below the base changes nothing, and is acknowledged.

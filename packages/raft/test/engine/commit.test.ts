@@ -17,7 +17,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(bench.engine.commit).toBe(2);
   });
 
-  it('counts each voter once, and no answer of another term', () => {
+  it('counts each voter once, and ignores replies of another term', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c', 'd', 'e'] });
     bench.lead('b', 'c');
     bench.sync();
@@ -28,7 +28,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(bench.engine.commit).toBe(2);
   });
 
-  it('begins a term with an entry of it (Raft §8)', () => {
+  it('begins each term with an entry of that term (Raft §8)', () => {
     const bench = new Bench({ log: [1, 1] });
     const [first] = bench.lead().flatMap((effect) => (effect.type === 'persist' ? effect.entries : []));
     expect(first).toMatchObject({ index: 4, term: 2, kind: 2 });
@@ -45,7 +45,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(bench.engine.commit).toBe(5);
   });
 
-  it('H8: what a majority holds of an older term can still be replaced (Raft figure 8)', () => {
+  it('H8: an older term’s entry on a majority can still be replaced (Raft figure 8)', () => {
     const { afterCopying, cluster } = figure8();
     expect(afterCopying).toBe(1);
     for (const node of cluster.up) expect(node.disk.durable[1]?.term).toBe(3);
@@ -62,7 +62,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(bench.engine.commit).toBe(3);
   });
 
-  it('never goes back, nor is forgotten by a restart further than the last write', () => {
+  it('never decreases, and a restart forgets it no further than the last write', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     for (let i = 0; i < 5; i++) {
@@ -92,7 +92,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(log.filter(({ kind }) => kind === 3).length).toBe(5);
   });
 
-  it('gives group time that never goes back, whatever the clocks do', () => {
+  it('keeps group time monotonic, whatever the clocks do', () => {
     const cluster = new Cluster();
     cluster.wallOf = (name) => ({ a: 5_000_000, b: 10, c: 700 })[name] ?? 0;
     cluster.elect('a');
@@ -107,7 +107,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     expect(stamps.at(-1)).toBeGreaterThanOrEqual(5_000_000);
   });
 
-  it('happens in one step of the disk in a group of one', () => {
+  it('takes one disk operation in a group of one', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.tick();
     bench.sync();

@@ -12,7 +12,7 @@ function led(size = 3): Cluster {
 }
 
 describe('disks', () => {
-  it('H29: a leader whose disk hangs gives up, and another one takes over', () => {
+  it('H29: a leader whose disk hangs steps down, and another one takes over', () => {
     const cluster = led();
     cluster.node('a').disk.held = true;
     cluster.propose('a', 'y');
@@ -30,7 +30,7 @@ describe('disks', () => {
     expect(cluster.node('a').engine.commit).toBe(cluster.leader?.engine.commit);
   });
 
-  it('H29: what a leader with a hung disk got to a majority is not lost', () => {
+  it('H29: entries that a leader with a hung disk replicated to a majority are not lost', () => {
     const cluster = led();
     cluster.node('a').disk.held = true;
     const [entry] = cluster.propose('a', 'y');
@@ -40,7 +40,7 @@ describe('disks', () => {
     expect(cluster.leader?.disk.durable[(entry?.index ?? 0) - 1]?.frame).toEqual(entry?.frame);
   });
 
-  it('H32: a leader whose disk is full gives up, refuses, and leads again when it is the only one who can', () => {
+  it('H32: a leader whose disk is full steps down, refuses writes, and leads again if no other node can', () => {
     const cluster = led();
     cluster.node('a').disk.full = true;
     cluster.propose('a', 'y');
@@ -58,7 +58,7 @@ describe('disks', () => {
     expect(cluster.leader?.name).not.toBe('a');
   });
 
-  it('H23: nothing that was acknowledged is lost when every disk is full, and all goes on when they are not', () => {
+  it('H23: no acknowledged entry is lost when every disk is full, and the group resumes once there is space', () => {
     const cluster = led();
     for (const node of cluster.nodes.values()) node.disk.full = true;
     cluster.propose('a', 'y');
@@ -71,7 +71,7 @@ describe('disks', () => {
     cluster.runUntil(() => (cluster.leader?.engine.commit ?? 0) > 3, 10 * TIMING.electionMaxMs);
   });
 
-  it('H23: a follower whose disk is full catches up when it has room, without an election', () => {
+  it('H23: a follower whose disk is full catches up when it has space, without an election', () => {
     const cluster = led();
     cluster.node('b').disk.full = true;
     for (let i = 0; i < 5; i++) cluster.propose('a', `${i}`);
@@ -84,7 +84,7 @@ describe('disks', () => {
     expect(cluster.leader?.name).toBe('a');
   });
 
-  it('H23: refused writes are void, those after them too, and their completions mean nothing', () => {
+  it('H23: refused writes and all later ones are void, and their completions are ignored', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2]));
     bench.hear('b', append(2, at(2, 2), [2]), 'slow');
@@ -161,7 +161,7 @@ describe('disks', () => {
     expect(bench.engine.view.durable).toBe(2);
   });
 
-  it('take many batches while one write is under way, as one log', () => {
+  it('accept many batches while one write is in flight, as one log', () => {
     const cluster = led();
     cluster.node('a').disk.held = true;
     for (let i = 0; i < 10; i++) cluster.propose('a', `${i}`);

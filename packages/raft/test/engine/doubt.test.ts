@@ -100,7 +100,7 @@ describe('doubt after a damaged tail', () => {
     }
   });
 
-  it('H42: doubt with the third voter down: the entry stays, and so does the group until it is back', () => {
+  it('H42: doubt with the third voter down: the entry is kept, and the group waits for that voter', () => {
     const cluster = acknowledgedByTwo();
     cluster.crash('c');
     rot(cluster, 'b');
@@ -203,7 +203,7 @@ describe('a node whose directory was rolled back', () => {
     expect(sent(bench.hear('b', vote(2)))).toEqual(['vote-reply, in doubt']);
   });
 
-  it('has its doubt on disk before anything else leaves', () => {
+  it('persists its doubt before it sends anything else', () => {
     const bench = new Bench({ log: [1] });
     const effects = bench.step({ type: 'distrust', witness: null, term: 0 as Term });
     expect(persists(effects).map(({ hardState }) => hardState?.doubt)).toEqual([true]);
@@ -211,7 +211,7 @@ describe('a node whose directory was rolled back', () => {
     expect(messages(bench.sync())).not.toEqual([]);
   });
 
-  it('steps down, and follows no leader of an older term than its witness’s', () => {
+  it('steps down, and follows no leader of an older term than the peer that reported the rollback', () => {
     const bench = new Bench({ log: [1] });
     bench.lead();
     bench.step({ type: 'distrust', witness: key('c'), term: 9 as Term });
@@ -223,7 +223,7 @@ describe('a node whose directory was rolled back', () => {
     expect(bench.engine.view.term).toBe(9);
   });
 
-  it('to when it was the only voter does not lead without its witness', () => {
+  it('to when it was the only voter does not lead without the peer that reported the rollback', () => {
     const bench = new Bench({ voters: ['a'], log: [1] });
     bench.step({ type: 'distrust', witness: key('b'), term: 1 as Term });
     bench.sync();

@@ -68,7 +68,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     }
   });
 
-  it('end when a leader of the term, or a higher term, is heard', () => {
+  it('end on a message from a leader of the term, or with a higher term', () => {
     for (const message of [append(2, at(1, 1), []), heartbeat(2), heartbeat(3), vote(3), reply(9, false)]) {
       const bench = new Bench();
       bench.tick();
@@ -79,14 +79,14 @@ describe('elections (Raft §5.1, §5.2)', () => {
     }
   });
 
-  it('are over for a leader that hears of a higher term', () => {
+  it('make a leader step down when it sees a higher term', () => {
     const bench = new Bench();
     bench.lead();
     bench.hear('b', { type: 'append-reply', term: term(5), match: 0, refused: null } as Message);
     expect(bench.engine.view).toMatchObject({ role: 'follower', term: 5, leader: null });
   });
 
-  it('grant one vote a term, first come first served, the same one again', () => {
+  it('grant one vote per term, first come first served, and repeat that vote', () => {
     const bench = new Bench();
     expect(messages(bench.hear('b', vote(2)))).toContainEqual(reply(2, true));
     expect(messages(bench.hear('c', vote(2)))).toContainEqual(reply(2, false));
@@ -125,7 +125,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(single.engine.role).toBe('leader');
   });
 
-  it('H5: remember a vote over a restart, and refuse another one in that term', () => {
+  it('H5: remember a vote across a restart, and refuse another one in that term', () => {
     const cluster = new Cluster();
     cluster.tell('c', 'b', vote(2));
     cluster.run(5);
@@ -163,7 +163,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(bench.engine.role).toBe('candidate');
   });
 
-  it('H2: elect on the side of a partition that has the majority of the configuration alone', () => {
+  it('H2: succeed only on the side of a partition that has a majority of the configuration', () => {
     const cluster = new Cluster({ size: 5 });
     cluster.elect('a');
     cluster.partition(['a', 'b'], ['c', 'd', 'e']);
@@ -205,7 +205,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     for (const node of cluster.up) expect(node.engine.view.term).toBe(2);
   });
 
-  it('H21: ignore a candidate while a leader is heard', () => {
+  it('H21: ignore a candidate while a leader is active', () => {
     const bench = new Bench();
     bench.hear('b', heartbeat(2));
     expect(bench.hear('c', vote(3, at(9, 2)))).toEqual([]);
@@ -215,7 +215,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(bench.engine.view.term).toBe(2);
   });
 
-  it('H21: refuse absurd terms, of every message, and take those that an outage can explain', () => {
+  it('H21: refuse absurd terms in every message, and accept those that an outage can explain', () => {
     for (const absurd of [2 ** 32 + 2, Number.MAX_SAFE_INTEGER, 2 ** 64 - 1, Number.NaN, 1.5]) {
       for (const make of [vote, preVote, heartbeat, reply, (of: number) => reply(of, false)]) {
         const bench = new Bench();
@@ -235,7 +235,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(bench.engine.view.term).toBe(1);
   });
 
-  it('come to an end when a node has a higher term than the leader', () => {
+  it('converge when a node has a higher term than the leader', () => {
     const cluster = new Cluster();
     cluster.crash('c');
     cluster.node('c').disk.hardState = hardState(9, key('c'), 1);
@@ -294,7 +294,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     expect(waits()).toBeLessThanOrEqual(TIMING.electionMaxMs);
   });
 
-  it('send nothing of a term before term and vote are on disk, in order', () => {
+  it('send no message of a term before term and vote are on disk, and keep the order', () => {
     const bench = new Bench();
     expect(messages(bench.hear('b', heartbeat(4), 'slow'))).toEqual([]);
     expect(messages(bench.hear('b', heartbeat(4, 0, 1), 'slow'))).toEqual([]);

@@ -17,7 +17,7 @@ const sum = (entries: readonly Entry[]): number => entries.reduce((bytes, each) 
 const shown = (entries: readonly (Entry | undefined)[]) =>
   entries.map((each) => each && `${each.index} ${each.term} ${each.kind} ${each.stamp} ${each.frame.join()}`);
 
-it.each([1, 3_000, 20_000])('a window of %i bytes has what a list of the last entries has', (limit) => {
+it.each([1, 3_000, 20_000])('a window of %i bytes matches a list of the last entries', (limit) => {
   const random = new SimRandom(`window ${limit}`);
   const window = new EntryWindow(limit);
   const plain: Entry[] = [];

@@ -13,7 +13,7 @@ const appendsTo = (cluster: Cluster, name: string, since = 0): Append[] =>
 const entriesIn = (appends: readonly Append[]): number =>
   appends.reduce((sum, { entries }) => sum + entries.length, 0);
 
-describe('the flow of the log to followers', () => {
+describe('the replication stream to followers', () => {
   it('is not sent twice on a link whose round trip is longer than a heartbeat', () => {
     const cluster = new Cluster({ tune: { electionMinMs: 400, electionMaxMs: 800, diskStallMs: 2000 } });
     cluster.elect('a');
@@ -30,7 +30,7 @@ describe('the flow of the log to followers', () => {
     expect(entriesIn(appendsTo(cluster, 'b', since))).toBe(200);
   });
 
-  it('goes on after the last append, or a whole stretch of them, was lost', () => {
+  it('continues after the last append, or a series of appends, was lost', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     cluster.run(50);
@@ -62,7 +62,7 @@ describe('the flow of the log to followers', () => {
     }
   });
 
-  it('goes on when a third of all messages is lost', () => {
+  it('continues when a third of all messages is lost', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     const random = new SimRandom(1);
@@ -75,7 +75,7 @@ describe('the flow of the log to followers', () => {
     for (const name of ['b', 'c']) expect(cluster.node(name).engine.commit).toBe(32);
   });
 
-  it('does not send again what a follower with a slow disk has received', () => {
+  it('does not resend entries that a follower with a slow disk has received', () => {
     const cluster = new Cluster({ tune: { electionMinMs: 800, electionMaxMs: 900 } });
     cluster.elect('a');
     cluster.run(100);
@@ -90,7 +90,7 @@ describe('the flow of the log to followers', () => {
     expect(entriesIn(appendsTo(cluster, 'b', since))).toBe(20);
   });
 
-  it('begins where the hint of a refusal says, and nowhere else', () => {
+  it('resumes exactly at the hint of a refusal', () => {
     const bench = new Bench({ log: Array.from({ length: 50 }, () => 1), commit: 5 });
     // A follower that has 40 entries, 5 of which it knows to be committed.
     const refusals = bench.hear('b', append(2, at(60, 1), [2]));
@@ -112,7 +112,7 @@ describe('the flow of the log to followers', () => {
     expect(to(bench.hear('b', ack(2, last - 1)), 'b').length).toBeGreaterThan(0);
   });
 
-  it('reads from the log what has left the window, and is not confused by what has changed meanwhile', () => {
+  it('reads evicted entries from the log, despite concurrent changes', () => {
     const cluster = new Cluster({ tune: { windowBytes: 400, maxAppendBytes: 300 } });
     cluster.elect('a');
     cluster.run(20);
@@ -129,7 +129,7 @@ describe('the flow of the log to followers', () => {
     expect(entriesIn(appendsTo(cluster, 'c', since))).toBeLessThan(75);
   });
 
-  it('takes a very long batch', () => {
+  it('accepts a very long batch', () => {
     const bench = new Bench({ voters: ['a'], tune: { windowBytes: 64 * 1024 * 1024 } });
     bench.tick();
     bench.sync();
@@ -139,7 +139,7 @@ describe('the flow of the log to followers', () => {
     expect(bench.engine.commit).toBe(200_002);
   });
 
-  it('takes one completion for all writes before it', () => {
+  it('treats one completion as covering all earlier writes', () => {
     const bench = new Bench({ voters: ['a'] });
     bench.tick();
     bench.sync();

@@ -20,7 +20,7 @@ function ageAt(cluster: Cluster, name: string): number {
   return cluster.clockOf(node) - (node.engine.fresh?.at ?? Number.NEGATIVE_INFINITY);
 }
 
-describe('how fresh a state is', () => {
+describe('the freshness of a state', () => {
   it('is unknown until a quorum has answered a round that began after an entry of the term was committed', () => {
     const bench = new Bench();
     bench.lead();
@@ -54,7 +54,7 @@ describe('how fresh a state is', () => {
     expect(ageAt(cluster, 'a')).toBeLessThanOrEqual(TIMING.heartbeatMs);
   });
 
-  it('is known to a follower from a strong read that it asked', () => {
+  it('is known to a follower from its own strong read', () => {
     const cluster = led();
     cluster.fate = (_from, _to, { type }) => (type === 'heartbeat-reply' ? [3] : [1]);
     const asked = cluster.clockOf(cluster.node('b'));

@@ -43,7 +43,7 @@ describe('H18: group time', () => {
     ['that of the leader, which is behind', -6 * HOUR_MS, [0, 0, 0], FIVE],
     ['that of a voter', 0, [6 * HOUR_MS, 0], {}],
     ['that of a voter, which is behind', 0, [-6 * HOUR_MS, 0, 0], FIVE],
-  ])('is right with one wrong clock, %s', (_, own, others, options) => {
+  ])('is correct with one wrong clock, %s', (_, own, others, options) => {
     const bench = elected(own, others, options);
     expect(Math.abs(aheadOf(bench))).toBeLessThan(2);
     const [entry] = persists(bench.step({ type: 'propose', drafts: [DRAFT], writers: [] })).flatMap(
@@ -62,7 +62,7 @@ describe('H18: group time', () => {
     expect(aheadOf(bench)).toBeGreaterThan(HOUR_MS - 100);
   });
 
-  it('goes on where the last leader was, if clocks are behind', () => {
+  it('continues from the last leader’s time if clocks are behind', () => {
     const bench = new Bench();
     bench.wallAhead = RIGHT - HOUR_MS;
     bench.hear('b', { ...heartbeat(1), time: RIGHT } as Message);

@@ -29,11 +29,11 @@ function run(of: MemberCase, force: boolean, crash: Crash | null): InterruptedCh
   }
 }
 
-describe('H4: every change of the members, interrupted by a crash of any node at any step,', () => {
+describe('H4: every membership change, interrupted by a crash of any node at any step,', () => {
   it.each([
     ['with the leader handing over first', false],
     ['by force', true],
-  ])('comes to rest with nothing lost, %s', { timeout: 8 * 3_600_000 }, (_how, force) => {
+  ])('converges with nothing lost, %s', { timeout: 8 * 3_600_000 }, (_how, force) => {
     let tried = 0;
     let count = 0;
     for (const of of memberCases(NODES)) {

@@ -28,7 +28,7 @@ function leading(options: BenchOptions = LEASE): { bench: Bench; begun: number }
 }
 
 describe('leases (Thesis §6.4.1)', () => {
-  it('let a leader answer by itself, until they end', () => {
+  it('let a leader answer reads locally until they expire', () => {
     const { bench, begun } = leading();
     for (const [id, late] of [
       [1, 0],
@@ -45,13 +45,13 @@ describe('leases (Thesis §6.4.1)', () => {
     expect(messages(asked).map(({ type }) => type)).toContain('heartbeat');
   });
 
-  it('are off unless they are asked for', () => {
+  it('are off by default', () => {
     const { bench } = leading({});
     bench.step({ type: 'read', id: 1 });
     expect(ready(bench.step({ type: 'turn-end' }))).toEqual([]);
   });
 
-  it('answer what a follower asks, without a round', () => {
+  it('answer a follower’s read without a round', () => {
     const { bench } = leading();
     bench.hear('b', { type: 'read-index', term: 2 as Term, id: 7 });
     const sent = messages(bench.step({ type: 'turn-end' }));
@@ -122,7 +122,7 @@ describe('leases (Thesis §6.4.1)', () => {
     for (let seed = 1; seed <= often(15, 50); seed++) story(realEngine, seed);
   });
 
-  it('never make a read stale, whatever happens, while the clocks run alike', () => {
+  it('never allow a stale read while the clocks run at the same rate', () => {
     const end = 2000 + often(10, 40);
     for (let seed = 2000; seed < end; seed++) new Chaos({ size: seed % 2 === 0 ? 3 : 5, seed, leaseMs: 90 });
   });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { EngineLog } from '../../src/engine/log.ts';
 import { entriesOf } from '../catch-up/support/engine-session.ts';
 
-it('a log keeps nothing in memory of what is pruned', () => {
+it('a log keeps no pruned entries in memory', () => {
   const configuration = { voters: [], outgoing: [], learners: [] };
   const shape = {
     base: ORIGIN,

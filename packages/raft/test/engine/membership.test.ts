@@ -14,14 +14,14 @@ describe('two incarnations of one node', () => {
   /** b is a voter that lost its disk, and a learner under its new incarnation. */
   const both = { ...configuration(['a', 'b', 'c']), learners: [member('b', 1)] };
 
-  it('H5: demoted, the old one is a member no more, and the new one stays', () => {
+  it('H5: demoting the old one removes it, and the new one stays', () => {
     for (const node of ['b', key('b')]) {
       const target = keysOf(targetOf(both, [{ type: 'demote', node }]));
       expect(target).toEqual({ voters: [key('a'), key('c')], learners: [key('b', 1)] });
     }
   });
 
-  it('H5: promoted, the new one takes the place of the old one', () => {
+  it('H5: promoting the new one replaces the old one', () => {
     const target = keysOf(targetOf(both, [{ type: 'promote', node: 'b' }]));
     expect(target).toEqual({ voters: [key('a'), key('b', 1), key('c')], learners: [] });
   });
@@ -45,7 +45,7 @@ it('H33: a node counts as removed even if it has the entry that removed it', () 
   expect(cluster.node('a').engine.view.removed).toBe(false);
 });
 
-describe('a leader that dies when one node alone has the entry that ends a change', () => {
+describe('a leader that dies when only one node has the entry that ends a change', () => {
   /** Node d replaces c in the group a, b, c. The configuration entry reaches only c, and then a crashes. */
   function interrupted(): Cluster {
     const cluster = new Cluster({ size: 4, genesis: configuration(['a', 'b', 'c'], ['d']) });
@@ -76,7 +76,7 @@ describe('a leader that dies when one node alone has the entry that ends a chang
     cluster.runUntil(() => cluster.node('c').engine.view.removed);
   });
 
-  it('H33: is not disturbed by it when it has come back before', () => {
+  it('H33: is not disturbed by that node if it has returned earlier', () => {
     const cluster = interrupted();
     cluster.restart('a');
     cluster.runUntil(() => cluster.leader !== undefined && cluster.node('c').engine.view.removed);
@@ -108,7 +108,7 @@ it('H33: a removed node is notified even if its log has a later change that was 
   expect(cluster.leader?.engine.view.term).toBe(term);
 });
 
-describe('a bond that comes in the step in which a transfer expires', () => {
+describe('a bond that opens in the step in which a transfer expires', () => {
   it('does not stop the final configuration from being sent', () => {
     const bench = new Bench({ voters: ['a', 'b', 'c'], learners: ['d'] });
     bench.step({ type: 'bonded', peer: key('d'), boot: '1' });

@@ -89,7 +89,7 @@ it('a leader re-adds a node for an operator, but not for a node that is unaware 
   expect(change('add', 0)).toBe(4);
 });
 
-describe('two nodes of one id', () => {
+describe('two nodes with the same id', () => {
   /** The index of the configuration that the requester knows. */
   const ASK = 1 as Index;
   /** Another incarnation than that of the voter b. */
@@ -131,7 +131,7 @@ describe('two nodes of one id', () => {
     expect(change(bench, { type: 'add', member: member('b') }, { asOf: ASK })).toEqual(expect.any(Number));
   });
 
-  it('are told apart where the first one has no address', () => {
+  it('are distinguished even if the first one has no address', () => {
     const bench = led();
     change(bench, { type: 'add', member: { ...member('b'), address: '' } });
     expect(change(bench, { type: 'add', member: other }, { asOf: ASK })).toMatchObject({

@@ -34,7 +34,7 @@ describe('the tests find', () => {
     expect(verdict(engine)).toMatch(/has a log to/);
   });
 
-  it('H38: a write that vouches for what a reset cut', async () => {
+  it('H38: a write that vouches for entries that a reset truncated', async () => {
     const engine = await engineWith<Persistence>('persistence', (original) => ({
       stageReset(core: Core, ...given): void {
         const before = core.disk.pending.map(({ vouches }) => vouches);

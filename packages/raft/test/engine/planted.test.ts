@@ -69,7 +69,7 @@ describe('the tests find', () => {
     expect(verdict(engine)).toMatch(/on its disk it votes null/);
   });
 
-  it('H5: a message that leaves before its term and vote are on disk', async () => {
+  it('H5: a message that is sent before its term and vote are on disk', async () => {
     const engine = await engineWith<Persistence>('persistence', () => ({
       flushOutbox(core: Core): void {
         for (const { to, message } of core.outbox) core.effects.push({ type: 'send', to, message });
@@ -167,7 +167,7 @@ describe('the tests find', () => {
     expect(verdict(engine, 12)).not.toBe('nothing was found');
   });
 
-  it('H1: agreement with one leader that is taken for agreement with the next', async () => {
+  it('H1: a match with one leader that is assumed for the next', async () => {
     const engine = await engineWith<Election>('election', (original) => ({
       becomeFollower(core: Core, term, leader): void {
         const { verified } = core;
@@ -178,7 +178,7 @@ describe('the tests find', () => {
     expect(verdict(engine, 9)).toMatch(/holds another entry|was committed of term|received|committed/);
   });
 
-  it('H44: a session that takes whatever it is given', async () => {
+  it('H44: a session that accepts any entries', async () => {
     const engine = await engineWith<SessionRequests>('session-requests', (original) => ({
       appendCommitted(core: Core, epoch, entries): string | null {
         const { session } = core;
@@ -195,7 +195,7 @@ describe('the tests find', () => {
     );
   });
 
-  it('H1: a session that takes the whole of its log for committed', async () => {
+  it('H1: a session that treats its whole log as committed', async () => {
     const engine = await engineWith<Session>('session', (original) => ({
       takeCatchUp(core: Core, message, table, joins): boolean {
         const opened = original.takeCatchUp(core, message, table, joins);
@@ -208,7 +208,7 @@ describe('the tests find', () => {
     );
   });
 
-  it('H17: a session that may write when it is over', async () => {
+  it('H17: a session that may write after its end', async () => {
     const engine = await engineWith<SessionRequests>('session-requests', (original) => ({
       appendCommitted: (core: Core, _, entries): string | null =>
         original.appendCommitted(core, core.session?.epoch ?? 0, entries),
@@ -216,7 +216,7 @@ describe('the tests find', () => {
     expect(verdict(engine)).toMatch(/is over, and still writes/);
   });
 
-  it('a session that is done before what it fetched is on disk', async () => {
+  it('a session that is done before its fetched entries are on disk', async () => {
     const engine = await engineWith<SessionRequests>('session-requests', (original) => ({
       finishSession(core: Core, epoch, at): string | null {
         const { durable } = core.disk;
@@ -247,12 +247,12 @@ describe('the tests find', () => {
     expect(verdict(engine, 82, ROUGH)).toMatch(/is open, and it leads/);
   });
 
-  it('nothing in the engine as it is', async () => {
+  it('no bug in the unmodified engine', async () => {
     const engine = await engineWith<Reads>('reads', () => ({}));
     for (let seed = 1000; seed < 1010; seed++) new Chaos({ size: 3, seed, engine });
   });
 
-  it('a follower that counts freshness from when it heard of a round, and not from an answer before it', async () => {
+  it('a follower that counts freshness from the receipt of a round, not from an earlier reply', async () => {
     const engine = await engineWith<FreshnessModule>('freshness', (original) => ({
       hearRound(core: Core, message: Heartbeat): void {
         const { since } = core.freshness;
@@ -276,7 +276,7 @@ describe('the tests find', () => {
     expect(verdict(engine, 29, ROUGH)).toMatch(/for all as of/);
   });
 
-  it('a follower that forgets its answers when it loses sight of its leader', async () => {
+  it('a follower that forgets its replies when it loses contact with its leader', async () => {
     const engine = await engineWith<Election>('election', (original) => ({
       campaign(core: Core): void {
         original.campaign(core);
@@ -305,7 +305,7 @@ describe('the tests find', () => {
     expect(reported(slowAnswers, engine)).toMatch(/misses what was committed/);
   });
 
-  it('H9: a lease of which a voter forgets when it restarts', async () => {
+  it('H9: a lease that a voter forgets when it restarts', async () => {
     const engine = await engineWith<CoreModule>('core', (original) => ({
       newCore(...given: Parameters<CoreModule['newCore']>): Core {
         const core = original.newCore(...given);

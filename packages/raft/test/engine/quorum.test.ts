@@ -31,7 +31,7 @@ function* subsets(): Generator<ReadonlySet<MemberKey>> {
   }
 }
 
-describe('quorums, joint ones too (Raft §5.1, §6)', () => {
+describe('quorums, including joint ones (Raft §5.1, §6)', () => {
   it('are more than half of the voters of each configuration', () => {
     void fc.assert(
       fc.property(configurations, subset, (of, names) => {
@@ -43,7 +43,7 @@ describe('quorums, joint ones too (Raft §5.1, §6)', () => {
     );
   });
 
-  it('share a member, any two of them', () => {
+  it('always intersect', () => {
     void fc.assert(
       fc.property(configurations, subset, subset, (of, one, other) => {
         const [a, b] = [one, other].map((names) => new Set(names.map((name) => key(name))));
@@ -66,7 +66,7 @@ describe('quorums, joint ones too (Raft §5.1, §6)', () => {
     );
   });
 
-  it('have reached the highest value that the members of some quorum all have', () => {
+  it('have reached the highest value that all members of some quorum have', () => {
     void fc.assert(
       fc.property(configurations, fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }), (of, values) => {
         const valueAt = (member: MemberKey): number =>
@@ -83,7 +83,7 @@ describe('quorums, joint ones too (Raft §5.1, §6)', () => {
     );
   });
 
-  it('know their voters: those of either list, and no learner', () => {
+  it('include the voters of either list, and no learner', () => {
     void fc.assert(
       fc.property(configurations, (of) => {
         const expected = new Set([...of.voters, ...of.outgoing].map(keyOf));
@@ -96,7 +96,7 @@ describe('quorums, joint ones too (Raft §5.1, §6)', () => {
     );
   });
 
-  it('H5: do not know a member by its id alone', () => {
+  it('H5: do not identify a member by its id alone', () => {
     const of = configuration(['a', 'b', 'c']);
     expect(isVoter(of, key('a', 1))).toBe(false);
     expect(hasQuorum(of, (member) => member === key('a', 1) || member === key('b'))).toBe(false);

@@ -10,7 +10,7 @@ const [from = 1, to = often(20, 60)] = (process.env.SMALTI_SEEDS ?? '')
 
 describe('random histories', () => {
   for (const size of [3, 5]) {
-    it(`keep every promise of Raft with ${size} nodes, and come back to life`, { timeout: 600_000 }, () => {
+    it(`keep all of Raft’s guarantees with ${size} nodes, and recover`, { timeout: 600_000 }, () => {
       let committed = 0;
       let reads = 0;
       let sessions = 0;

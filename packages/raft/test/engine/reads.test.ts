@@ -16,7 +16,7 @@ const readyIds = (effects: readonly { type: string }[]): string[] =>
   effects.map(({ type }) => type).filter((type) => type === 'read-ready' || type === 'read-failed');
 
 describe('strong reads (Raft §8, Thesis §6.4)', () => {
-  it('are answered at the leader and at a follower with the index that was committed when they were asked', () => {
+  it('are answered at the leader and at a follower with the commit index at the time of the request', () => {
     const cluster = led();
     const [atLeader, atFollower] = [cluster.read('a'), cluster.read('b')];
     cluster.run(10);
@@ -108,7 +108,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('a').ready.has(asked)).toBe(false);
   });
 
-  it('H34: are confirmed afresh by a leader whose pause went unnoticed', () => {
+  it('H34: are confirmed again by a leader whose pause went unnoticed', () => {
     const cluster = led();
     cluster.pause('a');
     cluster.run(TIMING.electionMinMs / 2);
@@ -138,7 +138,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('b').ready.get(again)?.index).toBe(4);
   });
 
-  it('of a follower fail when its bond to the leader ends, and when it hears nothing for an election timeout', () => {
+  it('of a follower fail when its bond to the leader ends, and after an election timeout of silence', () => {
     const cluster = led();
     cluster.cut('b', 'a');
     const lost = cluster.read('b');
@@ -162,7 +162,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('b').ready.get(read)).toMatchObject({ index: 3, stamp });
   });
 
-  it('count voters alone', () => {
+  it('count only voters', () => {
     const bench = new Bench({ learners: ['d', 'e'] });
     for (const peer of ['d', 'e']) bench.step({ type: 'bonded', peer: key(peer), boot: '1' });
     // A node that lost its disk is a different member.

@@ -56,7 +56,7 @@ describe('a repair', () => {
     expect(messages(bench.hear('b', question))).toMatchObject([{ refused: { prev: 12, hint: at(11, 3) } }]);
   });
 
-  it('H36: installs what the log holds, keeps what follows, and is done when that is on disk', () => {
+  it('H36: installs a checkpoint that the log covers, keeps later entries, and is done when that is on disk', () => {
     const bench = damaged();
     const effects = install(bench, 6, 2);
     expect(effects).toContainEqual(expect.objectContaining({ type: 'reset', cursor: at(6, 2) }));
@@ -72,7 +72,7 @@ describe('a repair', () => {
     expect(bench.engine.session).toBeNull();
   });
 
-  it('installs nothing that the log does not go on from', () => {
+  it('installs no checkpoint that the log does not continue from', () => {
     const bench = new Bench({ log: LOG.slice(0, 8), commit: 8, base: 4 });
     expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(3, 1) }))).toMatch(/starts after/);
     expect(refusalOf(bench.step({ type: 'repair', anchor: anchorAt(6, 1) }))).toMatch(/starts after/);
@@ -116,7 +116,7 @@ describe('a repair', () => {
     expect(bench.engine.session).toMatchObject({ mustInstall: false, lacks: true, end: at(5, 1) });
   });
 
-  it('H5: has the vote of the only voter on disk with an install in the step in which it campaigns', () => {
+  it('H5: persists the only voter’s vote with an install in the step in which it campaigns', () => {
     const bench = new Bench({ voters: ['a'], learners: ['b'], log: LOG.slice(0, 8), commit: 8, base: 4 });
     bench.step({ type: 'repair', anchor: anchorAt(6, 2) });
     bench.now = bench.engine.nextDeadline();
@@ -141,7 +141,7 @@ describe('a repair', () => {
 });
 
 describe('engines with checkpoints', () => {
-  it('H10: a node that was away for the whole of the log comes back by a checkpoint', () => {
+  it('H10: a node that missed the whole log catches up by a checkpoint', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     cluster.crash('c');

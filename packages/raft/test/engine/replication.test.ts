@@ -28,7 +28,7 @@ describe('replication (Raft §5.3)', () => {
     expect(sent).toMatchObject([{ type: 'append', prev: at(3, 2), entries: [{ index: 4 }, { index: 5 }] }]);
   });
 
-  it('refuses commands where it does not lead', () => {
+  it('refuses commands on a node that does not lead', () => {
     const bench = new Bench();
     expect(bench.step({ type: 'propose', drafts: [command('x')] })).toEqual([{ type: 'refused' }]);
     bench.tick();
@@ -63,7 +63,7 @@ describe('replication (Raft §5.3)', () => {
     expect(persists(bench.hear('b', append(4, at(5, 3), [4])))).toEqual([]);
   });
 
-  it('refuses entries that do not follow each other', () => {
+  it('refuses entries that are not contiguous', () => {
     const bench = new Bench();
     const good = append(2, at(1, 1), [2, 2]);
     for (const entries of [
@@ -77,7 +77,7 @@ describe('replication (Raft §5.3)', () => {
     }
   });
 
-  it('brings every log of Raft’s figure 7 to the leader’s', () => {
+  it('makes every log of Raft’s figure 7 match the leader’s', () => {
     const leader = [1, 1, 4, 4, 5, 5, 6, 6, 6];
     const followers = [
       [1, 1, 4, 4, 5, 5, 6, 6],
@@ -113,7 +113,7 @@ describe('replication (Raft §5.3)', () => {
     expect(questions.length).toBeLessThan(110);
   });
 
-  it('takes the same append twice, and an old one late, without harm', () => {
+  it('tolerates a duplicate append, and a late one', () => {
     const bench = new Bench();
     bench.hear('b', append(2, at(1, 1), [2, 2, 2]));
     for (const late of [append(2, at(1, 1), [2, 2, 2]), append(2, at(1, 1), [2]), append(2, at(2, 2), [])]) {
@@ -131,7 +131,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.view.last).toEqual(at(4, 3));
   });
 
-  it('H1: deletes nothing for a probe, a heartbeat, a refusal, or entries that it has', () => {
+  it('H1: deletes nothing for a probe, a heartbeat, a refusal, or entries that it already has', () => {
     const bench = new Bench({ log: [1, 1, 2, 2, 2] });
     const last = bench.engine.view.last;
     for (const message of [
@@ -157,7 +157,7 @@ describe('replication (Raft §5.3)', () => {
     expect(cluster.node('a').engine.commit).toBe(cluster.node('b').engine.commit);
   });
 
-  it('acknowledges no more than its log has, though a leader contradicts itself', () => {
+  it('acknowledges no more than its log has, even if a leader contradicts itself', () => {
     const bench = new Bench();
     bench.hear('b', append(3, at(1, 1), [2, 2, 2]));
     expect(bench.engine.view.verified).toBe(4);
@@ -172,7 +172,7 @@ describe('replication (Raft §5.3)', () => {
     expect(() => other.hear('b', append(2, at(1, 1), [2]))).toThrow(/committed/);
   });
 
-  it('H36: knows at a restart with commit 0 that nothing follows from it', () => {
+  it('H36: infers nothing from a commit index of 0 at a restart', () => {
     const bench = new Bench({ log: [1, 1, 1], commit: 0 });
     expect(messages(bench.hear('b', heartbeat(2, 0, 1, 4)))).toMatchObject([{ match: 0, received: 0 }]);
     expect(bench.engine.view.last.index).toBe(4);
@@ -211,7 +211,7 @@ describe('replication (Raft §5.3)', () => {
     expect(asked === undefined || (asked.type === 'append' && asked.prev.index >= 5)).toBe(true);
   });
 
-  it('H42: forgets what a peer had when it comes back with another boot nonce', () => {
+  it('H42: forgets a peer’s progress when it returns with another boot nonce', () => {
     const bench = new Bench();
     bench.lead();
     bench.sync();
@@ -225,7 +225,7 @@ describe('replication (Raft §5.3)', () => {
     expect(bench.engine.commit).toBe(2);
   });
 
-  it('H10: serves the uncommitted tail though nobody has all of it', () => {
+  it('H10: serves the uncommitted tail although no follower has all of it', () => {
     const cluster = new Cluster();
     cluster.elect('a');
     cluster.run(20);
@@ -238,7 +238,7 @@ describe('replication (Raft §5.3)', () => {
     for (const node of cluster.up) expect(node.engine.commit).toBe(3);
   });
 
-  it('sends a member that lost its disk the log, and counts it for nothing', () => {
+  it('sends the log to a member that lost its disk, and does not count it for the quorum', () => {
     const bench = new Bench();
     bench.lead();
     bench.sync();

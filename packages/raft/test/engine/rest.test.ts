@@ -69,7 +69,7 @@ describe('the leader of an idle group', () => {
     expect(to(effects, 'c').map((message) => 'rest' in message)).toEqual([false]);
   });
 
-  it('sends heartbeats again when something happens, and rests again when all have it', () => {
+  it('resumes heartbeats on activity, and quiesces again when all followers have caught up', () => {
     const bench = leader();
     beats(bench, ['b', 'c']);
     bench.tick();
@@ -95,7 +95,7 @@ describe('the leader of an idle group', () => {
     expect(kinds(bench.hear('b', beat(2, question.round, 2)), 'read-ready')).toHaveLength(1);
   });
 
-  it('counts pulses for the time at which they came, and steps down without a quorum of them', () => {
+  it('counts pulses at their time of arrival, and steps down without a quorum of them', () => {
     const bench = leader();
     beats(bench, ['b', 'c']);
     const last = bench.now;
@@ -140,7 +140,7 @@ describe('a follower in an idle group', () => {
     return bench;
   }
 
-  it('agrees, and holds no election as long as it hears pulses', () => {
+  it('agrees, and holds no election while it receives pulses', () => {
     const bench = follower();
     const effects = bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
     expect(kinds(effects, 'rest')).toEqual([{ type: 'rest', under: key('b') }]);
@@ -182,7 +182,7 @@ describe('a follower in an idle group', () => {
     expect(bench.engine.role).toBe('pre-candidate');
   });
 
-  it('may agree as soon as it hears of a new leader', () => {
+  it('may agree as soon as it learns of a new leader', () => {
     const bench = follower();
     bench.step({ type: 'bonded', peer: key('c'), boot: '1', pulses: true });
     const effects = bench.hear('c', restful(heartbeat(3, 2, 1, 2)));

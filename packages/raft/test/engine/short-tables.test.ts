@@ -14,9 +14,9 @@ const [from = 1, to = often(10, 40)] = (process.env.SMALTI_SEEDS ?? '')
   .filter(Boolean)
   .map(Number);
 
-describe('random histories with short tables of terms', () => {
+describe('random histories with short term tables', () => {
   for (const size of [3, 5, 7]) {
-    it(`are caught up with, a part at a time, with ${size} nodes`, { timeout: 600_000 }, () => {
+    it(`catch up in stages, with ${size} nodes`, { timeout: 600_000 }, () => {
       let cut = 0;
       for (let seed = from; seed <= to; seed++) {
         try {
@@ -30,7 +30,7 @@ describe('random histories with short tables of terms', () => {
     });
   }
 
-  it('H36: reach what a checkpoint covers, where no table does', { timeout: 600_000 }, () => {
+  it('H36: reach entries that a checkpoint covers and no table does', { timeout: 600_000 }, () => {
     let installs = 0;
     for (let seed = from; seed <= to; seed++) {
       try {

@@ -65,7 +65,7 @@ describe('the node that bootstraps', () => {
     ['other peers', 'n1 n2'],
     ['nobody, since it is to join', ''],
     ['what an older release does not say', null],
-  ])('is the only one that was told to, though another names %s', (_, founders) => {
+  ])('is the only one with the bootstrap option, even if another lists %s', (_, founders) => {
     const me = founder('n3', ALL, { bootstrap: true });
     expect(foundingOf(me, [met('n1', founders), met('n2', founders)]).type).toBe('founds');
   });
@@ -75,7 +75,7 @@ describe('the node that bootstraps', () => {
     ['', {}, 'those of n2 are not set'],
     [null, {}, 'n2 runs an older release'],
     ['n2 n3', reported, 'those of n2 are n2, n3'],
-  ])('is nobody while one of them names %j', (founders, changes, why) => {
+  ])('is none while a peer lists %j', (founders, changes, why) => {
     const me = founder('n1', ALL, { bootstrap: changes === reported });
     const founding = foundingOf(me, [met('n2', founders, changes), met('n3', ALL)]);
     expect(founding).toMatchObject({ type: 'waits', missing: [], why: expect.stringContaining(why) });

@@ -97,7 +97,7 @@ function behind(): DriverBench {
 }
 
 describe('the driver of an engine', () => {
-  it('H41: prunes the log no further than the announced checkpoint, and is shorter at once', () => {
+  it('H41: prunes the log no further than the announced checkpoint, with immediate effect', () => {
     const bench = new DriverBench(LOG, 12);
     bench.driver.announce(anchorAt(7, 2));
     bench.driver.prune(9 as Index, bench.done('prune'));
@@ -125,7 +125,7 @@ describe('the driver of an engine', () => {
     expect(bench.settle()).toEqual(['moved 10', 'committed 10']);
   });
 
-  it('does not call back what it refuses', () => {
+  it('does not call back for a refused install', () => {
     const bench = behind();
     expect(bench.driver.mayInstall(2, anchorAt(9, 2))).toMatch(/session 2 has ended/);
     const refusal = bench.driver.install(1, anchorAt(8, 2), genesis(voters), 5, bench.done('install'));

@@ -4,7 +4,7 @@ import { at } from '../engine/support/bench.ts';
 import { catchUp } from '../engine/support/catch-up.ts';
 import { anchorAt, framer } from '../engine/support/members.ts';
 
-describe('entries that arrive', () => {
+describe('incoming entries', () => {
   it('do not retain the rest of their receive buffer', () => {
     const sent = catchUp({ term: 3, log: [1, 1, 2, 3], since: at(2, 1), position: 4, more: 1 });
     const body = bodyOf(sent);

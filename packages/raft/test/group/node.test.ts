@@ -75,20 +75,23 @@ describe('a node that is closed', () => {
     { failing: ['log'], first: 'log failed' },
     { failing: ['transport', 'store'], first: 'transport failed' },
     { failing: ['log', 'transport', 'store'], first: 'log failed' },
-  ])('closes all it has, though $failing fail, and says what failed first', async ({ failing, first }) => {
-    const { sim, node, join, closed } = nodeThat(failing);
-    await join('one');
-    await join('two');
-    const output = node.close().then(
-      () => null,
-      (error: Error) => error.message,
-    );
-    expect(await sim.complete(output)).toBe(first);
-    expect(closed).toEqual(['log', 'log', 'transport', 'store']);
-  });
+  ])(
+    'closes all its resources even if $failing fail, and reports the first failure',
+    async ({ failing, first }) => {
+      const { sim, node, join, closed } = nodeThat(failing);
+      await join('one');
+      await join('two');
+      const output = node.close().then(
+        () => null,
+        (error: Error) => error.message,
+      );
+      expect(await sim.complete(output)).toBe(first);
+      expect(closed).toEqual(['log', 'log', 'transport', 'store']);
+    },
+  );
 });
 
-describe('a node whose store of checkpoints fails', () => {
+describe('a node whose checkpoint store fails', () => {
   const empty: Snapshot = { length: 0, items: () => [], append: () => {}, release: () => {} };
   const machine = {
     ...noopMachine(),
@@ -97,16 +100,19 @@ describe('a node whose store of checkpoints fails', () => {
     installSnapshot: () => {},
   };
 
-  it.each(['before', 'after'])('%s its group is open stops, though nobody needs the store', async (when) => {
-    const { sim, platform, node } = nodeThat([]);
-    const store = new MemorySnapshotStore(platform);
-    if (when === 'before') store.fail();
-    const keys = [new TextEncoder().encode('one'.padEnd(16))];
-    await sim.complete(node.join({ keys, machine, sync: [], checkpoints: { store } }));
-    if (when === 'after') store.fail();
-    expect(await sim.complete(node.failed)).toMatchObject({ code: 'STORAGE_FAILED' });
-    await sim.complete(node.close());
-  });
+  it.each(['before', 'after'])(
+    '%s its group is open stops, even if the store is not in use',
+    async (when) => {
+      const { sim, platform, node } = nodeThat([]);
+      const store = new MemorySnapshotStore(platform);
+      if (when === 'before') store.fail();
+      const keys = [new TextEncoder().encode('one'.padEnd(16))];
+      await sim.complete(node.join({ keys, machine, sync: [], checkpoints: { store } }));
+      if (when === 'after') store.fail();
+      expect(await sim.complete(node.failed)).toMatchObject({ code: 'STORAGE_FAILED' });
+      await sim.complete(node.close());
+    },
+  );
 });
 
 it('passes each joined group to the meter once', async () => {
@@ -207,7 +213,7 @@ describe('a node that was in a cluster', () => {
     return store.data;
   }
 
-  it('refuses to be in another one with the same directory', async () => {
+  it('refuses to join another one with the same directory', async () => {
     const { sim, node, closed } = nodeThat([], await left());
     const joined = node.join({ ...alone, cluster: 'ab'.repeat(16) }).catch((error: SmaltiError) => error);
     expect(await sim.complete(joined)).toMatchObject({ code: 'STORAGE_FOREIGN' });

@@ -33,7 +33,7 @@ it('a committed entry that the store does not have stops the node', async () => 
   expect(applying.faults).toMatchObject([{ code: 'STORAGE_CORRUPT', details: { index: 3 } }]);
 });
 
-it('an entry out of its order is never applied', async () => {
+it('an out-of-order entry is never applied', async () => {
   const script = new Script(simHasher);
   for (const word of ['a', 'b']) script.say(word);
   script.entries.splice(1, 1);

@@ -130,8 +130,8 @@ class World {
   }
 }
 
-describe('a leader is asked to skip a command', () => {
-  it('writes it once, and answers when it is committed', async () => {
+describe('a request that the leader skip a command', () => {
+  it('is written once, and answered when it is committed', async () => {
     const world = new World();
     expect(await world.asked()).toBeNull();
     expect(await world.asked({ reason: 'again' })).toBeNull();
@@ -206,18 +206,21 @@ describe('a leader is asked to skip a command', () => {
     ],
     ['it does not lead', 'not-leader', (world) => (world.leads = false)],
     ['it hands over', 'not-leader', (world) => (world.accepts = false)],
-  ])('refuses it if %s', async (_, reason, change) => {
+  ])('is refused if %s', async (_, reason, change) => {
     const world = new World();
     change(world);
     expect(await world.asked()).toBe(reason);
     expect(world.written).toEqual([]);
   });
 
-  it.each([0, -1, 1.5, Number.NaN])('refuses %s, which no entry has as its index', async (index) => {
-    expect(await new World().asked({}, index)).toBe('BAD_OPTION');
-  });
+  it.each([0, -1, 1.5, Number.NaN])(
+    'is refused for %s, which is not the index of any entry',
+    async (index) => {
+      expect(await new World().asked({}, index)).toBe('BAD_OPTION');
+    },
+  );
 
-  it('ignores reports received while it does not lead', async () => {
+  it('ignores reports received while the node does not lead', async () => {
     const world = new World();
     world.reports.bonded(key('n2'));
     world.leads = false;
@@ -229,7 +232,7 @@ describe('a leader is asked to skip a command', () => {
     expect(world.written.length).toBe(1);
   });
 
-  it('reports if another leader replaced it before the commit', async () => {
+  it('reports if another leader replaced the skip before the commit', async () => {
     const world = new World();
     world.ask();
     const [entry] = world.script.entries.splice(2, 1) as [Entry];
@@ -240,7 +243,7 @@ describe('a leader is asked to skip a command', () => {
     expect(world.skipper.skipped).toEqual([]);
   });
 
-  it('ends at the deadline, with its signal, and with the group', async () => {
+  it('ends at the deadline, on abort, and when the group ends', async () => {
     const world = new World();
     world.ask({ timeoutMs: 50 });
     await world.sim.runFor(51);

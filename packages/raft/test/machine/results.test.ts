@@ -50,7 +50,7 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
 it.each([
   ['nothing', () => undefined],
   ['an object', () => ({ a: 1 })],
-])('a command that gives %s gives it again when its number is sent again', async (_, apply) => {
+])('a command that returns %s returns it again when its sequence number is resent', async (_, apply) => {
   const { send } = replica(apply);
   const reported = { error: null, results: [apply()] };
   expect(await send()).toEqual(reported);
@@ -62,11 +62,14 @@ it.each([
   ['a map', new Map([[1, 2]]), {}],
   ['no number', Number.NaN, null],
   ['nothing in an object', Object.freeze({ a: undefined }), {}],
-])('what gives %s is answered as it is read, at once and later', async (_, result, read) => {
-  const { send } = replica(() => result);
-  expect((await send()).results).toEqual([read]);
-  expect((await send()).results).toEqual([read]);
-});
+])(
+  'a result of %s is returned in its decoded form, the first time and on a resend',
+  async (_, result, read) => {
+    const { send } = replica(() => result);
+    expect((await send()).results).toEqual([read]);
+    expect((await send()).results).toEqual([read]);
+  },
+);
 
 describe('results for callers share no data with the state', () => {
   const user = { name: 'Ada', roles: ['admin'] };
@@ -130,7 +133,7 @@ const refuse = (): never => {
 it.each([
   ['write', { ...jsonCodec(), encode: refuse }],
   ['read', { ...jsonCodec(), decode: refuse }],
-])('a codec that cannot %s results stops no replica, and callers are told', async (_, codec) => {
+])('a codec that cannot %s results stops no replica, and callers get an error', async (_, codec) => {
   const { one, send } = replica(() => ({ a: 1 }), codec);
   await send();
   expect((await send()).error).toMatchObject({ code: 'ENCODING', outcome: 'unknown' });

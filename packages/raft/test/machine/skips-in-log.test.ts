@@ -139,7 +139,7 @@ describe('a skip in the log', () => {
     expect(world.skipsInLog.complete).toBe(false);
   });
 
-  it('shows on which checkpoints there is agreement', () => {
+  it('shows which checkpoints are agreed', () => {
     const world = new World();
     const root = toPartName('ab'.repeat(32));
     const outcome = world.script.add(

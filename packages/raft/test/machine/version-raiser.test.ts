@@ -125,7 +125,7 @@ describe('a leader', () => {
   });
 
   it.each(['bonded', 'unbonded'] as const)(
-    'forgets what a member has told when it is %s, as it may have another program now',
+    'forgets a member’s report when it is %s, as it may run another program now',
     (change) => {
       const world = new World();
       world.hear('n2', 2);
@@ -159,7 +159,7 @@ describe('a leader', () => {
     expect(world.written).toEqual([]);
   });
 
-  it('tries again what could not be proposed', async () => {
+  it('retries a proposal that failed', async () => {
     const world = new World();
     world.accepts = false;
     for (const name of ['n2', 'n3']) world.hear(name, 2);

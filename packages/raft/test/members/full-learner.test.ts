@@ -26,24 +26,21 @@ it('a learner without free memory is not promoted, because it would block all wr
   expect(decide(true)).toBeNull();
 });
 
-it.each(['learner', 'voter'] as const)(
-  'what is done about each %s does not depend on their order',
-  (role) => {
-    const members = ['n1', 'n2', 'n3', 'n4'].map((id) => ({ ...n1, id: toPeerId(id), address: id }));
-    const [self, ...rest] = members as [Member, ...Member[]];
-    const configuration =
-      role === 'voter'
-        ? { voters: members, outgoing: [], learners: [] }
-        : { voters: [self], outgoing: [], learners: rest };
-    const others = rest.map((member) => {
-      return { key: keyOf(member), member, role, silentMs: 0, lag: 0, closeMs: 10_000 };
-    });
-    const wanted = [others, others.toReversed()].map((each) =>
-      autopilot()
-        .decide({ self: keyOf(self), configuration, others: each })
-        ?.map((change) => (change.type === 'add' ? '' : `${change.type} ${change.node.slice(0, 2)}`)),
-    );
-    const expected = role === 'voter' ? ['demote n4'] : ['promote n2', 'promote n3'];
-    expect(wanted).toEqual([expected, expected]);
-  },
-);
+it.each(['learner', 'voter'] as const)('the decision for each %s does not depend on their order', (role) => {
+  const members = ['n1', 'n2', 'n3', 'n4'].map((id) => ({ ...n1, id: toPeerId(id), address: id }));
+  const [self, ...rest] = members as [Member, ...Member[]];
+  const configuration =
+    role === 'voter'
+      ? { voters: members, outgoing: [], learners: [] }
+      : { voters: [self], outgoing: [], learners: rest };
+  const others = rest.map((member) => {
+    return { key: keyOf(member), member, role, silentMs: 0, lag: 0, closeMs: 10_000 };
+  });
+  const wanted = [others, others.toReversed()].map((each) =>
+    autopilot()
+      .decide({ self: keyOf(self), configuration, others: each })
+      ?.map((change) => (change.type === 'add' ? '' : `${change.type} ${change.node.slice(0, 2)}`)),
+  );
+  const expected = role === 'voter' ? ['demote n4'] : ['promote n2', 'promote n3'];
+  expect(wanted).toEqual([expected, expected]);
+});

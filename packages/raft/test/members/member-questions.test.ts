@@ -76,7 +76,7 @@ beforeEach(() => {
 });
 
 it.each([false, true])(
-  'gives what the program of another member answers (it has a namesake: %s)',
+  'returns the answer of another member’s program (another node has the same id: %s)',
   async (has) => {
     pair.hasNamesake = has;
     pair.n2.answerBy((question, from) => bytes(`${from} asks ${text(question)}`));

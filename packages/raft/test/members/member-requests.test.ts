@@ -56,9 +56,9 @@ function requestsOf(first: MemberKey | null): MemberRequests {
   return new MemberRequests(context, EVERY_MS, places, { serve: () => 0 as Index, successor: () => null });
 }
 
-describe('a request about the members', () => {
+describe('a membership request', () => {
   it.each([null, key('b')])(
-    'that nobody could be asked for goes to the first peer there is: %j leads',
+    'that could not be sent goes to the first peer that connects: %j leads',
     (first) => {
       const requests = requestsOf(first);
       const asked = requests.ask({ type: 'transfer', to: null });
@@ -73,19 +73,22 @@ describe('a request about the members', () => {
     },
   );
 
-  it.each([key('a'), key('b')])('to hand over goes to nobody else once it has gone to %s', async (first) => {
-    refused = null;
-    const requests = requestsOf(first);
-    const asked = requests.ask({ type: 'transfer', to: null });
-    bonded = [key('b'), key('c')];
-    leader = null;
-    requests.rebonded(key('c'));
-    await sim.runFor(3 * EVERY_MS);
-    expect(new Set(output.map(([to]) => to))).toEqual(new Set(first === key('a') ? [] : [first]));
-    leader = key('c');
-    await sim.runFor(EVERY_MS);
-    await expect(asked).resolves.toBe(0);
-  });
+  it.each([key('a'), key('b')])(
+    'for a transfer goes to no other peer once it has gone to %s',
+    async (first) => {
+      refused = null;
+      const requests = requestsOf(first);
+      const asked = requests.ask({ type: 'transfer', to: null });
+      bonded = [key('b'), key('c')];
+      leader = null;
+      requests.rebonded(key('c'));
+      await sim.runFor(3 * EVERY_MS);
+      expect(new Set(output.map(([to]) => to))).toEqual(new Set(first === key('a') ? [] : [first]));
+      leader = key('c');
+      await sim.runFor(EVERY_MS);
+      await expect(asked).resolves.toBe(0);
+    },
+  );
 
   it('for a transfer waits on a member until the leader is known', async () => {
     named = ['a', 'b', 'c'];
@@ -104,7 +107,7 @@ describe('a request about the members', () => {
   it.each([
     ['not-leader', key('b')],
     ['no-successor', key('a')],
-  ])('is refused as %s where %s leads: only the first passes by itself', (refusal, first) => {
+  ])('is refused as %s if %s leads: only the first reason is temporary', (refusal, first) => {
     const body = {
       type: 'member-request',
       id: 3,
@@ -123,7 +126,7 @@ it.each([
   [{ address: '0.0.0.0:1' }, /give an address that peers can reach/],
   [{ preference: 'lazy' as 'normal' }, /invalid preference lazy/],
   [{ id: 'not a name' }, /cannot add the node/],
-])('a node that is to be added cannot have %j, and nobody is asked', async (wrong, why) => {
+])('a node to be added cannot have %j, and no request is sent', async (wrong, why) => {
   const transport = { isPlace: (address: string) => address !== '0.0.0.0:1' };
   const consensus = { consensus: BLANK };
   const members = new GroupMembers(requestsOf(key('b')), consensus, transport, () => null, null, {} as never);

@@ -196,7 +196,7 @@ describe('a cluster created from one surviving replica', () => {
     expect(applying.machine.words).toEqual(old.whole.machine.words);
   });
 
-  it('is made of a checkpoint alone, if the log does not lead to it', async () => {
+  it('is created from the checkpoint alone if the log does not reach it', async () => {
     const old = await Old.make(1);
     const [{ anchor }] = old.store.list as [PartStore['list'][number]];
     const state = (await new Applying(old.script, old).run(old.sim, anchor.index)).machine.words;

@@ -12,7 +12,7 @@ const scripts = readdirSync(folder)
 describe('scenarios', () => {
   for (const name of scripts) {
     const path = join(folder, name);
-    it(`${name} goes as it says`, async () => {
+    it(`${name} produces its expected trace`, async () => {
       // The script is its own snapshot. A failure shows the diff, and `scenarios:update` rewrites the file.
       await expect(replay(readFileSync(path, 'utf8'), runner())).toMatchFileSnapshot(path);
     });

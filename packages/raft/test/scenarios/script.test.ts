@@ -21,7 +21,7 @@ describe('scripts', () => {
     expect(replayed(golden)).toBe(golden);
   });
 
-  it('differ when a trace is missing, is another, or is too long', () => {
+  it('differ when a trace is missing, different or too long', () => {
     const lines = golden.split('\n');
     for (const script of [
       lines.filter((line) => !line.startsWith('  ')).join('\n'),
@@ -53,7 +53,7 @@ describe('scripts', () => {
     );
   });
 
-  it('say what they are about, and show something', () => {
+  it('must begin with a description, and have commands', () => {
     expect(() => replayed('nodes a\n')).toThrow('begins by saying');
     expect(() => replayed('# Nothing follows.\n')).toThrow('a script has commands');
     expect(() => replay('# Nothing is shown.\nlog-level none\n', () => [])).toThrow('a script has commands');

@@ -44,7 +44,7 @@ describe('the events of a group, for one reader', () => {
     expect(await rest(stream)).toEqual([2, 'f']);
   });
 
-  it('come with a time, leave positions out, and end with the group', async () => {
+  it('carry a timestamp, omit positions, and end with the group', async () => {
     const { events, stream } = begun(8);
     const first = stream.next();
     const at = { index: 1, term: 1 } as never;
@@ -57,7 +57,7 @@ describe('the events of a group, for one reader', () => {
     expect(events.heard).toBe(false);
   });
 
-  it.each([1, 0, 1.5, Number.NaN])('cannot be kept in %s places', (buffer) => {
+  it.each([1, 0, 1.5, Number.NaN])('cannot have a buffer size of %s', (buffer) => {
     expect(() => begun(buffer)).toThrow('option buffer');
   });
 });

@@ -78,7 +78,7 @@ async function broken(): Promise<string> {
 }
 
 describe('smalti backup', () => {
-  it('writes a file that is verified, for its owner alone', async () => {
+  it('writes a verified file that only its owner can access', async () => {
     await checkpoints.keep(machineOf(300), 42);
     const { code, out, error } = await run();
     expect({ code, error }).toEqual({ code: 0, error: '' });
@@ -89,7 +89,7 @@ describe('smalti backup', () => {
     expect(await verify()).toMatchObject({ code: 0, out: out.replace('backed up and verified', 'whole') });
   });
 
-  it('tells programs the same', async () => {
+  it('prints the same as JSON', async () => {
     await checkpoints.keep(machineOf(300), 42);
     const { code, out } = await run({ json: true });
     expect(code).toBe(0);
@@ -105,7 +105,7 @@ describe('smalti backup', () => {
     expect((await verify(true)).out).toBe(out);
   });
 
-  it('never replaces a file unless it is told to', async () => {
+  it('never replaces a file unless forced', async () => {
     await checkpoints.keep(machineOf(3), 42);
     writeFileSync(file, 'mine');
     await expect(run()).rejects.toMatchObject({ code: 'BAD_OPTION', message: /already exists.*--force/ });
@@ -114,7 +114,7 @@ describe('smalti backup', () => {
     expect((await verify()).code).toBe(0);
   });
 
-  it('asks the next node if one cannot be reached, breaks off or has none', async () => {
+  it('asks the next node if one is unreachable, disconnects or has no checkpoint', async () => {
     await checkpoints.keep(machineOf(3), 42);
     const none = new HttpServer(fakeService(new FakeGroup()), silentLogger, { adminToken: token });
     const http = [
@@ -233,7 +233,7 @@ describe('smalti backup', () => {
     },
   );
 
-  it('leaves nothing if it fails, and says why', async () => {
+  it('leaves no file if it fails, and prints the reason', async () => {
     const failures: [Partial<BackupSettings>, RegExp][] = [
       [{}, /^smalti: NO_CHECKPOINT .*try another/],
       [{ token: 'another-token-than-theirs' }, /^smalti: UNAUTHORIZED /],
@@ -250,14 +250,14 @@ describe('smalti backup', () => {
     expect(JSON.parse(asked.out)).toMatchObject({ code: 'NO_CHECKPOINT' });
   });
 
-  it('says that a place cannot be written', async () => {
+  it('reports a path that cannot be written', async () => {
     const nowhere = join(dir, 'no', 'a.backup');
     await expect(run({ file: nowhere })).rejects.toMatchObject({ code: 'STORAGE_ACCESS', message: /ENOENT/ });
   });
 });
 
 describe('smalti verify', () => {
-  it('finds damage, and files that are no backups', async () => {
+  it('detects damage, and files that are not backups', async () => {
     await checkpoints.keep(machineOf(300), 42);
     await run();
     const bytes = readFileSync(file);

@@ -71,7 +71,7 @@ describe('smalti bench', () => {
     expect(keys()).toBe(1);
   });
 
-  it('says what it does to whom, and what came of it', async () => {
+  it('prints the workload, the target and the results', async () => {
     const { code, out, error } = await run({ json: false });
     expect(code).toBe(0);
     expect(error).toMatch(
@@ -83,7 +83,7 @@ describe('smalti bench', () => {
     expect(out).toMatch(/\nhalf of each +3 +100 +7 .* 0\n$/);
   });
 
-  it('removes its keys when it is told to stop', async () => {
+  it('removes its keys when it is stopped', async () => {
     const end = new AbortController();
     const running = run({ seconds: 100 }, end.signal);
     while (keys() === 1) await new Promise((resolve) => setImmediate(resolve));
@@ -92,7 +92,7 @@ describe('smalti bench', () => {
     expect(keys()).toBe(1);
   });
 
-  it('says how to have a group if there is none', async () => {
+  it('explains how to start a group if there is none', async () => {
     const { code, error } = await run({ http: [`127.0.0.1:${await freePort()}`] });
     expect(code).toBe(1);
     expect(error).toMatch(/^smalti: UNREACHABLE .* To run a group on this machine: smalti start\n$/);
@@ -100,7 +100,7 @@ describe('smalti bench', () => {
 });
 
 describe('latencies', () => {
-  it('are told a little too long, and never too short', () => {
+  it('are rounded up slightly, and never down', () => {
     const latencies = new Latencies();
     expect(latencies.quantile(0.5)).toBeNull();
     for (let ms = 1; ms <= 1_000; ms++) latencies.note(ms);

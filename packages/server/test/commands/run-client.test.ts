@@ -62,7 +62,7 @@ async function run(command: ClientCommand, changes: Partial<ClientSettings> = {}
 
 const REMOVE: ClientCommand = { name: 'remove', nodes: ['n2'] };
 
-describe('what an operator sees', () => {
+describe('operator output shows', () => {
   it('members, aligned, the leader first', async () => {
     const { code, out, error } = await run({ name: 'members' }, { token: null });
     expect({ code, error }).toEqual({ code: 0, error: '' });
@@ -86,7 +86,7 @@ describe('what an operator sees', () => {
       ['n2', 'n3'],
       'n1 can reach 1 of 3 voters (not n2, n3): writes through it fail until it reaches 1 more',
     ],
-  ])('what comes of it that of %i voters %j are not heard', async (count, silent, line) => {
+  ])('the consequence if, of %i voters, %j are unreachable', async (count, silent, line) => {
     group.says.members = Array.from({ length: count }, (_, i) => {
       const id = `n${i + 1}`;
       return { id, role: 'voter', incarnation: 'ab', address: `${id}:1`, heard: !silent.includes(id) };
@@ -98,7 +98,7 @@ describe('what an operator sees', () => {
     expect([code, out.split('\n').at(-2)]).toEqual([0, line]);
   });
 
-  it('whom a node of release 0.1.0 is connected to, which says nothing else', async () => {
+  it('the connections of a node of release 0.1.0, which reports nothing else', async () => {
     const member = { role: 'voter', incarnation: 'ab', address: 'x:1' };
     const bonded = { n1: false, n2: true, n3: false };
     group.says.members = Object.entries(bonded).map(([id, each]) => ({ ...member, id, bonded: each }));
@@ -117,7 +117,7 @@ describe('what an operator sees', () => {
     expect(out).toContain('smalti remove n2@cd\n');
   });
 
-  it('nobody whom smalti start made and the group has removed', async () => {
+  it('no node of smalti start that the group has removed', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     const http = [here, nowhere];
     expect(await run({ name: 'status' }, { http, started: ['n1', 'n3'] })).toMatchObject({
@@ -127,7 +127,7 @@ describe('what an operator sees', () => {
     expect(await run({ name: 'status' }, { http, started: ['n1', 'n2'] })).toMatchObject({ code: 1 });
   });
 
-  it('who has ordered what, as all nodes know that are asked, without control characters', async () => {
+  it('the audit records of all queried nodes, without control characters', async () => {
     const entry = {
       time: 1_700_000_000_000,
       node: 'n1',
@@ -164,7 +164,7 @@ describe('what an operator sees', () => {
     expect(JSON.parse(statuses.out)).toMatchObject([{ http: here, status: { id: 'n1', role: 'leader' } }]);
   });
 
-  it('the status of every node that was named, and which cannot be reached', async () => {
+  it('the status of every listed node, and which are unreachable', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     const { code, out, error } = await run({ name: 'status' }, { http: [here, nowhere] });
     expect(code).toBe(1);
@@ -175,14 +175,14 @@ describe('what an operator sees', () => {
     expect(error).toMatch(/^smalti: UNREACHABLE .*ECONNREFUSED/);
   });
 
-  it('nothing of a control character', async () => {
+  it('no control characters', async () => {
     group.says.members.splice(0, 3, { id: 'n1', role: 'voter', address: '\u001b[2Jx', incarnation: 'x' });
     expect((await run({ name: 'members' })).out).toContain('?[2Jx');
   });
 });
 
-describe('what is done', () => {
-  it('goes through the first node that can, and is told', async () => {
+describe('an admin operation', () => {
+  it('goes through the first node that can run it, and is reported', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     const { code, out } = await run(REMOVE, { http: [nowhere, here], force: true, timeoutMs: 77 });
     expect(code).toBe(0);
@@ -195,7 +195,7 @@ describe('what is done', () => {
     ]);
   });
 
-  it('tells of a name that no member has, which may be a slip of the pen', async () => {
+  it('reports an id that no member has, which may be a typo', async () => {
     const { code, out } = await run({ name: 'remove', nodes: ['n2', 'n22'] });
     expect(code).toBe(0);
     const lines = ['n2: removed', 'n22: not a member according to n1; nothing was changed'];
@@ -240,7 +240,7 @@ describe('what is done', () => {
     expect(group.asked.length).toBe(3);
   });
 
-  it('says no with the reason, once for people and once for programs', async () => {
+  it('prints a refusal with its reason, as text and as JSON', async () => {
     const no = new SmaltiError('MEMBERSHIP_REFUSED', 'too risky', {
       outcome: 'not-applied',
       details: { reason: 'quorum-at-risk' },
@@ -265,7 +265,7 @@ describe('what is done', () => {
     expect(group.asked).toEqual([]);
   });
 
-  it('ends with 2 if the group cannot make sense of it', async () => {
+  it('exits with 2 if the group rejects it as invalid', async () => {
     const { code, error } = await run({
       name: 'add',
       id: 'n77',
@@ -277,7 +277,7 @@ describe('what is done', () => {
     expect(error).toMatch(/give the incarnation/);
   });
 
-  it('does not say that nothing happened when the answer is lost, and does not try elsewhere', async () => {
+  it('does not claim that nothing happened when the response is lost, and does not try another node', async () => {
     const lost = await foreign('');
     const { code, error } = await run(REMOVE, { http: [lost, here] });
     expect(code).toBe(1);
@@ -299,13 +299,13 @@ describe('what is done', () => {
       "this is a Redis port, not an HTTP port; use the node's --http address",
     ],
     ['220 mail\r\n', "this is not an HTTP port; use the node's --http address"],
-  ])('notices that who answers there speaks no HTTP: %j', async (answer, why) => {
+  ])('detects a server that does not speak HTTP: %j', async (answer, why) => {
     const elsewhere = await foreign(answer);
     const { code, error } = await run({ name: 'status' }, { http: [elsewhere] });
     expect([code, error]).toEqual([1, `smalti: NO_ANSWER ${elsewhere}: ${why}\n`]);
   });
 
-  it('notices that something else answers there', async () => {
+  it('detects a server that is not Smalti', async () => {
     const elsewhere = await foreign('HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n<html>');
     const { code, error } = await run({ name: 'members' }, { http: [elsewhere] });
     expect(code).toBe(1);

@@ -53,7 +53,7 @@ const rehearsalOf = (...states: RehearsedNode['state'][]) => ({
   nodes: states.map((state, at) => ({ id: `n${at + 1}`, http: `127.0.0.1:800${at + 1}`, state })),
 });
 
-describe('what the page says of a cluster', () => {
+describe('the dashboard’s summary of a cluster', () => {
   const goes = { outcome: null } as never;
   it.each([
     ['All 3 nodes are healthy', viewOf([leader, member('n2'), member('n3')])],
@@ -77,7 +77,7 @@ describe('what the page says of a cluster', () => {
     expect(summaryOf(view).title).toBe(title);
   });
 
-  it('tells for how long who has led, and what is missing for somebody to', () => {
+  it('shows how long the leader has led, or what is missing for an election', () => {
     expect(summaryOf(viewOf([leader])).more).toBe('n1 has been the leader for 1 min, in term 4.');
     expect(summaryOf(viewOf([member('n1'), member('n2', null), member('n3', null)])).more).toMatch(
       /^Only 1 of 3 voters/,
@@ -93,7 +93,7 @@ describe('what the page says of a cluster', () => {
     });
   });
 
-  it('has an event once that several nodes have seen, and again when it happens again', () => {
+  it('shows an event once if several nodes have seen it, and again when it recurs', () => {
     const event = (time: number, key: string) =>
       ({ time, key, tone: 'plain', text: `${key} ${time}` }) as const;
     const view = viewOf([
@@ -103,7 +103,7 @@ describe('what the page says of a cluster', () => {
     expect(eventsOf(view).map(({ text }) => text)).toEqual(['a 9000', 'b 20', 'a 10']);
   });
 
-  it('counts what is committed in a second, whoever leads', () => {
+  it('counts commits per second, whichever node leads', () => {
     const rates = new Rates(2);
     const see = (time: number, committed: number) =>
       rates.see(viewOf([member('n1', { committed })], { time }));
@@ -117,9 +117,9 @@ describe('what the page says of a cluster', () => {
   });
 });
 
-describe('the pages of other nodes', () => {
+describe('the dashboards of other nodes', () => {
   const own = new URL('http://10.0.0.1:8001/');
-  it('are where the group finds them, at their own ports', () => {
+  it('are at the hosts that the group lists, on their own ports', () => {
     const far = { http: '0.0.0.0:8001' };
     const view = viewOf([
       member('n1', far),
@@ -131,14 +131,14 @@ describe('the pages of other nodes', () => {
     expect(elsewhere(view, new URL('http://proxy/smalti/'))).toEqual([]);
   });
 
-  it('are those of smalti start that run', () => {
+  it('are those of the running nodes of smalti start', () => {
     const view = viewOf([leader], { rehearsal: rehearsalOf('runs', 'ended', 'runs') });
     expect(elsewhere(view, own)).toEqual([{ id: 'n3', url: 'http://127.0.0.1:8003/' }]);
   });
 });
 
 describe('keys and values', () => {
-  it('are text where they are, and bytes else', () => {
+  it('are shown as text if they are text, and otherwise as bytes', () => {
     expect(textOf(latin1Of('grüße\n'))).toBe('grüße\n');
     expect(textOf('\xff')).toBeNull();
     expect(textOf('a\0b')).toBeNull();
@@ -148,14 +148,14 @@ describe('keys and values', () => {
     expect(dumpOf('smalti\0!')).toMatch(/^000000 {2}73 6d 61 6c 74 69 00 21 +smalti\.!$/);
   });
 
-  it('are shown as JSON where nothing is lost by that', () => {
+  it('are shown as JSON if that loses nothing', () => {
     expect(jsonOf('{"a":[1]}')).toBe('{\n  "a": [\n    1\n  ]\n}');
     expect(jsonOf('12')).toBeNull();
     expect(jsonOf('[1')).toBeNull();
   });
 });
 
-it('says numbers as people do', () => {
+it('formats numbers for humans', () => {
   expect([0, 999, 1_500, 25_000_000].map(bytes)).toEqual(['0 bytes', '999 bytes', '1.5 KB', '25 MB']);
   expect([400, 59_000, 61_000, 7_200_000, 90_000_000, 900_000_000].map(duration)).toEqual([
     '0.4 s',

@@ -19,14 +19,14 @@ beforeEach(() => {
 });
 
 describe('a page of keys', () => {
-  it('has those that begin with a prefix, the prefix itself among them', () => {
+  it('has the keys with a prefix, including the prefix itself', () => {
     for (const key of ['a', 'user', 'user:1', 'user:2', 'uset', 'z']) put(key);
     expect(namesOf({ ...ANY, prefix: 'user' })).toEqual(['user', 'user:1', 'user:2']);
     expect(namesOf({ ...ANY, prefix: 'user:' })).toEqual(['user:1', 'user:2']);
     expect(namesOf({ ...ANY, prefix: '{' })).toEqual([]);
   });
 
-  it('goes on where the one before ended, and gives each key once', () => {
+  it('continues where the previous one ended, and returns each key once', () => {
     const all = Array.from({ length: 230 }, (_, at) => `k${String(at).padStart(4, '0')}`);
     for (const key of all) put(key);
     const found: string[] = [];
@@ -40,7 +40,7 @@ describe('a page of keys', () => {
     expect(found).toEqual(all);
   });
 
-  it('may be empty where few of many are wanted, and then has a next one', () => {
+  it('may be empty if few keys match, and then has a next page', () => {
     for (let at = 0; at < 2_500; at++) put(`k${String(at).padStart(4, '0')}`);
     apply({ op: 'sadd', key: 'zebra', members: ['a'] });
     const first = keyPage(machine, NOW, { ...ANY, type: 'set' });
@@ -53,7 +53,7 @@ describe('a page of keys', () => {
   });
 });
 
-describe('what a key holds', () => {
+describe('the content of a key', () => {
   const look = (key: string, from: string | null = null) => keyContent(machine, NOW, key, from);
 
   it('is the newest entries of a stream first, page by page', () => {
@@ -65,17 +65,17 @@ describe('what a key holds', () => {
     expect(look('s', '1000-10')).toMatchObject({ entries: { length: 10 }, next: null });
   });
 
-  it('is nothing where there is none', () => {
+  it('is empty for a missing key', () => {
     expect(look('a')).toBeNull();
   });
 
-  it('is the begin of a string, with its length and when it expires', () => {
+  it('is the start of a string, with its length and expiry', () => {
     put('a', 'x'.repeat(100_000), 5_000);
     expect(look('a')).toMatchObject({ type: 'string', size: 100_000, expiresMs: 5_000, next: null });
     expect(look('a')?.value).toHaveLength(65_536);
   });
 
-  it('is told entry by entry of collections, a page at a time', () => {
+  it('lists the entries of a collection, a page at a time', () => {
     const names = Array.from({ length: 60 }, (_, at) => `m${String(at).padStart(2, '0')}`);
     const items = names.map((name) => [name, `of ${name}`] as const);
     apply({ op: 'hset', key: 'hash', when: 'always', expiry: 'never', items });
@@ -100,7 +100,7 @@ describe('what a key holds', () => {
     expect(pages('zset')[0]?.[0]).toMatchObject({ name: 'm59', score: '41' });
   });
 
-  it('is cut where a value in a collection is long', () => {
+  it('truncates long values in a collection', () => {
     const items = [['long', 'y'.repeat(5_000)]] as const;
     apply({ op: 'hset', key: 'hash', when: 'always', expiry: 'never', items });
     expect(look('hash')?.entries).toEqual([

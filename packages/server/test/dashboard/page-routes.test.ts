@@ -52,8 +52,8 @@ function call(path: string, headers: Record<string, string> = {}, method = 'GET'
   });
 }
 
-describe('the page', () => {
-  it('is at / for browsers, and programs are told the paths there as before', async () => {
+describe('the dashboard', () => {
+  it('is served at / to browsers, while programs still get the list of paths', async () => {
     const page = await call('/', { accept: 'text/html,*/*;q=0.8' });
     expect(page).toMatchObject({ status: 200, headers: { 'content-type': 'text/html; charset=utf-8' } });
     expect(page.headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';/);
@@ -67,7 +67,7 @@ describe('the page', () => {
     });
   });
 
-  it('has files, which are not sent twice', async () => {
+  it('serves static files with ETags, and no others', async () => {
     const style = await call('/page/page.css');
     expect(style).toMatchObject({ status: 200, headers: { 'content-type': 'text/css; charset=utf-8' } });
     const again = await call('/page/page.css', { 'if-none-match': String(style.headers.etag) });
@@ -78,7 +78,7 @@ describe('the page', () => {
   });
 
   it.each(['/page/cluster', '/page/keys', '/page/page.css'])(
-    'answers no other page that asks for %s',
+    'refuses cross-site requests for %s',
     async (path) => {
       expect((await call(path, { 'sec-fetch-site': 'same-origin' })).status).toBe(200);
       for (const site of ['cross-site', 'same-site']) {
@@ -90,7 +90,7 @@ describe('the page', () => {
     },
   );
 
-  it('lets nobody read keys by a name that anybody may have given this node, but with the token', async () => {
+  it('refuses to serve keys under an unknown host name without the token', async () => {
     const headers = { host: `evil.example:${port}` };
     expect(await call('/page/keys', headers)).toMatchObject({ status: 403, json: { code: 'FOREIGN_PAGE' } });
     expect((await call('/page/key?key=a', headers)).status).toBe(403);
@@ -98,20 +98,20 @@ describe('the page', () => {
     expect((await call('/page/keys', { host: 'smalti.example' })).status).toBe(200);
   });
 
-  it('may change what it likes with the token, whatever the node is called', async () => {
+  it('allows changes with the token, under any host name', async () => {
     const headers = { host: `node1.example:${port}`, origin: `http://node1.example:${port}` };
     expect((await call('/kv/a', headers, 'PUT')).status).toBe(403);
     expect((await call('/kv/a', { ...headers, ...bearer }, 'PUT')).status).toBe(204);
   });
 
-  it('learns whether a token is the right one', async () => {
+  it('can check whether a token is valid', async () => {
     expect((await call('/page/token')).status).toBe(401);
     expect((await call('/page/token', bearer)).status).toBe(204);
   });
 });
 
-describe('the view of the cluster', () => {
-  it('is made once for all who look', async () => {
+describe('the cluster view', () => {
+  it('is computed once for all viewers', async () => {
     const report = { id: 'n2', events: [], applied: 7 };
     group.says.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
     group.says.members.push({
@@ -133,19 +133,19 @@ describe('the view of the cluster', () => {
     });
   });
 
-  it('lacks what others do not say in a way that it knows', async () => {
+  it('omits peer reports that it cannot parse', async () => {
     group.says.bonds.push({ id: 'n2', incarnation: 'b2'.repeat(16), boot: 'x', address: '' });
     group.says.members.push({ id: 'n2', incarnation: 'b2'.repeat(16), address: '', role: 'voter' });
     group.answers.set('n2 smalti node report 1', '{"id":');
     expect((await call('/page/cluster')).json.members).toMatchObject([{}, { id: 'n2', report: null }]);
   });
 
-  it('is there when the log is open', async () => {
+  it('is available once the log is open', async () => {
     service.overview = new ClusterOverview(service);
     expect(await call('/page/cluster')).toMatchObject({ status: 503, json: { code: 'NOT_READY' } });
   });
 
-  it('tells other nodes of this one', () => {
+  it('reports this node to other nodes', () => {
     const answer = (question: string) => group.answerer(Buffer.from(question), 'n2' as never);
     expect(JSON.parse(String(answer('smalti node report 1')))).toMatchObject({
       id: 'n1',
@@ -157,7 +157,7 @@ describe('the view of the cluster', () => {
   });
 });
 
-describe('rehearsals', () => {
+describe('demo faults', () => {
   const struck: (readonly [string, Misfortune] | boolean)[] = [];
   const view: RehearsalView = {
     writes: false,
@@ -174,14 +174,14 @@ describe('rehearsals', () => {
     service.rehearsal = { view, strike, write: (isWanted) => void struck.push(isWanted) };
   });
 
-  it('take the token', async () => {
+  it('require the token', async () => {
     expect((await call('/page/nodes/n2/heal', {}, 'POST')).status).toBe(401);
     expect((await call('/page/nodes/n2/heal', bearer, 'POST')).status).toBe(202);
     expect((await call('/page/writes/on', bearer, 'POST')).status).toBe(202);
     expect(struck).toEqual([['n2', 'heal'], true]);
   });
 
-  it('leave one node that answers', async () => {
+  it('leave one node responsive', async () => {
     expect(await call('/page/nodes/n1/kill', bearer, 'POST')).toMatchObject({
       status: 409,
       json: { message: 'n1 is the last running node: heal another one first' },
@@ -190,7 +190,7 @@ describe('rehearsals', () => {
     expect((await call('/page/nodes/n3/kill', bearer, 'POST')).status).toBe(202);
   });
 
-  it('are of the nodes that there are, and of what can be done to them', async () => {
+  it('accept only existing nodes and known faults', async () => {
     expect((await call('/page/nodes/n4/kill', bearer, 'POST')).status).toBe(404);
     expect((await call('/page/nodes/n1/tickle', bearer, 'POST')).status).toBe(404);
     service.rehearsal = null;

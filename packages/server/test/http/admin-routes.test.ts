@@ -49,14 +49,14 @@ function refused(reason: string): SmaltiError {
 }
 
 describe('GET /admin/members', () => {
-  it('tells everybody who the members are, as /status does', async () => {
+  it('lists the members without a token, as /status does', async () => {
     expect(await call('GET', '/admin/members', undefined, null)).toMatchObject({
       status: 200,
       json: { id: 'n1', leader: 'n1', term: 2, members: [{ id: 'n2', role: 'voter', match: 5 }] },
     });
   });
 
-  it('tells what the leader knows of them, whichever node is asked', async () => {
+  it('includes the leader’s view of them, whichever node is asked', async () => {
     const [known] = group.says.members as { bonded?: boolean }[];
     Object.assign(known ?? {}, { bonded: false, heard: false, heardMs: null, match: null, lag: null });
     Object.assign(group.says, { role: 'follower', leader: 'n3' });
@@ -80,7 +80,7 @@ describe('GET /admin/members', () => {
   });
 });
 
-describe('changes over /admin', () => {
+describe('changes through /admin', () => {
   it.each([
     ['DELETE', '/admin/members/n2'],
     ['POST', '/admin/members'],
@@ -102,14 +102,14 @@ describe('changes over /admin', () => {
     expect(group.asked).toEqual([]);
   });
 
-  it('take the token with the quotation marks that an environment leaves around it', async () => {
+  it('accept the token with the quotation marks that an env file leaves around it', async () => {
     for (const quoted of [`"${token}"`, `'${token}'`]) {
       expect(await call('DELETE', '/admin/members/n2', undefined, quoted)).toMatchObject({ status: 200 });
     }
     expect(await call('DELETE', '/admin/members/n2', undefined, `"${token}`)).toMatchObject({ status: 401 });
   });
 
-  it('are refused by a node that was given none, with what to do', async () => {
+  it('are refused by a node without a token, with what to do', async () => {
     const open = new HttpServer(service, silentLogger, {});
     port = await open.listen('127.0.0.1:0');
     expect(await call('DELETE', '/admin/members/n2', undefined, '')).toMatchObject({
@@ -134,7 +134,7 @@ describe('changes over /admin', () => {
     ],
     ['POST', '/admin/members/n2/promote', [{ type: 'promote', node: 'n2' }]],
     ['POST', '/admin/members/n2/demote', [{ type: 'demote', node: 'n2' }]],
-  ])('ask the group: %s %s', async (method, path, changes) => {
+  ])('are passed to the group: %s %s', async (method, path, changes) => {
     expect(await call(method, path)).toMatchObject({ status: 200, json: { id: 'n1' } });
     expect(await call(method, `${path}?force=true&timeout=5`)).toMatchObject({ status: 200 });
     expect(group.asked).toEqual([
@@ -143,7 +143,7 @@ describe('changes over /admin', () => {
     ]);
   });
 
-  it('have a command skipped, with the reason', async () => {
+  it('skip a command, with a reason', async () => {
     expect(await call('POST', '/admin/skip/7?timeout=9', { reason: 'ticket 17' })).toMatchObject({
       status: 200,
       json: { id: 'n1', skipped: { entry: 7, at: 12, by: 'n1', reason: 'ticket 17' } },
@@ -161,7 +161,7 @@ describe('changes over /admin', () => {
     ['/admin/skip/7', undefined, 'a reason of 1 to 1024 bytes'],
     ['/admin/skip/7', { reason: ' ' }, 'a reason of 1 to 1024 bytes'],
     ['/admin/skip/7', { reason: 'ä'.repeat(513) }, 'a reason of 1 to 1024 bytes'],
-  ])('say what is wrong with a skip: %s %j', async (path, body, rule) => {
+  ])('explain an invalid skip: %s %j', async (path, body, rule) => {
     expect(await call('POST', path, body)).toMatchObject({
       status: 400,
       json: { code: 'BAD_REQUEST', message: expect.stringContaining(rule) },
@@ -169,7 +169,7 @@ describe('changes over /admin', () => {
     expect(group.asked).toEqual([]);
   });
 
-  it('hand leadership over, and answer when this node knows who leads then', async () => {
+  it('transfer leadership, and answer when this node knows the new leader', async () => {
     expect(await call('POST', '/admin/transfer')).toMatchObject({ status: 200, json: { leader: 'n2' } });
     expect(group.waits).toBe(1);
     expect(await call('POST', '/admin/transfer?to=n2&timeout=7')).toMatchObject({ status: 200 });
@@ -219,7 +219,7 @@ describe('changes over /admin', () => {
     expect(group.asked).toEqual([]);
   });
 
-  it('refuse to add a node where members of other machines cannot dial it', async () => {
+  it('refuse to add a node at an address that remote members cannot dial', async () => {
     const there = { address: '203.0.113.9:9001', preference: 'normal', role: 'voter', match: 5 } as const;
     group.says.members.push({ id: 'n3', incarnation: 'c3'.repeat(16), ...there });
     const answer = await call('POST', '/admin/members', { id: 'n4', address: 'localhost:9001' });
@@ -243,12 +243,12 @@ describe('changes over /admin', () => {
     ['/admin/members/n2?timeout=300001', 400, 'BAD_REQUEST'],
     [`/admin/members/${Array.from({ length: 257 }, (_, i) => `n${i}`).join()}`, 400, 'BAD_REQUEST'],
     ['/admin/nothing', 404, 'NOT_FOUND'],
-  ])('refuse what makes no sense: %s', async (path, status, code) => {
+  ])('refuse invalid requests: %s', async (path, status, code) => {
     expect(await call('DELETE', path)).toMatchObject({ status, json: { code } });
     expect(group.asked).toEqual([]);
   });
 
-  it('tell why the group refused, and what is not known', async () => {
+  it('report why the group refused, and unknown outcomes', async () => {
     group.failures.push(refused('quorum-at-risk'));
     expect(await call('DELETE', '/admin/members/n2')).toEqual({
       status: 409,
@@ -267,7 +267,7 @@ describe('changes over /admin', () => {
     });
   });
 
-  it('say done when the node that was asked has been removed itself', async () => {
+  it('report success when the queried node itself was removed', async () => {
     const gone = (): void =>
       void group.failures.push(new SmaltiError('REMOVED', 'gone', { outcome: 'none' }));
     gone();

@@ -19,7 +19,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-it('/audit tells whoever has the token who has ordered what', async () => {
+it('/audit lists admin operations and their requesters, and requires the token', async () => {
   const entry = {
     time: 1,
     node: 'n1',
@@ -34,7 +34,7 @@ it('/audit tells whoever has the token who has ordered what', async () => {
   expect(await answer.json()).toEqual({ id: 'n1', entries: [entry] });
 });
 
-it('/audit says so while there is none', async () => {
+it('/audit answers 503 without an audit log, and is read-only', async () => {
   expect((await fetch(url, { headers })).status).toBe(503);
   expect((await fetch(url, { headers, method: 'DELETE' })).status).toBe(405);
 });

@@ -54,7 +54,7 @@ async function until(what: () => boolean): Promise<void> {
 }
 
 describe('GET /admin/backup', () => {
-  it('gives the newest agreed checkpoint', async () => {
+  it('returns the newest agreed checkpoint', async () => {
     await checkpoints.keep(machineOf(3), 10);
     await checkpoints.keep(machineOf(500), 20);
     await checkpoints.keep(machineOf(600), 30, false);
@@ -98,7 +98,7 @@ describe('GET /admin/backup', () => {
     expect([late.status, await late.json()]).toMatchObject([504, { code: 'TIMEOUT' }]);
   });
 
-  it('says what to do where there is none', async () => {
+  it('explains what to do if there is no checkpoint', async () => {
     await checkpoints.keep(machineOf(3), 10, false);
     for (const kept of [checkpoints, null]) {
       service.checkpoints = kept;
@@ -110,13 +110,13 @@ describe('GET /admin/backup', () => {
     expect((await ask()).status).toBe(503);
   });
 
-  it('is for whoever has the token', async () => {
+  it('requires the token', async () => {
     await checkpoints.keep(machineOf(3), 10);
     for (const wrong of [null, `${token}x`]) expect((await ask('', wrong)).status).toBe(401);
     expect((await ask('?fresh=maybe')).status).toBe(400);
   });
 
-  it('is not begun by a HEAD, which nobody reads', async () => {
+  it('does not start a backup for HEAD', async () => {
     await checkpoints.keep(machineOf(3), 10);
     let taken = 0;
     checkpoints.taking = async () => void taken++;
@@ -129,7 +129,7 @@ describe('GET /admin/backup', () => {
     expect((await fetch(`${base}/admin/backup`, { method: 'HEAD' })).status).toBe(401);
   });
 
-  it('reads no faster than its reader, and lets go of the parts when the reader goes', async () => {
+  it('reads no faster than its client, and releases the parts when the client disconnects', async () => {
     // The backup is larger than the socket buffers.
     const { bytes } = await checkpoints.keep(machineOf(150_000), 10);
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
@@ -149,7 +149,7 @@ describe('GET /admin/backup', () => {
     expect(checkpoints.gets).toBeLessThan(all);
   });
 
-  it('ends before its end if a part is lost, so that nobody takes it for whole', async () => {
+  it('aborts the response if a part is lost, so that it is not mistaken for a complete backup', async () => {
     await checkpoints.keep(machineOf(5_000), 10);
     const { parts } = checkpoints.inner.data;
     parts.delete([...parts.keys()].at(-100) as never);

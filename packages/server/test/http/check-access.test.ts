@@ -46,7 +46,7 @@ describe('a server with passwords', () => {
     ['POST', '/admin/transfer'],
     ['GET', '/healthz/../kv/a'],
     ['GET', '/nothing'],
-  ])('refuses %s %s to whoever has none', async (method, path) => {
+  ])('refuses %s %s without a password', async (method, path) => {
     const response = await call(method, path);
     expect(response.status).toBe(401);
     expect(response.headers.get('www-authenticate')).toMatch(/^Basic /);
@@ -59,14 +59,14 @@ describe('a server with passwords', () => {
     [basic('default:wrong'), 'Basic realm="smalti", charset="UTF-8"'],
     ['Bearer wrong', 'Bearer'],
   ])(
-    'has a browser that sent %j ask for a password only where it should',
+    'makes a browser that sent %j prompt for a password only when appropriate',
     async (authorization, challenge) => {
       const { headers } = await call('GET', '/', authorization);
       expect(headers.get('www-authenticate')).toBe(challenge);
     },
   );
 
-  it('tells everybody whether it lives', async () => {
+  it('answers health checks without a password', async () => {
     expect((await call('GET', '/healthz')).status).toBe(200);
     expect((await call('GET', '/readyz')).status).toBe(200);
     expect((await call('OPTIONS', '/')).status).toBe(200);
@@ -89,14 +89,14 @@ describe('a server with passwords', () => {
     expect((await call('PUT', '/kv/a', authorization)).status).toBe(status);
   });
 
-  it('asks for the token of the operator all the same where that is needed', async () => {
+  it('still requires the admin token for admin routes', async () => {
     expect((await call('POST', '/admin/transfer', 'Bearer secret')).status).toBe(401);
     expect((await call('POST', '/admin/transfer', `Bearer ${adminToken}`)).status).toBe(200);
   });
 });
 
 describe('a server in protected mode', () => {
-  it('serves other machines nothing but its health, unless they have the token', async () => {
+  it('serves only health checks to other machines, unless they have the token', async () => {
     const access = new Access([], true);
     const own = new HttpServer(fakeService(group), silentLogger, { adminToken }, access);
     const base = `http://127.0.0.1:${await own.listen('127.0.0.1:0')}`;

@@ -28,11 +28,11 @@ async function write(): Promise<void> {
   await group.execute({ op: 'del', keys: ['a'] });
 }
 
-describe('a digest that several wait for', () => {
+describe('a digest with several waiters', () => {
   it.each([
     [1, LONG_MS],
     [LONG_MS, 1],
-  ])('is waited for as long as each wants: %d ms, then %d ms', async (first, second) => {
+  ])('respects the timeout of each: %d ms, then %d ms', async (first, second) => {
     const both = [first, second].map((timeoutMs) => digests.at(group, 1, timeoutMs));
     const [hasty, patient] = first < second ? both : both.toReversed();
     await expect(hasty).rejects.toMatchObject({ code: 'TIMEOUT' });
@@ -42,7 +42,7 @@ describe('a digest that several wait for', () => {
     expect(captures).toHaveLength(1);
   });
 
-  it('is waited for no longer while it is worked out, and is there for whoever asks again', async () => {
+  it('times out while it is being computed, and is available to a later request', async () => {
     await write();
     await expect(digests.at(group, 1, 1)).rejects.toMatchObject({ code: 'TIMEOUT' });
     await write();
@@ -52,7 +52,7 @@ describe('a digest that several wait for', () => {
     expect(captures).toHaveLength(1);
   });
 
-  it('is one of so many, until it is known', async () => {
+  it('counts against the limit of pending digests until it is computed', async () => {
     const waiting = Array.from({ length: 255 }, (_, i) => digests.at(group, i + 2, 5));
     const ends = Promise.allSettled(waiting);
     await write();

@@ -89,8 +89,8 @@ describe('a long value', () => {
   });
 });
 
-describe('a connection too many', () => {
-  it('is told so, and what it asks is not done', async () => {
+describe('a connection beyond the limit', () => {
+  it('gets an error, and its request is not executed', async () => {
     const small = new HttpServer(service, silentLogger, { maxConnections: 1 });
     const at = await small.listen('127.0.0.1:0');
     const first = new RawClient(at);
@@ -107,10 +107,10 @@ describe('a connection too many', () => {
   });
 });
 
-describe('a connection on which requests come together', () => {
+describe('a connection with pipelined requests', () => {
   const get = 'GET /kv/a HTTP/1.1\r\nhost: x\r\n\r\n';
 
-  it('has them begun one after the other, and answered in their order', async () => {
+  it('starts them one after the other, and answers in order', async () => {
     let inFlight = 0;
     let most = 0;
     const query = group.query.bind(group);
@@ -126,7 +126,7 @@ describe('a connection on which requests come together', () => {
     expect(most).toBe(1);
   });
 
-  it('begins none while one before it is under way, keeps some, and is ended by too many', async () => {
+  it('starts none while an earlier one is in flight, queues some, and is closed if there are too many', async () => {
     let begun = 0;
     group.query = () => {
       begun++;
@@ -144,7 +144,7 @@ describe('a connection on which requests come together', () => {
     patient.socket.destroy();
   });
 
-  it('ends with the answer that is under way when the server is closed, and begins none after it', async () => {
+  it('ends after the response in flight when the server is closed, and starts no further request', async () => {
     const client = new RawClient(port);
     const put = 'PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n1';
     group.held = true;
@@ -161,7 +161,7 @@ describe('a connection on which requests come together', () => {
     expect(group.applied).toBe(1);
   });
 
-  it('answers a request that comes when the server is closed, and says that it is the last', async () => {
+  it('answers a request that arrives while the server closes, and marks the response as the last', async () => {
     const client = new RawClient(port);
     expect(await client.ask(get, 'HTTP/1.1 404')).toBe('HTTP/1.1 404');
     const closed = server.close();
@@ -171,7 +171,7 @@ describe('a connection on which requests come together', () => {
     await closed;
   });
 
-  it('begins nothing of what waits when it ends', async () => {
+  it('starts no queued request after it ends', async () => {
     const client = new RawClient(port);
     group.held = true;
     client.send(`${get}PUT /kv/a HTTP/1.1\r\nhost: x\r\ncontent-length: 1\r\n\r\n1`);
@@ -202,7 +202,7 @@ describe('/kv/{key}', () => {
     expect(await call('DELETE', '/kv/a')).toMatchObject({ status: 404, json: { code: 'KEY_NOT_FOUND' } });
   });
 
-  it('says of a collection that it has no one value, and puts one in its place', async () => {
+  it('refuses to read a collection as a value, and replaces it on a write', async () => {
     const items = [['f', 'v']] as const;
     group.machine.apply({ op: 'hset', key: 'a', when: 'always', expiry: 'never', items }, { time: 0 });
     expect(await call('GET', '/kv/a')).toMatchObject({ status: 409, json: { code: 'WRONG_TYPE' } });
@@ -210,7 +210,7 @@ describe('/kv/{key}', () => {
     expect(await call('GET', '/kv/a')).toMatchObject({ status: 200, body: Buffer.from('x') });
   });
 
-  it('answers a weak read with what this node has, asking nobody', async () => {
+  it('answers a weak read from local state, without contacting peers', async () => {
     await call('PUT', '/kv/a', 'x');
     group.held = true;
     const strong = call('GET', '/kv/a?consistency=strong');
@@ -224,7 +224,7 @@ describe('/kv/{key}', () => {
     expect(await strong).toMatchObject(weak);
   });
 
-  it('answers at once what is no older than it may be, with how old that is, and else asks the others', async () => {
+  it('answers immediately with the age if local state is fresh enough, and otherwise contacts peers', async () => {
     await call('PUT', '/kv/a', 'x');
     group.held = true;
     const old = call('GET', '/kv/a?maxAge=6');
@@ -259,7 +259,7 @@ describe('/kv/{key}', () => {
     });
   });
 
-  it('takes the expiry from a value that it sets', async () => {
+  it('clears the expiry of a value that it sets', async () => {
     const expiring = { op: 'set', key: 'a', value: 'x', when: 'always', expiry: 100, get: false } as const;
     group.machine.apply(expiring, { time: group.time });
     await call('PUT', '/kv/a', 'y');
@@ -278,7 +278,7 @@ describe('/kv/{key}', () => {
     ['/kv/', ''],
     ['/kv/%C3%A9', '\xc3\xa9'],
     ['http://other.example/kv/a', 'a'],
-  ])('takes %s for the key %j', async (path, key) => {
+  ])('decodes %s as the key %j', async (path, key) => {
     expect((await call('PUT', path, 'x')).status).toBe(204);
     expect(group.machine.query({ op: 'get', key })).toEqual({ kind: 'value', value: 'x' });
   });
@@ -287,7 +287,7 @@ describe('/kv/{key}', () => {
     expect(await call('GET', path)).toMatchObject({ status: 400, json: { code: 'BAD_KEY' } });
   });
 
-  it('takes a value whose length is not announced, an empty one too', async () => {
+  it('accepts a value of unannounced length, even an empty one', async () => {
     for (const [chunks, value] of [
       ['3\r\nabc\r\n2\r\nde\r\n', 'abcde'],
       ['', ''],
@@ -320,7 +320,7 @@ describe('/kv/{key}', () => {
     expect(answer).toContain('{"code":"BAD_REQUEST","message":"');
   });
 
-  it('refuses a value too long with the limit, also to a client that hears nothing before it has sent all', async () => {
+  it('refuses an oversized value with the limit, also to a client that reads only after sending everything', async () => {
     expect(await call('PUT', '/kv/a', 'y'.repeat(20_000_000))).toMatchObject({
       status: 413,
       json: { message: 'the value is too large: the limit is 1000 bytes' },
@@ -330,7 +330,7 @@ describe('/kv/{key}', () => {
     expect(await client.rest()).toMatch(/^HTTP\/1.1 413 /);
   });
 
-  it('refuses a value too long, whether its length is announced or not', async () => {
+  it('refuses an oversized value, whether or not its length is announced', async () => {
     expect((await call('PUT', '/kv/a', 'x'.repeat(1_000))).status).toBe(204);
     const refused = { status: 413, json: { code: 'BODY_TOO_LARGE', outcome: 'not-applied' } };
     expect(await call('PUT', '/kv/a', 'y'.repeat(1_001))).toMatchObject(refused);
@@ -366,7 +366,7 @@ describe('/kv/{key}', () => {
     });
   });
 
-  it('tells whom it refuses for lack of room when to come again', async () => {
+  it('includes a retry time when it refuses for lack of capacity', async () => {
     const facts = { bound: 'maxPending', limit: 7, inUse: 7, retryAfterMs: 1_200 };
     group.failures.push(new Overloaded('what waits', facts));
     expect(await call('PUT', '/kv/a', 'x')).toMatchObject({
@@ -431,7 +431,7 @@ describe('paths and methods', () => {
 });
 
 describe('/healthz and /readyz', () => {
-  it('tell alive from ready', async () => {
+  it('distinguish liveness from readiness', async () => {
     expect((await call('GET', '/readyz')).status).toBe(200);
     service.online = false;
     expect(await call('GET', '/readyz')).toMatchObject({ status: 503, json: { code: 'NOT_READY' } });
@@ -447,7 +447,7 @@ describe('/healthz and /readyz', () => {
 });
 
 describe('/status', () => {
-  it('tells what an operator would ask', async () => {
+  it('reports what operators need', async () => {
     await call('PUT', '/kv/a', 'x');
     const { status, json } = await call('GET', '/status');
     expect(status).toBe(200);
@@ -570,12 +570,12 @@ describe('/status', () => {
     expect((await call('GET', '/status?digest=3')).json).toMatchObject({ digest: { index: 3 } });
   });
 
-  it('works out no digest for those who want none', async () => {
+  it('computes no digest unless one is requested', async () => {
     group.machine.capture = () => expect.unreachable('nobody asked for it');
     expect(await call('GET', '/status?digest=none')).toMatchObject({ status: 200, json: { digest: null } });
   });
 
-  it('says why it cannot give a digest', async () => {
+  it('explains why it cannot return a digest', async () => {
     await call('PUT', '/kv/a', '1');
     await call('PUT', '/kv/a', '2');
     expect(await call('GET', '/status?digest=1')).toMatchObject({
@@ -624,7 +624,7 @@ describe('/events', () => {
     { type: 'catch-up', stage: 'opened', strategy: 'log-replay', position: 7, ceiling: 9, time: 7 },
   ];
 
-  it('tells what happens, a JSON object a line, until the group ends', async () => {
+  it('streams events, one JSON object per line, until the group ends', async () => {
     group.news.push(...news, null);
     const { status, headers, body } = await call('GET', '/events');
     expect(status).toBe(200);
@@ -636,7 +636,7 @@ describe('/events', () => {
     expect(lines.map((line) => JSON.parse(line))).toEqual(plain);
   });
 
-  it('tells it as an event stream to whom accepts that', async () => {
+  it('uses server-sent events for a client that accepts them', async () => {
     group.news.push(...news, null);
     const answer = await fetch(`http://127.0.0.1:${port}/events`, {
       headers: { accept: 'text/event-stream' },
@@ -649,7 +649,7 @@ describe('/events', () => {
     expect(fields.map((field) => JSON.parse(field?.[2] ?? ''))).toEqual(plain);
   });
 
-  it('ends when nobody listens any more', async () => {
+  it('ends when the client disconnects', async () => {
     const stop = new AbortController();
     const answer = await fetch(`http://127.0.0.1:${port}/events`, { signal: stop.signal });
     expect(answer.status).toBe(200);
@@ -660,7 +660,7 @@ describe('/events', () => {
     expect(group.news).toHaveLength(news.length);
   });
 
-  it('can only be read, and not before the group is there', async () => {
+  it('is read-only, and unavailable before the group is open', async () => {
     for (const method of ['POST', 'HEAD']) {
       expect(await call(method, '/events')).toMatchObject({ status: 405, headers: { allow: 'GET' } });
     }
@@ -677,7 +677,7 @@ describe('client sessions', () => {
     expect(await call('GET', '/sessions')).toMatchObject({ status: 405, headers: { allow: 'POST' } });
   });
 
-  it('give requests that change something their numbers', async () => {
+  it('assign sequence numbers to writes', async () => {
     const first = { 'smalti-session': session, 'smalti-number': '1' };
     expect(await call('PUT', '/kv/a', 'x', first)).toMatchObject({ status: 204 });
     const second = { 'smalti-session': session, 'smalti-number': '2', 'smalti-read': '1' };

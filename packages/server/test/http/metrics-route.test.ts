@@ -25,7 +25,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-it('/metrics tells Prometheus what the server does', async () => {
+it('/metrics serves the metrics of the server to Prometheus', async () => {
   expect((await fetch(`${url}/nothing`)).status).toBe(404);
   expect((await fetch(`${url}/kv/nobody`)).status).toBe(404);
   const answer = await fetch(`${url}/metrics`);
@@ -37,12 +37,12 @@ it('/metrics tells Prometheus what the server does', async () => {
   expect(text).not.toContain('protocol="redis"');
 });
 
-it('/metrics is only read', async () => {
+it('/metrics is read-only', async () => {
   const answer = await fetch(`${url}/metrics`, { method: 'POST' });
   expect([answer.status, answer.headers.get('allow')]).toEqual([405, 'GET, HEAD']);
 });
 
-it('/metrics is not there where nobody measures', async () => {
+it('/metrics does not exist if metrics are off', async () => {
   service.metrics = null;
   expect((await fetch(`${url}/metrics`)).status).toBe(404);
 });

@@ -169,7 +169,7 @@ describe('KvNode, alone in its group', () => {
     expect(await tooLong.json()).toMatchObject({ code: 'COMMAND_TOO_LARGE', outcome: 'not-applied' });
   });
 
-  it('waits for its peers, and says so', async () => {
+  it('waits for its peers, and reports that', async () => {
     const listen = `127.0.0.1:${await freePort()}`;
     const node = await start({ listen, peers: { n1: listen, n2: '127.0.0.1:1' } });
     expect(await get(node, '/healthz')).toMatchObject({ status: 200 });
@@ -203,7 +203,7 @@ describe('nodes that join', () => {
     expect(other.group?.status().group).toBe(group);
   });
 
-  it('need no list of the members, and one that is removed says so and serves no more', async () => {
+  it('need no member list, and a removed one reports that and stops serving', async () => {
     const autopilot = { promoteAfterMs: 50 };
     const first = await start({ peers: {}, autopilot });
     await online(first);
@@ -217,7 +217,7 @@ describe('nodes that join', () => {
     expect(await get(gone, '/readyz')).toMatchObject({ status: 503 });
   });
 
-  it('and those that only observe are never voters', async () => {
+  it('as observers never become voters', async () => {
     const first = await start({ peers: {}, autopilot: { promoteAfterMs: 20 } });
     await online(first);
     const reader = await joined('n2', first, { preference: 'observer' });
@@ -229,10 +229,10 @@ describe('nodes that join', () => {
   });
 });
 
-describe('what is ordered on a node', () => {
+describe('an admin operation on a node', () => {
   const stranger = 'n9';
 
-  it('is kept over a restart, with who has ordered it and what has come of it', async () => {
+  it('is kept across a restart, with its requester and its outcome', async () => {
     const adminToken = 'the-token-of-the-operator';
     const headers = { authorization: `Bearer ${adminToken}` };
     const first = await start({ adminToken });
@@ -256,7 +256,7 @@ describe('what is ordered on a node', () => {
 
 describe('a node that cannot start', () => {
   it.each(['resp', 'http', 'listen'] as const)(
-    'touches nothing when the port of --%s is in use',
+    'changes nothing when the port of --%s is in use',
     async (flag) => {
       const server = createServer();
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -302,7 +302,7 @@ describe('a node that cannot start', () => {
     await online(await start());
   });
 
-  it('finds its log by the name of its group when the key that it was born with is gone', async () => {
+  it('finds its log by the group name after the original key is gone', async () => {
     const node = await start();
     await online(node);
     const group = node.group?.status().group ?? null;
@@ -316,7 +316,7 @@ describe('a node that cannot start', () => {
     expect(again.group?.status().group).toBe(group);
   });
 
-  it('H35: refuses a directory that is not ours', async () => {
+  it('H35: refuses a directory with unrelated files', async () => {
     writeFileSync(join(dir, 'precious.txt'), 'precious');
     await expect(start({ data: dir })).rejects.toMatchObject({ code: 'STORAGE_FOREIGN' });
     expect(readdirSync(dir)).toEqual(['precious.txt']);

@@ -32,7 +32,7 @@ async function lines(name: string): Promise<string[]> {
 }
 
 describe('the metrics of a node', () => {
-  it('tell who leads, and what members lack', async () => {
+  it('report the leader, and the lag of members', async () => {
     const member = { incarnation: 'b2'.repeat(16), address: '10.0.0.2:9001', role: 'voter', bonded: true };
     group.says.members.push(
       { ...member, id: 'n1', lag: 0, heardMs: null },
@@ -49,7 +49,7 @@ describe('the metrics of a node', () => {
     expect(await lines('smalti_member_silence_seconds')).toEqual(['{member="n2"} 0.25']);
   });
 
-  it('add up what parts of the node tell, in seconds', async () => {
+  it('add up the measurements of the node’s components, in seconds', async () => {
     const { meter } = metrics;
     meter.count('group.commands', 3, { outcome: 'applied' });
     meter.count('group.commands', 2, { outcome: 'applied' });
@@ -66,7 +66,7 @@ describe('the metrics of a node', () => {
     expect(await lines('smalti_command_duration_seconds_count')).toEqual(['{} 5']);
   });
 
-  it('count what happens in the group', async () => {
+  it('count the events of the group', async () => {
     metrics.heard({ type: 'role', role: 'candidate', term: 3 as never, time: 0 });
     metrics.heard({ type: 'role', role: 'leader', term: 3 as never, time: 0 });
     metrics.heard({ type: 'leader', leader: 'n1' as never, term: 3 as never, time: 0 });
@@ -75,7 +75,7 @@ describe('the metrics of a node', () => {
     expect(await lines('smalti_leader_changes_total')).toEqual(['{} 1']);
   });
 
-  it('say how old the newest checkpoint is, and how large', async () => {
+  it('report the age and size of the newest checkpoint', async () => {
     expect(await lines('smalti_checkpoint_age_seconds')).toEqual([]);
     const kept = [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }];
     group.kept = { kept } as never;
@@ -95,7 +95,7 @@ describe('the metrics of a node', () => {
     expect(await lines('smalti_checkpoint_distance')).toEqual(['{} 7']);
   });
 
-  it('are marked as of a group if they tell its status', () => {
+  it('are marked as group metrics if they depend on its status', () => {
     group.kept = {
       kept: [{ anchor: cursor(1, 5), root: 'ab', format: 1, bytes: 4_096, agreed: true }],
     } as never;
@@ -108,25 +108,25 @@ describe('the metrics of a node', () => {
     );
   });
 
-  it('are there while the log is opened, and tell of the process', async () => {
+  it('are available while the log is opening, and cover the process', async () => {
     service.group = null;
     expect(await lines('smalti_node_online')).toEqual(['{} 1']);
     expect(await lines('smalti_term')).toEqual([]);
     expect(await metrics.text()).toMatch(/^process_cpu_seconds_total \d/m);
   });
 
-  it('have no more series than a list can have, whatever a part names', async () => {
+  it('have a bounded number of series, whatever labels a component uses', async () => {
     for (let i = 0; i < 1_000; i++) metrics.meter.count('http.errors', 1, { code: `CODE_${i}` });
     expect(await lines('smalti_http_errors_total')).toHaveLength(200);
   });
 
-  it('escape what comes from outside', async () => {
+  it('escape external input', async () => {
     const member = { incarnation: 'b2'.repeat(16), address: '', role: 'voter', bonded: true, heardMs: 0 };
     group.says.members.push({ ...member, id: 'a"b\\c\nd', lag: 1 });
     expect(await lines('smalti_member_lag')).toEqual(['{member="a\\"b\\\\c\\nd"} 1']);
   });
 
-  it('let the page know how long commands take, while somebody looks', () => {
+  it('give the dashboard command latencies while it is open', () => {
     const times = new CommandTimes(() => now);
     service.times = times;
     times.report();

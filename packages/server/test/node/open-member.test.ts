@@ -45,7 +45,7 @@ it('keeps running with a logger that has one method, which throws', async () => 
   expect(member.online).toBe(true);
 });
 
-it('serves clients on the process of a program, as long as it is a member', async () => {
+it('serves clients from the process of a program while it is a member', async () => {
   const member = await open({ redis: '127.0.0.1:0', http: '127.0.0.1:0', password: 'secret' });
   const { resp, http } = member.node;
   const redis = new Redis({ host: '127.0.0.1', port: Number(resp.split(':')[1]), password: 'secret' });
@@ -59,13 +59,13 @@ it('serves clients on the process of a program, as long as it is a member', asyn
   await expect(fetch(`http://${http}/healthz`)).rejects.toThrow();
 });
 
-it('opens no port for clients that it is not to have', async () => {
+it('opens no client port that was not configured', async () => {
   const member = await open();
   expect(member.node).toMatchObject({ resp: '', http: '' });
   expect(member.online).toBe(true);
 });
 
-it('says what is wrong in words of its options', async () => {
+it('uses option names in its error messages', async () => {
   const warnings: string[] = [];
   const logger: Logger = { ...silentLogger, warn: (text) => warnings.push(text) };
   const { listen, http } = (await open({ id: 'a', http: '0.0.0.0:0', logger })).node;
@@ -84,7 +84,7 @@ it('says what is wrong in words of its options', async () => {
   });
 });
 
-it('has the key of a file read as text and as bytes, also in a group that was founded with the bytes', async () => {
+it('reads the same key from a file as text and as bytes, also in a group that was bootstrapped with the bytes', async () => {
   const text = `${'k'.repeat(32)}\n`;
   const bytes = Buffer.from(text);
   const settings = memberSettings({
@@ -117,7 +117,7 @@ it('applies the options limits and cluster', async () => {
   expect((await open({ listen, cluster })).online).toBe(true);
 });
 
-it('waits for its group until it is told not to', async () => {
+it('waits for its group until it is aborted', async () => {
   const given = new AbortController();
   const listen = `127.0.0.1:${await freePort()}`;
   const opening = open({ listen, peers: ['127.0.0.1:1'], signal: given.signal });

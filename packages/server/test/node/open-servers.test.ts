@@ -20,13 +20,13 @@ it('opens servers over a group that a program holds', async () => {
   await expect(fetch(`http://${servers.http}/kv/a`)).rejects.toThrow();
 });
 
-it('refuses an option that it does not know', async () => {
+it('refuses an unknown option', async () => {
   const group = new FakeGroup();
   const opening = openServers({ group, machine: group.machine }, { resp: '127.0.0.1:0' } as never);
   await expect(opening).rejects.toMatchObject({ code: 'BAD_OPTION', details: { option: 'resp' } });
 });
 
-it('opens those alone that are asked for', async () => {
+it('opens only the requested servers', async () => {
   const group = new FakeGroup();
   const servers = await openServers({ group, machine: group.machine }, { http: '127.0.0.1:0' });
   expect(servers).toMatchObject({ redis: null, http: expect.stringMatching(/^127\.0\.0\.1:\d+$/) });

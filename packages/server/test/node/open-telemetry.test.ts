@@ -67,7 +67,7 @@ describe('a Meter', () => {
     ]);
   });
 
-  it('has all that Prometheus has, with its units', () => {
+  it('gets all the metrics that Prometheus gets, with their units', () => {
     expect([...shown.options.keys()].sort()).toEqual(allMetrics.map(({ name }) => name).sort());
     expect(shown.options.get('smalti.log.size')).toMatchObject({ unit: 'By' });
     expect(shown.options.get('smalti.command.duration')).toMatchObject({
@@ -76,7 +76,7 @@ describe('a Meter', () => {
     });
   });
 
-  it('is told when it asks, and no more once the node is closed', () => {
+  it('gets values when it collects, and none after the node is closed', () => {
     metrics.meter.count('group.commands', 3, { outcome: 'applied' });
     expect(shown.collect()).toContain('smalti.commands {"node":"n1","outcome":"applied"} 3');
     expect(shown.collect()).toContain('smalti.term {"node":"n1"} 2');
@@ -84,7 +84,7 @@ describe('a Meter', () => {
     expect(shown.collect()).toEqual([]);
   });
 
-  it('is told each observation once', () => {
+  it('gets each observation once', () => {
     metrics.meter.observeMany?.('group.command_ms', 2, 3);
     metrics.meter.observeMany?.('group.command_ms', 200, 1);
     shown.collect();
@@ -95,7 +95,7 @@ describe('a Meter', () => {
     expect(shown.records).toEqual([]);
   });
 
-  it('is told a part of what is too much, which stands for the whole', () => {
+  it('gets a representative sample if there are too many observations', () => {
     let slow = 0;
     for (let round = 0; round < 10; round++) {
       metrics.meter.observeMany?.('group.command_ms', 2, 99_000);
@@ -109,8 +109,8 @@ describe('a Meter', () => {
   });
 });
 
-describe('a Meter of a program that makes its node itself', () => {
-  it('is told what the parts of the node tell, and of each group for as long as it lasts', async () => {
+describe('a Meter of a program that assembles its own node', () => {
+  it('gets the measurements of the node’s components, and of each group while it is open', async () => {
     const shown = new ShownMeter();
     const meter = adaptMeter(shown.meter);
     meter.count('group.commands', 3, { outcome: 'applied' });
@@ -198,7 +198,7 @@ describe('a Tracer', () => {
   const put = async (headers: Record<string, string>): Promise<number> =>
     (await fetch(url, { method: 'PUT', body: 'a secret', headers })).status;
 
-  it('is given a span of each request that is part of a trace', async () => {
+  it('gets a span for each request that is part of a trace', async () => {
     expect(await put({ traceparent })).toBe(204);
     expect((await fetch(url, { headers: { traceparent } })).status).toBe(200);
     expect(spans).toEqual([
@@ -219,7 +219,7 @@ describe('a Tracer', () => {
     ]);
   });
 
-  it('is told what became of it', async () => {
+  it('gets the outcome of the request', async () => {
     group.failures.push(new SmaltiError('UNKNOWN_OUTCOME', 'late', { outcome: 'unknown' }));
     expect(await put({ traceparent })).toBe(503);
     const attributes = { 'smalti.outcome': 'unknown', 'error.type': 'UNKNOWN_OUTCOME' };
@@ -233,12 +233,12 @@ describe('a Tracer', () => {
     ['a version that is forbidden', { traceparent: traceparent.replace('00-', 'ff-') }],
     ['more than version 0 has', { traceparent: `${traceparent}-more` }],
     ['anything', { traceparent: 'anything' }],
-  ])('is given none if the header says %s', async (_, headers) => {
+  ])('gets no span if the header is %s', async (_, headers) => {
     expect(await put(headers as Record<string, string>)).toBe(204);
     expect(spans).toEqual([]);
   });
 
-  it('is given a span of each command of the program itself, below the one that is active there', async () => {
+  it('gets a span for each command of the program itself, as a child of the active span', async () => {
     const tracer = new CommandTracer(shownTracer(spans), null, 'n1');
     const answer = await tracer.ofProgram('hset', async () => ({ at: cursor(2, 9), result: 'x' }));
     expect(answer.result).toBe('x');

@@ -40,14 +40,14 @@ function served(group: AskedGroup): ReturnType<typeof servedCheckpoints> {
   return servedCheckpoints(group, store, platform);
 }
 
-describe('a checkpoint that is asked for over HTTP', () => {
-  it('has what was acknowledged by other nodes: this one finds out first what it lacks', async () => {
+describe('a checkpoint requested over HTTP', () => {
+  it('includes writes that other nodes acknowledged, because this node catches up first', async () => {
     const group = new AskedGroup();
     await served(group).take({ timeoutMs: 10_000 });
     expect(group.said).toEqual(['read strong', 'taken']);
   });
 
-  it('is not an old one while this node cannot find that out', async () => {
+  it('is not served stale while this node cannot confirm that it is current', async () => {
     const group = new AskedGroup();
     group.held = true;
     await expect(served(group).take({ timeoutMs: 1 })).rejects.toMatchObject({ code: 'TIMEOUT' });

@@ -49,7 +49,7 @@ describe('a server with passwords', () => {
     expect(group.machine.size).toBe(0);
   });
 
-  it('HELLO lets in as it chooses the protocol, and does neither without a password', async () => {
+  it('HELLO authenticates and selects the protocol, and does neither without a password', async () => {
     client.send('HELLO 3\r\n');
     expect(await client.take(8)).toBe('-NOAUTH ');
     const [, name] = ['%7\r\n', '$1\r\nx\r\n'];
@@ -58,7 +58,7 @@ describe('a server with passwords', () => {
     expect(client.received).not.toContain('NOAUTH');
   });
 
-  it('keeps little of what a stranger sends, as Redis does', async () => {
+  it('buffers little from an unauthenticated client, as Redis does', async () => {
     client.send('*11\r\n');
     expect(await client.rest()).toBe('-ERR Protocol error: unauthenticated multibulk length\r\n');
     const other = new RawClient(port);
@@ -72,7 +72,7 @@ describe('a server with passwords', () => {
     long.socket.destroy();
   });
 
-  it('is reached by a URL, with any of its passwords', async () => {
+  it('accepts a URL with any of its passwords', async () => {
     for (const login of [
       'default:secret',
       ':secret',
@@ -84,7 +84,7 @@ describe('a server with passwords', () => {
     }
   });
 
-  it('tells ioredis what is wrong, in words that it knows', async () => {
+  it('sends ioredis the errors that it recognizes', async () => {
     for (const [login, wrong] of [
       ['default:wrong', /^WRONGPASS /],
       ['other:secret', /^WRONGPASS /],
@@ -103,7 +103,7 @@ describe('a server with passwords', () => {
     }
   });
 
-  it('takes other passwords, and keeps who came in by an old one', async () => {
+  it('accepts new passwords, and keeps clients that authenticated with an old one', async () => {
     expect(await client.ask('AUTH secret\r\n', '+OK\r\n')).toBe('+OK\r\n');
     access.accept(['new']);
     expect(await client.ask('PING\r\n', '+PONG\r\n')).toBe('+PONG\r\n');
@@ -128,7 +128,7 @@ describe('a server without a password', () => {
     await open.close(10);
   });
 
-  it('takes any of its user, so that clients can have theirs before the nodes have', async () => {
+  it('accepts any password for the default user, so that clients can be configured first', async () => {
     await serve(new Access());
     const none =
       '-ERR AUTH <password> called without any password configured for the default user. ' +
@@ -141,7 +141,7 @@ describe('a server without a password', () => {
     expect(await stranger.take(2)).toBe('%7');
   });
 
-  it('in protected mode tells clients of other machines why it is not for them', async () => {
+  it('in protected mode explains the refusal to remote clients', async () => {
     const rule = new Access([], true);
     const keepsOut = vi.spyOn(rule, 'keepsOut').mockReturnValue(true);
     await serve(rule);

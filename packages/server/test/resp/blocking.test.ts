@@ -51,8 +51,8 @@ function elements(): unknown {
   return group.machine.query({ op: 'lrange', key: 'l', from: 0, to: -1 });
 }
 
-describe('who waits for an element', () => {
-  it('gets it when it comes, in the order in which they came', async () => {
+describe('a client blocked on an element', () => {
+  it('gets it when it arrives, in the order in which clients blocked', async () => {
     const [first, second] = [await waiting(), await waiting()];
     const pusher = connect();
     expect(await pusher.ask(request('RPUSH', 'l', 'a', 'b', 'c'), ':3\r\n')).toBe(':3\r\n');
@@ -61,7 +61,7 @@ describe('who waits for an element', () => {
     expect(elements()).toMatchObject({ values: ['c'] });
   });
 
-  it('has what it asks next begun after that alone', async () => {
+  it('has its next command run only afterwards', async () => {
     const client = await waiting();
     client.send(request('LLEN', 'l'));
     const pusher = connect();
@@ -69,7 +69,7 @@ describe('who waits for an element', () => {
     expect(await client.take(POPPED.length + 7)).toBe(`${POPPED}a\r\n:0\r\n`);
   });
 
-  it('is not woken by what is of another type, and gets what is there when a list has come', async () => {
+  it('is not woken by a key of another type, and is served once a list replaces it', async () => {
     const client = await waiting('BLPOP', 'other', 'l', '0');
     const pusher = connect();
     await pusher.ask(request('SET', 'other', 'x') + request('SADD', 'l', 'x'), '+OK\r\n:1\r\n');
@@ -77,7 +77,7 @@ describe('who waits for an element', () => {
     expect(await client.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
   });
 
-  it('gets nothing once it is gone, whether it has hung up or sends no more', async () => {
+  it('gets nothing after it has disconnected or closed its sending side', async () => {
     const [gone, half, last] = [await waiting(), await waiting(), await waiting()];
     gone.socket.destroy();
     half.socket.end();
@@ -88,7 +88,7 @@ describe('who waits for an element', () => {
     expect(await last.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
   });
 
-  it('loses nothing if it goes while an element is taken for it', async () => {
+  it('loses no element if it disconnects during the pop', async () => {
     const client = await waiting();
     group.machine.apply(
       { op: 'push', key: 'l', side: 'right', when: 'always', values: ['a', 'b'] },
@@ -106,7 +106,7 @@ describe('who waits for an element', () => {
     expect(elements()).toMatchObject({ values: ['a', 'b'] });
   });
 
-  it('is told when its time is up, or the server stops', async () => {
+  it('gets a reply at its timeout, or when the server stops', async () => {
     const client = connect();
     expect(await client.ask(request('BLPOP', 'l', '0.001'), '*-1\r\n')).toBe('*-1\r\n');
     const other = await waiting();
@@ -115,14 +115,14 @@ describe('who waits for an element', () => {
     await closed;
   });
 
-  it('does not wait within a transaction', async () => {
+  it('does not block within a transaction', async () => {
     const client = connect();
     const calls = [['MULTI'], ['BLPOP', 'l', '0'], ['BZPOPMIN', 'z', '0'], ['EXEC']];
     const expected = '+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n*-1\r\n*-1\r\n';
     expect(await client.ask(calls.map((call) => request(...call)).join(''), expected)).toBe(expected);
   });
 
-  it('moves it, or takes members with the lowest scores', async () => {
+  it('can move it, or pop the members with the lowest scores', async () => {
     const [mover, popper] = [
       await waiting('BLMOVE', 'l', 'm', 'LEFT', 'RIGHT', '0'),
       await waiting('BZPOPMIN', 'z', '0'),

@@ -5,8 +5,8 @@ import { RespServer } from '../../src/resp/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 
-describe('what all clients hold', () => {
-  it('is bounded: the one that holds most is ended, until it is enough', () => {
+describe('the total memory of clients', () => {
+  it('is bounded: the largest clients are disconnected until it fits', () => {
     const warned: unknown[] = [];
     const logger: Logger = { ...silentLogger, warn: (_, fields) => warned.push(fields) };
     let now = 0;
@@ -57,7 +57,7 @@ describe('a server with little memory for its clients', () => {
     ['a transaction that is not carried out', `MULTI\r\n${request('SET', 'a', value)}`],
     ['a request that is not whole', request('SET', 'a', value).slice(0, -2)],
     ['a request of many words that is not whole', `*3000\r\n${'$1\r\na\r\n'.repeat(2_500)}`],
-  ])('ends who holds most, be it by %s', async (_, text) => {
+  ])('disconnects the client that holds the most, even through %s', async (_, text) => {
     const [quiet, loud] = clients as [RawClient, RawClient];
     quiet.send(`MULTI\r\n${request('SET', 'b', 'v'.repeat(45_000))}`);
     await new Promise((resolve) => quiet.socket.once('data', resolve));

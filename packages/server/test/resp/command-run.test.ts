@@ -22,7 +22,7 @@ afterEach(async () => {
 const lines = (...text: string[]): string => text.map((line) => `${line}\r\n`).join('');
 
 describe('commands that are read together', () => {
-  it('are sent as one, each with a reply of its own', async () => {
+  it('are sent as one, each with its own reply', async () => {
     const sent = lines('SET a x', 'APPEND a yz', 'INCR a', 'HSET h f 1', 'GETSET a 1', 'INCR a');
     const failure = '-ERR value is not an integer or out of range';
     // GETSET's reply may be long, so it is sent separately.
@@ -31,27 +31,27 @@ describe('commands that are read together', () => {
     expect(group.applied).toBe(3);
   });
 
-  it('are sent before a read that follows them, and a transaction', async () => {
+  it('are sent before a following read or transaction', async () => {
     const sent = lines('SET a 1', 'GET a', 'SET a 2', 'MULTI', 'INCR a', 'EXEC', 'INCR a');
     const replies = lines('+OK', '$1', '1', '+OK', '+OK', '+QUEUED', '*1', ':3', ':4');
     expect(await client.ask(sent, replies)).toBe(replies);
     expect(group.applied).toBe(4);
   });
 
-  it('are no longer together than a command may be', async () => {
+  it('are batched only up to the command size limit', async () => {
     const [value, replies] = ['v'.repeat(300), '+OK\r\n'.repeat(6)];
     expect(await client.ask(request('SET', 'a', value).repeat(6), replies)).toBe(replies);
     expect(group.applied).toBe(3);
   });
 
-  it('are sent by themselves while a member knows no transactions', async () => {
+  it('are sent separately while a member does not support transactions', async () => {
     group.machineVersion = { inForce: 1, newest: 3 };
     const replies = lines(':1', ':2', ':3');
     expect(await client.ask('INCR a\r\n'.repeat(3), replies)).toBe(replies);
     expect(group.applied).toBe(3);
   });
 
-  it('have one outcome if the group does not carry them out', async () => {
+  it('share one outcome if the group does not execute them', async () => {
     group.failures.push(new SmaltiError('OFFLINE', 'no leader', { outcome: 'not-applied' }));
     const replies = lines('-TRYAGAIN OFFLINE no leader', '-TRYAGAIN OFFLINE no leader', '$-1');
     expect(await client.ask(lines('SET a 1', 'SET b 2', 'GET a'), replies)).toBe(replies);

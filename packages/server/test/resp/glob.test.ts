@@ -23,7 +23,7 @@ describe('matchesGlob', () => {
     for (const text of others) expect(matchesGlob(pattern, text), text).toBe(false);
   });
 
-  it('takes no longer for many stars', () => {
+  it('is not slowed down by many stars', () => {
     expect(matchesGlob(`${'*a'.repeat(1_000)}b`, 'a'.repeat(10_000))).toBe(false);
   });
 });

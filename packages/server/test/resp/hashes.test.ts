@@ -38,7 +38,7 @@ it('fields are set and read, also within a transaction', async () => {
   );
 });
 
-it('a transaction that watches a hash is carried out unless that was written since', async () => {
+it('a transaction that watches a hash is executed unless the hash was written since', async () => {
   const other = new RawClient(port);
   const ask = async (lines: string, wanted: string) => expect(await client.ask(lines, wanted)).toBe(wanted);
   await ask('HSET h a 1\r\nWATCH h none\r\n', ':1\r\n+OK\r\n');
@@ -52,7 +52,7 @@ it('a transaction that watches a hash is carried out unless that was written sin
   other.socket.destroy();
 });
 
-it('nothing of a collection is sent before every node can read it', async () => {
+it('no collection command is sent before every node can read it', async () => {
   group.machineVersion = { inForce: 2, newest: 3 };
   expect(await answers('HSET h a 1', 'HGET h a')).toMatch(
     /^-ERR HSET needs version 3 [^\r]+\r\n-ERR HGET needs version 3 [^\r]+\r\n$/,

@@ -40,7 +40,7 @@ function bulks(reply: string): string[] {
 }
 
 describe('a pipeline', () => {
-  it('of questions for all keys is answered one after the other, so that no replies pile up', async () => {
+  it('of requests for all keys is answered one at a time, so that replies do not pile up', async () => {
     fill(1_000);
     await server.close(10);
     const limits = { maxReplyBytes: 200_000, maxOutstandingBytes: 100_000 };
@@ -65,7 +65,7 @@ describe('a pipeline', () => {
 });
 
 describe('SCAN', () => {
-  it('gives every key that is there all the time, whatever else comes and goes', async () => {
+  it('returns every key that exists throughout, despite concurrent changes', async () => {
     const keys = fill(500);
     const seen = new Set<string>();
     let cursor = '0';
@@ -84,7 +84,7 @@ describe('SCAN', () => {
     expect(round).toBeGreaterThan(70);
   });
 
-  it('goes on from a cursor as often as it is asked, on any connection and any node', async () => {
+  it('resumes from a cursor any number of times, on any connection and any node', async () => {
     fill(30);
     const [cursor = ''] = bulks(await answers('SCAN 0'));
     const once = bulks(await answers(`SCAN ${cursor}`)).slice(1);
@@ -103,13 +103,13 @@ describe('SCAN', () => {
   });
 
   it.each(['x', '-1', '4294967297', '140737488355328', '18446744073709551616'])(
-    'refuses %s, which is no cursor of a node',
+    'refuses %s, which is not a valid cursor',
     async (cursor) => {
       expect(await answers(`SCAN ${cursor}`)).toBe('-ERR invalid cursor\r\n');
     },
   );
 
-  it('keeps its place however many others scan', async () => {
+  it('keeps its position however many other clients scan', async () => {
     const keys = fill(100);
     const seen: string[] = [];
     let cursor = '0';
@@ -129,7 +129,7 @@ describe('SCAN', () => {
     expect(bulks(await answers('SCAN 0 COUNT 5000 MATCH key:1?')).slice(1)).toHaveLength(11);
   });
 
-  it('gives what matches, of the type that there is', async () => {
+  it('returns the keys that match the pattern and the type', async () => {
     fill(30);
     expect(bulks(await answers('SCAN 0 COUNT 100 MATCH key:1?')).slice(1)).toHaveLength(10);
     expect(bulks(await answers('SCAN 0 MATCH key:2 COUNT 100 TYPE String'))).toEqual(['0', 'key:2']);
@@ -138,7 +138,7 @@ describe('SCAN', () => {
 });
 
 describe('KEYS', () => {
-  it('gives the keys of one moment, and serves others meanwhile', async () => {
+  it('returns the keys of one instant, and serves other clients meanwhile', async () => {
     const keys = fill(5_000);
     client.send('KEYS key:*\r\nFLUSHALL\r\nQUIT\r\n');
     const reply = await client.rest();
@@ -161,14 +161,14 @@ describe('KEYS', () => {
 });
 
 describe('TTL', () => {
-  it('counts down by the time of the group, whatever the clock of this node says', async () => {
+  it('counts down by group time, whatever the local clock shows', async () => {
     group.time = 1_000_000;
     expect(await answers('SET k v PX 100000', 'TTL k', 'PTTL k')).toBe('+OK\r\n:100\r\n:100000\r\n');
     group.time += 30_000;
     expect(await answers('TTL k', 'PTTL k')).toBe(':70\r\n:70000\r\n');
   });
 
-  it('shows none left, and not a negative time, of what no entry has ended yet', async () => {
+  it('is zero, and not negative, for a key that no entry has expired yet', async () => {
     group.time = 1_000;
     expect(await answers('SET k v EX 100')).toBe('+OK\r\n');
     group.time += 200_000;
@@ -177,7 +177,7 @@ describe('TTL', () => {
 });
 
 describe('READONLY', () => {
-  it('reads what this node has, asking nobody, until READWRITE', async () => {
+  it('reads local state without contacting peers, until READWRITE', async () => {
     fill(1);
     group.held = true;
     const reply = '+OK\r\n$1\r\nv\r\n*1\r\n$1\r\nv\r\n';
@@ -189,7 +189,7 @@ describe('READONLY', () => {
     expect(await client.take(7)).toBe('$1\r\nv\r\n');
   });
 
-  it('sees the writes of its own connection that came before it, and none that came after', async () => {
+  it('sees the earlier writes of its own connection, and none of the later ones', async () => {
     group.held = true;
     const lines = ['READONLY', 'SET a 1', 'GET a', 'INCR a', 'GET a', 'KEYS *', 'FLUSHALL', 'DBSIZE'];
     client.send(`${lines.join('\r\n')}\r\nQUIT\r\n`);
@@ -200,7 +200,7 @@ describe('READONLY', () => {
     );
   });
 
-  it('goes on when a write before it has failed, and says when this node may not answer', async () => {
+  it('continues after a failed write, and reports when this node may not answer', async () => {
     const unknown = new SmaltiError('UNKNOWN_OUTCOME', 'gone', { outcome: 'unknown' });
     group.failures.push(unknown, new SmaltiError('MACHINE_FAILED', 'bug'));
     expect(await answers('READONLY', 'SET a 1', 'GET a', 'GET a')).toBe(
@@ -210,7 +210,7 @@ describe('READONLY', () => {
 });
 
 describe('SETNX and SET', () => {
-  it('say who was there first', async () => {
+  it('report whether the key already existed', async () => {
     const text = ['SETNX a 1', 'SETNX a 2', 'SET a 3 NX GET', 'SET a 4 XX GET EX 100', 'GET a'];
     expect(await answers(...text)).toBe(':1\r\n:0\r\n$1\r\n1\r\n$1\r\n1\r\n$1\r\n4\r\n');
   });

@@ -4,7 +4,7 @@ import { RespServer } from '../../src/resp/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
-it('clients of the Redis protocol neither see locks nor remove them', async () => {
+it('Redis clients neither see locks nor remove them', async () => {
   const group = new FakeGroup();
   const server = new RespServer(fakeService(group), silentLogger);
   const client = new RawClient(await server.listen('127.0.0.1:0'));

@@ -39,25 +39,25 @@ async function answers(...lines: readonly string[]): Promise<string> {
   return (await client.rest()).replace(/\+OK\r\n$/, '');
 }
 
-it('writes that need memory are refused in the words of Redis, and all else goes on', async () => {
+it('writes that need memory are refused with the error of Redis, and other commands work', async () => {
   const refused = ['SET c 1', 'MSET c 1', 'INCR a', 'APPEND a 1', 'SETEX c 5 1'];
   expect(await answers(...refused)).toBe(OOM.repeat(refused.length));
   expect([group.applied, group.machine.size]).toEqual([0, 2]);
 });
 
-it('what reads, deletes or expires does not need any', async () => {
+it('reads, deletes and expiries need no memory', async () => {
   const lines = ['GET a', 'DEL b', 'EXPIRE a 100', 'PERSIST a', 'GETDEL a', 'DBSIZE'];
   expect(await answers(...lines)).toBe('$1\r\n1\r\n:1\r\n:1\r\n:1\r\n$1\r\n1\r\n:0\r\n');
 });
 
-it('a transaction is carried out as a whole, or not', async () => {
+it('a transaction is executed entirely or not at all', async () => {
   const refusal = OOM.replace('-', '-EXECABORT Transaction discarded because of: ');
   expect(await answers('MULTI', 'DEL a', 'SET c 1', 'EXEC', 'GET a')).toBe(
     `+OK\r\n+QUEUED\r\n+QUEUED\r\n${refusal}$1\r\n1\r\n`,
   );
 });
 
-it('a command with a number is refused without using that up, and tells how much there is', async () => {
+it('a refused session command does not consume its sequence number, and CONFIG GET reports the limit', async () => {
   const session = '0f'.repeat(16);
   expect(await answers(`SMALTI.EXEC ${session} 1 0 SET c 1`, 'CONFIG GET maxmemory')).toBe(
     `${OOM}*2\r\n$9\r\nmaxmemory\r\n$4\r\n2000\r\n`,
@@ -65,7 +65,7 @@ it('a command with a number is refused without using that up, and tells how much
   expect(group.numbers).toEqual([]);
 });
 
-it('over HTTP the answer is 507 and says who has none, as the status does', async () => {
+it('over HTTP the response is 507 and names the full nodes, as the status does', async () => {
   const put = await fetch(`${url}/kv/c`, { method: 'PUT', body: 'x' });
   expect([put.status, await put.json()]).toEqual([
     507,

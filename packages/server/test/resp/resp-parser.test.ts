@@ -23,7 +23,7 @@ function parse(bytes: string, cuts: readonly number[] = [], parser = new RespPar
 }
 
 describe('RespParser', () => {
-  it('gives back requests, however their bytes are cut', () => {
+  it('parses requests, however their bytes are split', () => {
     fc.assert(
       fc.property(
         fc.array(request, { maxLength: 6 }),
@@ -36,7 +36,7 @@ describe('RespParser', () => {
     );
   });
 
-  it('gives back requests that come byte by byte, or in two pieces cut anywhere', () => {
+  it('parses requests that arrive byte by byte, or split in two anywhere', () => {
     const all = [['SET', 'key', 'a\r\nb\0\xff'], ['PING'], ['ECHO', ''], ['GET', '$5\r\nhello']];
     const bytes = `${encode(all[0] ?? [])}PING\r\n${encode(all[2] ?? [])}\r\n${encode(all[3] ?? [])}`;
     expect(
@@ -48,7 +48,7 @@ describe('RespParser', () => {
     for (let cut = 0; cut <= bytes.length; cut++) expect(parse(bytes, [cut])).toEqual(all);
   });
 
-  it('waits for what is missing', () => {
+  it('waits for missing bytes', () => {
     const bytes = encode(['SET', 'key', 'value']);
     for (let cut = 0; cut < bytes.length; cut++) expect(parse(bytes.slice(0, cut))).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe('RespParser', () => {
       ['MGET', ...Array<string>(5).fill('x'.repeat(999))],
       'a request of more than 5000 bytes',
     ],
-  ])('passes over what is too long, and goes on: %#', (long, rest, refusal) => {
+  ])('skips an oversized request, and continues: %#', (long, rest, refusal) => {
     const bytes = `${encode(['GET', 'a'])}${encode(long)}${encode(['GET', 'b'])}`;
     for (const piece of [1, 7, 1_000, bytes.length]) {
       const parser = new RespParser(limits);
@@ -129,7 +129,7 @@ describe('RespParser', () => {
     }
   });
 
-  it('gives a request or a ProtocolError on any bytes', () => {
+  it('returns a request or a ProtocolError for any bytes', () => {
     const piece = fc.oneof(
       text,
       fc.constantFrom('*', '$', '\r\n', '3', '-1', 'PING', '"', "'", '\\x', '*1\r\n$1\r\n'),
@@ -150,7 +150,7 @@ describe('RespParser', () => {
     );
   });
 
-  it('reads a long argument in time that grows with its length', () => {
+  it('reads a long argument in linear time', () => {
     const parser = new RespParser({ maxBulkBytes: 2 ** 24, maxArguments: 10, maxRequestBytes: 2 ** 25 });
     const value = 'v'.repeat(2 ** 24);
     const bytes = Buffer.from(encode(['SET', 'k', value]), 'latin1');

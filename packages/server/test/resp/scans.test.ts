@@ -38,7 +38,7 @@ function apply(...command: Parameters<FakeGroup['machine']['apply']>[0][]): void
 const members = Array.from({ length: 3_000 }, (_, at) => `m${at}`);
 
 describe('the members of a large collection', () => {
-  it('are given once if they stay, whatever comes and goes, and whoever is asked', async () => {
+  it('are returned once if they exist throughout, despite concurrent changes, by any node', async () => {
     apply({ op: 'sadd', key: 's', members });
     const ports = [await serve(), await serve()];
     const found: string[] = [];
@@ -60,7 +60,7 @@ describe('the members of a large collection', () => {
     expect(found.filter((member) => stayed.includes(member)).sort()).toEqual([...stayed].sort());
   });
 
-  it('come with what belongs to them', async () => {
+  it('come with their values or scores', async () => {
     const port = await serve();
     const when = { nx: false, xx: false, gt: false, lt: false };
     apply(
@@ -99,7 +99,7 @@ describe('the members of a large collection', () => {
     expect([next, items.length, items.filter((item) => item === value).length]).toEqual(['0', 160, 80]);
   });
 
-  it('all come, even if a few of them exceed the size of a query result', async () => {
+  it('are all returned, even if a few of them exceed the size of a query result', async () => {
     const port = await serve();
     const long = 'x'.repeat(1024 * 1024);
     apply({ op: 'sadd', key: 's', members: [...members.slice(0, 66).map((name) => name + long), 'short'] });

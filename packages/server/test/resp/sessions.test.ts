@@ -28,7 +28,7 @@ async function answers(...lines: readonly string[]): Promise<string> {
 }
 
 describe('client sessions over the Redis protocol', () => {
-  it('are opened, and give commands their numbers', async () => {
+  it('are opened, and assign sequence numbers to commands', async () => {
     expect(await answers('SMALTI.SESSION')).toBe(`$32\r\n${SESSION}\r\n`);
     expect(await answers(`SMALTI.EXEC ${SESSION} 1 0 INCR a`, `smalti.exec ${SESSION} 2 1 set b x`)).toBe(
       ':1\r\n+OK\r\n',
@@ -36,7 +36,7 @@ describe('client sessions over the Redis protocol', () => {
     expect(group.numbers).toEqual([`${SESSION} 1 0`, `${SESSION} 2 1`]);
   });
 
-  it('say of a command that was not run that its number is not used up', async () => {
+  it('report that a command that was not run has not consumed its sequence number', async () => {
     for (const line of [
       '1 0 GET a',
       '1 0 SMALTI.SESSION',
@@ -53,7 +53,7 @@ describe('client sessions over the Redis protocol', () => {
     expect(await answers('SMALTI.EXEC x 1 0 INCR a')).toBe('-NOEXEC BAD_OPTION why\r\n');
   });
 
-  it('H7: tell what is known of a number that cannot be run', async () => {
+  it('H7: report what is known about a sequence number that cannot be run', async () => {
     for (const [code, outcome, reply] of [
       ['OUT_OF_ORDER', 'not-applied', '-TRYAGAIN OUT_OF_ORDER why\r\n'],
       ['SESSION_UNKNOWN', 'unknown', '-UNKNOWN SESSION_UNKNOWN why\r\n'],

@@ -104,7 +104,7 @@ describe('a watched string at machine version 4', () => {
 });
 
 describe('a transaction over the Redis protocol', () => {
-  it('is one command of the group, and answers with what each part has seen', async () => {
+  it('is one command of the group, and returns the result of each step', async () => {
     const parts = ['set a 1', 'GET a', 'Incr a', 'mget a b', 'TTL a', 'type b', 'PING', 'SELECT 0', 'dbsize'];
     expect(await answers('SET a 0', 'MULTI', ...parts, 'exec', 'GET a')).toBe(
       `+OK\r\n+OK\r\n${'+QUEUED\r\n'.repeat(9)}*9\r\n+OK\r\n$1\r\n1\r\n:2\r\n*2\r\n$1\r\n2\r\n$-1\r\n:-1\r\n+none\r\n+PONG\r\n+OK\r\n:1\r\n$1\r\n2\r\n`,
@@ -161,12 +161,12 @@ describe('a transaction over the Redis protocol', () => {
     expect(await answers(...lines)).toBe(expected);
   });
 
-  it('says with RESP3 that it was not carried out, and where nothing was found', async () => {
+  it('uses RESP3 nulls for an abort and for missing values', async () => {
     const text = await answers('HELLO 3', 'WATCH a', 'SET a 1', 'MULTI', 'EXEC', 'MULTI', 'GET b', 'EXEC');
     expect(text.endsWith('+OK\r\n+OK\r\n+OK\r\n_\r\n+OK\r\n+QUEUED\r\n*1\r\n_\r\n')).toBe(true);
   });
 
-  it('is not carried out where others have changed what was watched, nor where it has expired', async () => {
+  it('is aborted if a watched key was changed or has expired', async () => {
     const other = new RawClient(port);
     expect(await client.ask('SET a 1 PX 1000\r\nWATCH a b\r\n', '+OK\r\n+OK\r\n')).toBe('+OK\r\n+OK\r\n');
     expect(await other.ask('SET b 1\r\n', '+OK\r\n')).toBe('+OK\r\n');
@@ -178,7 +178,7 @@ describe('a transaction over the Redis protocol', () => {
     other.socket.destroy();
   });
 
-  it('is not begun before what was asked of a watched key is known', async () => {
+  it('does not start before the state of a watched key is known', async () => {
     group.held = true;
     client.send('WATCH a\r\nGET a\r\nMULTI\r\nSET a 1\r\nEXEC\r\n');
     await vi.waitFor(() => expect(server.totalCommands).toBeGreaterThan(0));
@@ -188,14 +188,14 @@ describe('a transaction over the Redis protocol', () => {
     expect(await client.take(all.length)).toBe(all);
   });
 
-  it('is never carried out if its connection ends before EXEC', async () => {
+  it('is never executed if its connection ends before EXEC', async () => {
     client.send('MULTI\r\nSET a 1\r\n');
     client.socket.end();
     expect(await client.rest()).toBe('+OK\r\n+QUEUED\r\n');
     expect([group.applied, stored('a')]).toEqual([0, null]);
   });
 
-  it('H20: has a bound, which is told at once and by its name', async () => {
+  it('H20: has a size limit, which is reported immediately and by name', async () => {
     const value = 'v'.repeat(4_000);
     const queued = await answers(
       'MULTI',
@@ -211,7 +211,7 @@ describe('a transaction over the Redis protocol', () => {
     expect(group.applied).toBe(0);
   });
 
-  it('is in the log no longer than it was counted', async () => {
+  it('takes no more bytes in the log than were counted', async () => {
     const many = [...Array<string>(400).fill('INCR n'), 'PEXPIRE n 9', 'MGET a b c d', 'SETNX n 1', 'DBSIZE'];
     const lines = ['WATCH a bb', 'MULTI', ...many, 'EXEC'];
     let longest = 0;
@@ -230,14 +230,14 @@ describe('a transaction over the Redis protocol', () => {
     expect(longest).toBeLessThan(MAX_BYTES);
   });
 
-  it('is not begun after a WATCH that failed, and would protect nothing', async () => {
+  it('does not start after a failed WATCH, which would protect nothing', async () => {
     expect(await client.ask('SET a 1\r\n', '+OK\r\n')).toBe('+OK\r\n');
     group.failures.push(new SmaltiError('OFFLINE', 'no leader'));
     expect(await answers('WATCH a', 'MULTI', 'SET a 2', 'EXEC')).toBe('-TRYAGAIN OFFLINE no leader\r\n');
     expect(stored('a')).toBe('1');
   });
 
-  it('ends the connection of who watches more than fits into an entry', async () => {
+  it('closes the connection of a client that watches more than fits into an entry', async () => {
     for (const key of ['a', 'b'])
       group.machine.apply({ op: 'append', key, value: 'v'.repeat(6_000) }, { time: 0 });
     expect(await answers('WATCH a b', 'MULTI', 'SET a 1', 'EXEC')).toMatch(
@@ -247,7 +247,7 @@ describe('a transaction over the Redis protocol', () => {
   });
 
   it.each(['MULTI', 'multi'])(
-    '%s ends the connection while older nodes could not carry it out',
+    '%s closes the connection while older nodes could not execute it',
     async (line) => {
       group.machineVersion = { inForce: 1, newest: 2 };
       expect(await answers('SET a 1', 'GETDEL a', 'EXPIREAT a 1', line, 'INCRBY a 100', 'EXEC')).toMatch(
@@ -260,26 +260,26 @@ describe('a transaction over the Redis protocol', () => {
     },
   );
 
-  it('ends the connection while there is no group, and is not carried out where there is none any more', async () => {
+  it('closes the connection while there is no group, and is not executed once the group is gone', async () => {
     service.group = null;
     expect(await answers('MULTI', 'SET a 1', 'EXEC')).toMatch(/^-LOADING [^\r]+\r\n$/);
   });
 
-  it('H6: tells what became of it as of any command', async () => {
+  it('H6: reports its outcome like any command', async () => {
     group.failures.push(new SmaltiError('UNKNOWN_OUTCOME', 'gone', { outcome: 'unknown' }));
     expect(await answers('MULTI', 'SET a 1', 'EXEC')).toBe(
       '+OK\r\n+QUEUED\r\n-UNKNOWN UNKNOWN_OUTCOME gone\r\n',
     );
   });
 
-  it('ends the connection at a SELECT of a database that does not exist, and nothing of it is carried out', async () => {
+  it('closes the connection at a SELECT of a nonexistent database, and none of it is executed', async () => {
     expect(await answers('MULTI', 'SET a 1', 'SELECT 16', 'SET a 2', 'EXEC')).toBe(
       '+OK\r\n+QUEUED\r\n-ERR DB index is out of range\r\n',
     );
     expect(group.applied).toBe(0);
   });
 
-  it('keeps its place in a pipeline of whatever bytes', async () => {
+  it('keeps its place in a pipeline of arbitrary bytes', async () => {
     const key = '\0\xff\r\n';
     const text = [
       ['SET', key, '1'],
@@ -293,7 +293,7 @@ describe('a transaction over the Redis protocol', () => {
     expect(await client.ask(text.map((words) => request(...words)).join(''), expected)).toBe(expected);
   });
 
-  it.each([2, 3] as const)('lets ioredis work with RESP%i', async (protocol) => {
+  it.each([2, 3] as const)('works with ioredis over RESP%i', async (protocol) => {
     const redis = new Redis({ port, host: '127.0.0.1', protocol });
     try {
       expect(await redis.multi().set('a', '1').incr('a').get('nothing').exec()).toEqual([

@@ -71,7 +71,7 @@ async function steps(typed: readonly (() => Promise<unknown>)[], count = 60): Pr
   for (let i = 0; i < count; i++) await typed[below(typed.length)]?.();
 }
 
-describe('written by either, and read by both', () => {
+describe('written by the typed API or by Redis clients, and read by both', () => {
   it('a map', async () => {
     const [map, model] = [collections.map<number>('k'), new Map<string, number>()];
     const set = (): [string, number] => {
@@ -183,7 +183,7 @@ describe('written by either, and read by both', () => {
     expect(await collections.once<number>('k').set(7)).toMatchObject({ exchanged: false, current: 6 });
   });
 
-  it('what was written at once, but for work, which is not there for clients', async () => {
+  it('the writes of a transaction, except for jobs, which Redis clients cannot see', async () => {
     const [users, orders] = [collections.map<number>('users'), collections.vec<number>('orders')];
     const mails = collections.queue<string>('mails');
     await redis(['HSET', 'users', 'ada', '36']);

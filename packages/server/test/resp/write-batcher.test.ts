@@ -10,7 +10,7 @@ import { RawClient } from '../support/raw-client.ts';
 /** How often a client must wait for its replies before its writes are batched with others. */
 const WAITS = 16;
 
-describe('what clients send in one turn', () => {
+describe('the commands that clients send in one turn', () => {
   let group: FakeGroup;
   let endOfTurn: (() => void)[];
   let replies: string[];
@@ -79,7 +79,7 @@ describe('what clients send in one turn', () => {
     group.release();
   }
 
-  it('is one entry, in which each has a result of its own', () => {
+  it('are one entry, in which each has its own result', () => {
     const [first, second, third] = clients(3) as [CommandRun, CommandRun, CommandRun];
     say(first, 'x');
     say(second, '+1');
@@ -90,7 +90,7 @@ describe('what clients send in one turn', () => {
     expect([group.applied, alone, first.isShared]).toEqual([1, 0, false]);
   });
 
-  it('gathers while many wait for their answers, until they have them or for some milliseconds', () => {
+  it('accumulate while many clients await replies, until those arrive or for a few milliseconds', () => {
     const runs = clients(20);
     const send = (from: number, to: number): void => {
       for (const run of runs.slice(from, to)) say(run, 'x');
@@ -119,7 +119,7 @@ describe('what clients send in one turn', () => {
     expect([group.applied, replies.length, timers.length]).toEqual([5, 31, 0]);
   });
 
-  it('waits for a moment for others that have sent something lately', () => {
+  it('wait briefly for other recently active clients', () => {
     const runs = clients(20);
     const send = (from: number, to: number): number => {
       for (const run of runs.slice(from, to)) say(run, 'x');
@@ -148,7 +148,7 @@ describe('what clients send in one turn', () => {
     expect([group.applied, timers.length]).toEqual([7, 0]);
   });
 
-  it('is several entries where it is longer than a command may be', () => {
+  it('are split into several entries if they exceed the command size limit', () => {
     for (const [at, run] of clients(5, { ...DEFAULT_RESP_LIMITS, maxBulkBytes: 1_000 }).entries())
       say(run, String(at).repeat(400));
     turn();
@@ -156,7 +156,7 @@ describe('what clients send in one turn', () => {
     expect(group.applied).toBe(3);
   });
 
-  it('goes by itself where more of the client is under way, until it has waited again', () => {
+  it('are sent separately for a client with more in flight, until it waits for replies again', () => {
     const [first, second] = clients(2) as [CommandRun, CommandRun];
     say(first, 'x', false);
     say(second, 'y');
@@ -168,12 +168,12 @@ describe('what clients send in one turn', () => {
     expect([alone, first.isShared]).toEqual([1 + 2 * WAITS, true]);
   });
 
-  it('goes by itself where there is one client', () => {
+  it('are sent separately if there is only one client', () => {
     for (const run of clients(1)) say(run, 'x');
     expect(alone).toBe(1);
   });
 
-  it('goes by itself while a member knows no transactions, and where too much is under way', () => {
+  it('are sent separately while a member does not support transactions, or too much is in flight', () => {
     group.machineVersion = { inForce: 1, newest: 3 };
     for (const run of clients(2)) say(run, 'x');
     group.machineVersion = { inForce: 3, newest: 3 };
@@ -183,7 +183,7 @@ describe('what clients send in one turn', () => {
     expect(alone).toBe(2);
   });
 
-  it('is sent one by one if one of it cannot be written, and never if it may have been applied', () => {
+  it('are resent one by one if one cannot be encoded, and never if they may have been applied', () => {
     const runs = clients(2);
     const failWith = (outcome: 'not-applied' | 'unknown'): void => {
       group.failures.push(new SmaltiError('ENCODING', 'no', { outcome }));
@@ -198,7 +198,7 @@ describe('what clients send in one turn', () => {
   });
 });
 
-describe('a client that has waited for its replies, and does not any more', () => {
+describe('a client that stops waiting for its replies', () => {
   let group: FakeGroup;
   let server: RespServer;
   let client: RawClient;
@@ -217,7 +217,7 @@ describe('a client that has waited for its replies, and does not any more', () =
     await server.close(10);
   });
 
-  it('has its requests carried out in their order', async () => {
+  it('has its requests executed in order', async () => {
     for (let i = 1; i <= WAITS; i++) expect(await client.ask('INCR n\r\n', `:${i}\r\n`)).toBe(`:${i}\r\n`);
     group.held = true;
     client.send('INCR n\r\n');

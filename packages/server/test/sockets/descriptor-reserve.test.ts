@@ -12,25 +12,22 @@ function firstRefused(reserve: DescriptorReserve, kind: ClientKind, limit: numbe
   );
 }
 
-describe('the reserve of descriptors', () => {
+describe('the file descriptor reserve', () => {
   it.each([
     [100, 75, 82, 88, 94],
     [1_024, 896, 928, 960, 992],
-  ])(
-    'of %i is kept from clients: Redis from %i on, those that are refused from %i, HTTP from %i',
-    (limit, ...first) => {
-      const reserve = new DescriptorReserve(silentLogger, limit);
-      const kinds = ['redis', 'refused redis', 'http', 'nobody'] as const;
-      expect(kinds.map((kind) => firstRefused(reserve, kind, limit))).toEqual(first);
-    },
-  );
+  ])('of %i limits clients: Redis from %i on, refused clients from %i, HTTP from %i', (limit, ...first) => {
+    const reserve = new DescriptorReserve(silentLogger, limit);
+    const kinds = ['redis', 'refused redis', 'http', 'nobody'] as const;
+    expect(kinds.map((kind) => firstRefused(reserve, kind, limit))).toEqual(first);
+  });
 
-  it('is no matter where the system has no limit, or no descriptors', () => {
+  it('does not apply if the system has no limit or no descriptors', () => {
     expect(new DescriptorReserve(silentLogger, Infinity).isTouchedBy(socket(1e6), 'redis')).toBe(false);
     expect(new DescriptorReserve(silentLogger, 100).isTouchedBy({} as Socket, 'redis')).toBe(false);
   });
 
-  it('says so now and then, and not to each client', () => {
+  it('is logged periodically, and not for each client', () => {
     const output: unknown[] = [];
     const logger: Logger = { ...silentLogger, warn: (message) => output.push(message) };
     let now = 0;

@@ -60,7 +60,7 @@ function ask(port: number, method: string, path: string, body = '', headers = {}
   });
 }
 
-describe('the port of the Redis protocol, with TLS', () => {
+describe('the Redis port with TLS', () => {
   it('serves clients that trust its certificate, with a password too', async () => {
     const port = await redisPort(new NodeTls(FIRST), new Access(['secret']));
     const redis = new Redis(`rediss://default:secret@127.0.0.1:${port}`, { tls: { ca: FIRST.cert } });
@@ -74,14 +74,14 @@ describe('the port of the Redis protocol, with TLS', () => {
     expect(await reported).toMatchObject({ code: 'DEPTH_ZERO_SELF_SIGNED_CERT' });
   });
 
-  it('tells others what it needs', async () => {
+  it('explains to plaintext clients that it requires TLS', async () => {
     const port = await redisPort(new NodeTls(FIRST));
     const client = plainClient(port);
     client.send('PING\r\n');
     expect(await client.rest()).toMatch(/^-ERR this port accepts only TLS connections: .*rediss:/);
   });
 
-  it('serves both kinds while clients change over', async () => {
+  it('serves TLS and plaintext while clients migrate', async () => {
     const port = await redisPort(new NodeTls(FIRST, true));
     const client = plainClient(port);
     expect(await client.ask('PING\r\nECHO x\r\n', '+PONG\r\n$1\r\nx\r\n')).toBe('+PONG\r\n$1\r\nx\r\n');
@@ -91,7 +91,7 @@ describe('the port of the Redis protocol, with TLS', () => {
     redis.disconnect();
   });
 
-  it('gives each connection a number of its own, however many shake hands at once', async () => {
+  it('gives each connection its own id, however many handshakes run at once', async () => {
     const port = await redisPort(new NodeTls(FIRST));
     const options = { port, host: '127.0.0.1', tls: { ca: FIRST.cert } };
     const clients = Array.from({ length: 5 }, () => new Redis(options));
@@ -100,7 +100,7 @@ describe('the port of the Redis protocol, with TLS', () => {
     for (const client of clients) client.disconnect();
   });
 
-  it('shows another certificate as soon as it has one, and keeps who is there', async () => {
+  it('uses a new certificate immediately, and keeps existing connections', async () => {
     const tls = new NodeTls(FIRST);
     const port = await redisPort(tls);
     const redis = new Redis({ port, host: '127.0.0.1', tls: { ca: FIRST.cert } });
@@ -112,7 +112,7 @@ describe('the port of the Redis protocol, with TLS', () => {
     redis.disconnect();
   });
 
-  it('ends with connections on which nothing was said, or half a handshake', async () => {
+  it('closes despite silent connections and incomplete handshakes', async () => {
     const server = new RespServer(
       fakeService(new FakeGroup()),
       silentLogger,
@@ -129,7 +129,7 @@ describe('the port of the Redis protocol, with TLS', () => {
   });
 });
 
-describe('the port of HTTP, with TLS', () => {
+describe('the HTTP port with TLS', () => {
   it('serves clients that trust its certificate', async () => {
     const port = await httpPort(new NodeTls(FIRST));
     const value = 'x'.repeat(1_000_000);
@@ -138,13 +138,13 @@ describe('the port of HTTP, with TLS', () => {
     expect(await shown(port)).toBe('smalti test');
   });
 
-  it('tells others what it needs', async () => {
+  it('explains to plaintext clients that it requires TLS', async () => {
     const response = await fetch(`http://127.0.0.1:${await httpPort(new NodeTls(FIRST))}/status`);
     expect(response.status).toBe(400);
     expect(await response.json()).toMatchObject({ code: 'TLS_REQUIRED' });
   });
 
-  it('serves both kinds while clients change over, and several requests of a connection', async () => {
+  it('serves TLS and plaintext while clients migrate, with several requests per connection', async () => {
     const port = await httpPort(new NodeTls(FIRST, true));
     const body = 'y'.repeat(1_000_000);
     expect((await fetch(`http://127.0.0.1:${port}/kv/a`, { method: 'PUT', body })).status).toBe(204);
@@ -156,7 +156,7 @@ describe('the port of HTTP, with TLS', () => {
     await vi.waitFor(() => expect(client.received.match(/HTTP\/1.1 200/g)).toHaveLength(2));
   });
 
-  it('refuses pages that pretend to be of this server there, too', async () => {
+  it('also refuses web pages that pretend to have this server’s origin', async () => {
     const port = await httpPort(new NodeTls(FIRST));
     const host = `evil.example:${port}`;
     const [status, text] = await ask(port, 'PUT', '/kv/a', 'x', { host, origin: `https://${host}` });
@@ -164,7 +164,7 @@ describe('the port of HTTP, with TLS', () => {
   });
 });
 
-describe('a client that says nothing', () => {
+describe('a client that sends nothing', () => {
   let server: Server;
 
   async function patient(optional: boolean): Promise<{ client: RawClient; served: Socket[] }> {
@@ -181,12 +181,12 @@ describe('a client that says nothing', () => {
     return { client: plainClient(port), served };
   }
 
-  it('is one without TLS', async () => {
+  it('is treated as plaintext', async () => {
     const { served } = await patient(true);
     await vi.waitFor(() => expect(served).toHaveLength(1));
   });
 
-  it('is refused where that is needed', async () => {
+  it('is refused if TLS is required', async () => {
     const { client } = await patient(false);
     expect(await client.rest()).toBe('no\r\n');
   });

@@ -35,7 +35,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
 
   afterAll(() => cluster?.[Symbol.asyncDispose]());
 
-  it('has all that was there', async () => {
+  it('has all its data', async () => {
     const [status] = await cluster.agree();
     expect(status?.cluster).toBe(facts.cluster);
     const members = status?.members.map(({ id, role }) => `${id} ${role}`).sort();
@@ -45,7 +45,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     for (const node of cluster.nodes) expectContent(await readContent(node), facts.stored, facts.at);
   });
 
-  it('goes on, and has it all after a loss of power', async () => {
+  it('accepts writes, and keeps everything after a power loss', async () => {
     await asClient(cluster.node('n1'), async (client) => {
       const count = (...words: string[]) => call(client, 'SMALTI.EXEC', facts.session, ...words);
       // The sequence number was already used, so the command returns its original result and is not applied again.

@@ -278,8 +278,8 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
   });
 });
 
-describe('a node without a good strategy', () => {
-  it('says why it cannot catch up, votes on, and asks again later', async () => {
+describe('a node without a working strategy', () => {
+  it('reports why it cannot catch up, keeps voting, and retries later', async () => {
     const at = await scene((cx, { entry, done }) => {
       cx.append([entry(cx.verified.index + 2, cx.position.term)], done);
       return undefined;

@@ -22,7 +22,7 @@ async function lag(cluster: CatchUpCluster, count: number): Promise<string> {
   return victim.id;
 }
 
-describe('who bonds and who serves', () => {
+describe('bonds and providers', () => {
   it('SS1: members with other strategies are another group, and never bond', async () => {
     const cluster = new CatchUpCluster({
       sync: (id) => (id === 'n3' ? [new CallLog().strategy(id), logReplay()] : [logReplay()]),
@@ -40,7 +40,7 @@ describe('who bonds and who serves', () => {
     expect(refusals).toContain('UNKNOWN_GROUP');
   });
 
-  it('SS2: each node has one provider in its life, whatever its role becomes', async () => {
+  it('SS2: each node has one provider for its lifetime, whatever its role', async () => {
     const [cluster, callLog] = await recorded();
     const first = await cluster.untilLeader();
     cluster.isolate(first.id);
@@ -58,7 +58,7 @@ describe('who bonds and who serves', () => {
     expect(callLog.of(victim.id, 'createProvider')).toHaveLength(2);
   });
 
-  it('SS4: a provider that says again is polled again in the same turn, and else waits', async () => {
+  it('SS4: a provider that returns again is polled again in the same turn, and otherwise waits', async () => {
     const callLog = new CallLog();
     callLog.again = 3;
     const [cluster] = await recorded(callLog);
@@ -71,7 +71,7 @@ describe('who bonds and who serves', () => {
     expect(callLog.of('n1', 'provider.poll')).toHaveLength(before);
   });
 
-  it('SS6: nothing is pruned though a strategy needs no log, as long as there is no checkpoint', async () => {
+  it('SS6: nothing is pruned without a checkpoint, even if a strategy needs no log', async () => {
     const callLog = new CallLog();
     callLog.prunable = (context) => context.committed.index;
     const [cluster] = await recorded(callLog);
@@ -83,7 +83,7 @@ describe('who bonds and who serves', () => {
     expect(cluster.member(id).group.status().log.first).toBe(1);
   });
 
-  it('SS7: every provider is told as the commit index advances, up to the newest', async () => {
+  it('SS7: every provider is notified as the commit index advances, up to the newest', async () => {
     const [cluster, callLog] = await recorded();
     const leader = await cluster.untilLeader();
     for (let i = 0; i < 20; i++) {
@@ -103,7 +103,7 @@ describe('who bonds and who serves', () => {
 });
 
 describe('a session', () => {
-  it('SS3: begins where more is missing than the window holds, with a committed position', async () => {
+  it('SS3: begins with a committed position when more is missing than the window holds', async () => {
     const [cluster, callLog] = await recorded(new CallLog(), 4000);
     const near = await lag(cluster, 3);
     await cluster.converge();
@@ -147,7 +147,7 @@ describe('a session', () => {
     }
   });
 
-  it('SS8: is dropped when it says where the log ends, and the node is online', async () => {
+  it('SS8: is dropped when it reports the end of the log, and the node is then online', async () => {
     const [cluster, callLog] = await recorded();
     const id = await lag(cluster, 40);
     const member = cluster.member(id);
@@ -166,7 +166,7 @@ describe('a session', () => {
     cluster.expectEqual();
   });
 
-  it('SS10: is told in order what the leader sends meanwhile, and the runtime keeps it', async () => {
+  it('SS10: is notified in order of the entries that the leader sends meanwhile, and the runtime buffers them', async () => {
     const callLog = new CallLog();
     callLog.pace = 1;
     const [cluster] = await recorded(callLog);
@@ -201,7 +201,7 @@ describe('a session', () => {
 });
 
 describe('a context', () => {
-  it('CX1: shows machine, log, committed, who and where it is, bonds, and tells whom a broadcast reached', async () => {
+  it('CX1: exposes machine, log, commit index, identity and bonds, and returns the receivers of a broadcast', async () => {
     const [cluster, callLog] = await recorded();
     await cluster.write(await cluster.untilLeader(), [3, 4]);
     await cluster.converge();
@@ -220,7 +220,7 @@ describe('a context', () => {
     }
   });
 
-  it('CX2: of a session knows the leader, and applies what it sets committed', async () => {
+  it('CX2: of a session knows the leader, and applies the entries that it commits', async () => {
     const [cluster, callLog] = await recorded();
     const id = await lag(cluster, 40);
     const leader = await cluster.untilLeader();
@@ -236,7 +236,7 @@ describe('a context', () => {
     await cluster.converge();
   });
 
-  it('CX3: of a provider knows who leads, and feeds commands there alone', async () => {
+  it('CX3: of a provider knows the leader, and feeds commands only on the leader', async () => {
     const [cluster, callLog] = await recorded();
     const leader = await cluster.untilLeader();
     expect(callLog.of('n1', 'createProvider')[0]?.details).toEqual({ leader: null });
@@ -255,7 +255,7 @@ describe('a context', () => {
     expect(callLog.providers.get(leader.id)?.feedCommand({ command: 7 })).toBe(false);
   });
 
-  it('MSG: carries messages of the strategy alone, to who was named, over the group’s bonds', async () => {
+  it('MSG: carries only the strategy’s messages, to the named peers, over the group’s bonds', async () => {
     const [cluster, callLog] = await recorded();
     expect(callLog.providers.get('n1')?.sendTo('n2' as never, { type: 'hello', text: 'grüezi' })).toBe(true);
     expect(callLog.providers.get('n1')?.sendTo('n9' as never, { type: 'hello', text: 'nobody' })).toBe(false);

@@ -107,17 +107,20 @@ describe.each(THOROUGH ? [0.1, 0.5, 0.9] : [0.5])('at %d of a catch-up', (share)
     expect(liar.told).toBeGreaterThan(0);
   });
 
-  it.each(storesAt(share))('the joiner is killed, and goes on with what it has (%s)', async (storage) => {
-    const at = await scene(15, share, storage);
-    const { entries } = at.cluster.sync(at.joiner);
-    await settle(at, async () => {
-      at.cluster.kill(at.joiner);
-      await at.cluster.sim.runFor(300);
-      const { group } = await at.cluster.boot(at.joiner);
-      await at.cluster.sim.runUntil(() => group.status().role !== 'blank', 1000);
-      expect(group.status().log.last).toBeGreaterThanOrEqual(entries);
-    });
-  });
+  it.each(storesAt(share))(
+    'the joiner is killed, and resumes with the entries it has (%s)',
+    async (storage) => {
+      const at = await scene(15, share, storage);
+      const { entries } = at.cluster.sync(at.joiner);
+      await settle(at, async () => {
+        at.cluster.kill(at.joiner);
+        await at.cluster.sim.runFor(300);
+        const { group } = await at.cluster.boot(at.joiner);
+        await at.cluster.sim.runUntil(() => group.status().role !== 'blank', 1000);
+        expect(group.status().log.last).toBeGreaterThanOrEqual(entries);
+      });
+    },
+  );
 
   it('the joiner is killed and loses its disk', async () => {
     const at = await scene(16, share, 'memory');
@@ -130,7 +133,7 @@ describe.each(THOROUGH ? [0.1, 0.5, 0.9] : [0.5])('at %d of a catch-up', (share)
   });
 });
 
-it('a provider says that it has more than there is', async () => {
+it('a provider claims more entries than exist', async () => {
   const cluster = await new LedgerCluster({ seed: 18 }).ready();
   const [joiner, boaster] = cluster.others(await cluster.untilLeader());
   if (joiner === undefined || boaster === undefined) throw new Error('no followers');
@@ -145,7 +148,7 @@ it('a provider says that it has more than there is', async () => {
 });
 
 it.each(oneIn(2, ['wal', 'memory'] as const))(
-  'H24: the leader changes every second during a catch-up, and what was fetched stays (%s)',
+  'H24: the leader changes every second during a catch-up, and fetched entries are kept (%s)',
   async (storage) => {
     const at = await scene(17, 0.05, storage, 1500);
     const { cluster, joiner } = at;

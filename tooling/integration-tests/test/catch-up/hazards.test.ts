@@ -9,7 +9,7 @@ import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
 describe('the end of the log', () => {
   it.each(['memory', 'wal'] as const)(
-    'H1: a deposed leader keeps nothing of what nobody else had under what it fetches (%s)',
+    'H1: a deposed leader keeps none of its unreplicated entries below those it fetches (%s)',
     async (storage) => {
       const cluster = await new CatchUpCluster({ storage }).ready();
       const { sim } = cluster;
@@ -37,7 +37,7 @@ describe('the end of the log', () => {
     },
   );
 
-  it('H10: two followers that blinked get what is not committed from the leader, one of them in a session', async () => {
+  it('H10: two followers that were briefly away get uncommitted entries from the leader, one of them in a session', async () => {
     const cluster = await new CatchUpCluster({
       simulation: { network: { detectionMs: 100 } },
     }).ready();
@@ -68,7 +68,7 @@ describe('the end of the log', () => {
 });
 
 describe('elections', () => {
-  it('H11: two of three that are left catch up when the leader dies: one is elected, and writes go on', async () => {
+  it('H11: the leader dies while the other two of three catch up: one is elected, and writes continue', async () => {
     const cluster = await new LedgerCluster({ seed: 3 }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -98,7 +98,7 @@ describe('elections', () => {
     expect(cluster.tap.violations).toEqual([]);
   });
 
-  it('H28: a long transfer on slow lines delays no heartbeat: nobody calls an election', async () => {
+  it('H28: a long transfer on slow links delays no heartbeat, and causes no election', async () => {
     const cluster = await new LedgerCluster({ seed: 4, replay: { batchEntries: 50 } }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -122,8 +122,8 @@ describe('elections', () => {
   });
 });
 
-describe('what is asked and answered', () => {
-  it('H12: the gap grows during the session, and its end is asked for too', async () => {
+describe('requests and responses', () => {
+  it('H12: the gap grows during the session, and the new entries are requested too', async () => {
     const cluster = await new LedgerCluster({ seed: 5 }).ready();
     const { sim } = cluster;
     const [joiner] = cluster.others(await cluster.untilLeader());
@@ -148,7 +148,7 @@ describe('what is asked and answered', () => {
     ['H14: an answer that overlaps its neighbour stalls nothing', 'overlapping'],
     ['H17: an answer to an older session is not taken', 'old session'],
     ['H44: genuine entries of a deposed leader are refused', 'phantoms'],
-  ] as const)('%s, and what was asked for comes from others', async (_, lie: Lie) => {
+  ] as const)('%s, and other peers serve the request', async (_, lie: Lie) => {
     const cluster = await new LedgerCluster({ seed: 6 }).ready();
     const { sim } = cluster;
     const { id: provider } = await cluster.untilLeader();
@@ -182,7 +182,7 @@ describe('what is asked and answered', () => {
 });
 
 describe('memory', () => {
-  it('H20: a slow follower and heavy writes: what waits, what is kept and what is under way are bounded', async () => {
+  it('H20: with a slow follower and heavy writes, queued, buffered and in-flight data is bounded', async () => {
     const limits = { windowBytes: 8000, maxInflightBytes: 20_000, maxAppendBytes: 2000 };
     const bulkQueueBytes = 30_000;
     const cluster = await new LedgerCluster({
@@ -216,7 +216,7 @@ describe('memory', () => {
     expect(cluster.tap.violations).toEqual([]);
   });
 
-  it('H20: what the leader sends during a session is kept up to a bound, and the rest is sent again', async () => {
+  it('H20: the leader’s entries during a session are buffered up to a limit, and the rest is resent', async () => {
     const maxInflightBytes = 6000;
     // The per-entry overhead that the limit counts in addition to the entry's bytes.
     const objectBytes = 256;

@@ -5,7 +5,7 @@ import { CatchUpCluster, numbers, sum } from '../../src/catch-up-cluster.ts';
 
 describe('a joiner catches up', () => {
   it.each(['memory', 'wal'] as const)(
-    'a small log within 10 s, and follows what comes then (%s)',
+    'a small log within 10 s, and then follows new entries (%s)',
     async (storage) => {
       const cluster = await new CatchUpCluster({ storage }).ready();
       const { sim } = cluster;
@@ -60,7 +60,7 @@ describe('a joiner catches up', () => {
     expect(cluster.tap.violations).toEqual([]);
   });
 
-  it('and a leader that pushed it all would be found out', async () => {
+  it('and a leader that pushed all entries would be detected', async () => {
     // The tap assumes a small window, but the real window is large.
     const cluster = await new CatchUpCluster({ join: { limits: { windowBytes: 1_000_000 } } }).ready();
     const [late] = await cluster.followers();

@@ -10,7 +10,7 @@ const FIRST = 1000 + Number(env.SIM_FIRST ?? 1);
 /** The window holds only the newest entry, so a node that missed a committed entry must fetch it. */
 const windowBytes = 1;
 
-describe('whatever happens while nodes catch up, what was acknowledged lasts', () => {
+describe('acknowledged writes survive random faults while nodes catch up', () => {
   let done = 0;
   let entries = 0;
   for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
@@ -27,14 +27,14 @@ describe('whatever happens while nodes catch up, what was acknowledged lasts', (
     });
   }
 
-  it('was no idle talk', () => {
+  it('the runs covered the situations that matter', () => {
     expect(done).toBeGreaterThan(SEEDS * 3);
     expect(entries).toBeGreaterThan(SEEDS * 50);
   });
 });
 
 it.each(oneIn(2, ['wal', 'memory'] as const))(
-  'a seed gives the same run each time, sessions among it (%s)',
+  'a seed gives the same run each time, including its sessions (%s)',
   { timeout: 40_000 },
   async (storage) => {
     const first = await randomRun(2009, 3, storage, { windowBytes });

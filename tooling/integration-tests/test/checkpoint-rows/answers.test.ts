@@ -6,11 +6,11 @@ import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 /** The smallest reply size that can be requested, so that no two of these share a reply. */
 const LONG = 4 * 1024;
 
-describe('answers', () => {
+describe('responses', () => {
   it.each([
     [10, 10_000],
     [100, 100_000],
-  ])('that could carry far more: %i items, about %i in an answer', async (count, batch) => {
+  ])('far below the size limit: %i items, about %i per response', async (count, batch) => {
     const cluster = await frozen(singles(items(count)), { batchBytes: batchBytesFor(batch) });
     const reader = await cluster.reader('r1');
     await cluster.untilEqual(reader, 10_000);
@@ -19,7 +19,7 @@ describe('answers', () => {
   });
 
   it.each(oneIn(2, [100, 1_000]))(
-    'that carry one item at most: %i items',
+    'with at most one item: %i items',
     async (count) => {
       const cluster = await frozen(singles(items(count, 0, LONG)), { batchBytes: batchBytesFor(1) });
       const reader = await cluster.reader('r1');

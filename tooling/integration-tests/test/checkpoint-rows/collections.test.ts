@@ -50,7 +50,7 @@ function writer(cluster: KvCluster): FourCollections {
   return fourOf(cluster.member('n1'));
 }
 
-describe('a late reader has all of maps, sets, vecs and queues', () => {
+describe('a late reader gets complete maps, sets, vecs and queues', () => {
   it.each(
     eachWay(
       [100, 0, 30],
@@ -61,7 +61,7 @@ describe('a late reader has all of maps, sets, vecs and queues', () => {
       [100_000, 0, 100],
     ),
   )(
-    '$count items, about $batch in an answer, written by $way: online and equal in time',
+    '$count items, about $batch per response, written by $way: online and equal in time',
     async ({ count, batch, way }) => {
       const items = itemsOf(count);
       const answers = { batchBytes: batchBytesFor(batch) };
@@ -76,7 +76,7 @@ describe('a late reader has all of maps, sets, vecs and queues', () => {
   );
 
   it.each(eachWay([100, 0, 1], [10, 0, 10_000], [100, 0, 100_000], [1_000, 0, 1]))(
-    '$count items with an extreme of $batch in an answer, written by $way',
+    '$count items with an extreme of $batch per response, written by $way',
     async ({ count, batch, way }) => {
       const items = itemsOf(count);
       const answers = { batchBytes: batchBytesFor(batch) };
@@ -87,7 +87,7 @@ describe('a late reader has all of maps, sets, vecs and queues', () => {
   );
 
   it.each(eachWay([300, 100, 100], [1_000, 500, 100], [100_000, 5_000, 100], [100_000, 5_000, 1_000]))(
-    '$count items and $more that come meanwhile, about $batch in an answer, by $way',
+    '$count items and $more written meanwhile, about $batch per response, by $way',
     async ({ count, more, batch, way }) => {
       const all = itemsOf(count + more);
       const answers = { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 };
@@ -102,7 +102,7 @@ describe('a late reader has all of maps, sets, vecs and queues', () => {
 });
 
 describe('a reader of maps, sets, vecs and queues', () => {
-  it('is there before anything is written, and has one item, and then many', async () => {
+  it('joins before anything is written, and gets one item and then many', async () => {
     const cluster = await frozenCollections(async () => {});
     const reader = await cluster.reader('r1');
     await expectItems(cluster, [reader], []);
@@ -123,7 +123,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     await expectItems(cluster, readers, itemsOf(100));
   });
 
-  it('comes while everything is removed, and 200 items are written', async () => {
+  it('joins while everything is removed and 200 items are written', async () => {
     const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
     await untilFetching(cluster, reader);
@@ -132,13 +132,13 @@ describe('a reader of maps, sets, vecs and queues', () => {
     await expectItems(cluster, [reader], itemsOf(200, 50_000));
   });
 
-  it('has values that are more than any part', async () => {
+  it('gets values that are larger than any part', async () => {
     const large = itemsOf(2).map((item) => ({ ...item, value: item.value.repeat(20_000) }));
     const cluster = await frozenCollections((four) => four.add(large));
     await expectItems(cluster, [await cluster.reader('r1')], large);
   });
 
-  it('is lost in the middle of it, and comes back with nothing', async () => {
+  it('is killed midway, and returns with no data', async () => {
     const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
     await untilFetching(cluster, await cluster.reader('r1'));
     cluster.kill('r1');
@@ -146,7 +146,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     await expectItems(cluster, [await cluster.reader('r1')], itemsOf(500));
   });
 
-  it('has the last of what was overwritten, before and meanwhile', async () => {
+  it('has the last value of items overwritten before and during its catch-up', async () => {
     const items = itemsOf(200);
     const over = async ({ map, set, vec, queue }: FourCollections, value: string): Promise<void> => {
       await map.extend(items.map(({ key }) => [key, value]));
@@ -173,7 +173,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     );
   });
 
-  it('lacks nothing because something was removed that was never there', async () => {
+  it('is unaffected by the removal of items that never existed', async () => {
     const remove = async ({ map, set, queue }: FourCollections): Promise<void> => {
       const done = [await map.delete('none'), await set.delete('none'), await queue.delete('none')];
       expect(done.map(({ changed }) => changed)).toEqual([false, false, false]);
@@ -187,7 +187,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     await expectItems(cluster, [reader], itemsOf(100));
   });
 
-  it('has a queue without the priorities that were removed, and knows both ends', async () => {
+  it('has a queue without the removed priorities, and knows both ends', async () => {
     const cluster = await frozenCollections(async ({ queue }) => {
       await queue.extend(itemsOf(100));
       await queue.deleteRange(20, 49);
@@ -200,7 +200,7 @@ describe('a reader of maps, sets, vecs and queues', () => {
     expect(ends.map((each) => each?.priority)).toEqual([1, 999]);
   });
 
-  it('sees each call as a whole, also while a checkpoint is installed', async () => {
+  it('sees each call atomically, also while a checkpoint is installed', async () => {
     const cluster = await frozenCollections((four) => four.add(itemsOf(500)), SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
     await untilFetching(cluster, reader);

@@ -24,7 +24,7 @@ describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])(
     it.each(
       FROZEN.filter(([count]) => THOROUGH || count <= (way === 'one bulk command' ? SHORT : SHORT / 10)),
     )(
-      '%i items, about %i in an answer: a late reader is online and equal in time',
+      '%i items, about %i per response: a late reader is online and equal in time',
       async (count, batch) => {
         const cluster = await frozen(WRITE_MODES[way](items(count)), { batchBytes: batchBytesFor(batch) });
         const began = cluster.sim.now;

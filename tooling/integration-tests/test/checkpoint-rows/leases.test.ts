@@ -49,7 +49,7 @@ const ENDS: readonly (readonly [string, number, (held: Held) => void])[] = [
 ];
 
 it.each(ENDS)(
-  'H27: the log that voters keep for a session is given back %s, within %i ms',
+  'H27: the log that voters keep for a session is released %s, within %i ms',
   async (_, withinMs, endIt) => {
     const held = await installing();
     const { cluster, index } = held;

@@ -31,7 +31,7 @@ describe.each(Object.keys(LIES))('a provider that %s', (lie) => {
   it.each([
     ['one of three', 1],
     ['all followers', 2],
-  ])('is named in the log, and what it should have given comes from others: %s', async (_, count) => {
+  ])('is named in the log, and other peers supply the data: %s', async (_, count) => {
     let liars: readonly string[] = [];
     const lines: LogLine[] = [];
     const cluster = new KvCluster({

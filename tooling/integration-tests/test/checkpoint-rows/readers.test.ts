@@ -19,12 +19,12 @@ async function expectWhole(cluster: KvCluster, readers: readonly KvMember[], siz
 }
 
 describe('a reader that installs a checkpoint', () => {
-  it('of nothing at all', async () => {
+  it('of an empty state', async () => {
     const cluster = await frozen([]);
     await expectWhole(cluster, [await cluster.reader('r1')], 0);
   });
 
-  it('before anybody writes, and follows', async () => {
+  it('before any write, and then follows', async () => {
     const cluster = await frozen([]);
     const reader = await cluster.reader('r1');
     await expectWhole(cluster, [reader], 0);
@@ -51,7 +51,7 @@ describe('a reader that installs a checkpoint', () => {
     expect(await cluster.sim.runUntil(() => newest() === root, 20_000), cluster.show()).toBe(true);
   });
 
-  it('while 5,000 items come in one command after 10,000', async () => {
+  it('while one command adds 5,000 items to 10,000', async () => {
     const cluster = await frozen(bulk(items(10_000)), SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
     await untilFetching(cluster, reader);
@@ -59,7 +59,7 @@ describe('a reader that installs a checkpoint', () => {
     await expectWhole(cluster, [reader], 15_000);
   });
 
-  it('while everything is removed and 200 items come, and another one after it', async () => {
+  it('while everything is removed and 200 items are added, followed by a second reader', async () => {
     const cluster = await frozen(bulk(items(2_000)), SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
     await untilFetching(cluster, reader);
@@ -70,7 +70,7 @@ describe('a reader that installs a checkpoint', () => {
     await expectWhole(cluster, [late], 200);
   });
 
-  it('with values of several MiB, which are more than any part', async () => {
+  it('with values of several MiB, which are larger than any part', async () => {
     const random = new SimRandom('large values');
     const large = Array.from({ length: 2 }, (_, i): [string, string] => [
       `large ${i}`,
@@ -86,7 +86,7 @@ describe('a reader that installs a checkpoint', () => {
     }
   }, 60_000);
 
-  it('is lost with its disk in the middle of it, and begins anew', async () => {
+  it('loses its disk midway, and starts over', async () => {
     const cluster = await frozen(bulk(items(5_000)), SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
     await untilFetching(cluster, reader);
@@ -104,7 +104,7 @@ describe('a reader that installs a checkpoint', () => {
     await expectWhole(cluster, [await cluster.reader('r1')], 5_100);
   });
 
-  it('of keys that were overwritten, before and meanwhile', async () => {
+  it('with keys that were overwritten before and meanwhile', async () => {
     const over = (value: string): KvCommand[] => singles(items(500).map(([key]) => [key, value]));
     const before = [...singles(items(500)), ...over('again'), ...over('and again')];
     const cluster = await frozen(before, SMALL_ANSWERS, FAR);
@@ -116,7 +116,7 @@ describe('a reader that installs a checkpoint', () => {
     expect(values).toEqual([...Array(250).fill('meanwhile'), ...Array(250).fill('and again')]);
   });
 
-  it('of which keys were removed that were never there, before and meanwhile', async () => {
+  it('with removals of keys that never existed, before and meanwhile', async () => {
     const absent = (name: string): KvCommand => ({ op: 'del', keys: [`never ${name}`, `nor ${name}`] });
     const cluster = await frozen([absent('a'), ...singles(items(300)), absent('b')], SMALL_ANSWERS, FAR);
     const reader = await cluster.reader('r1');
@@ -128,8 +128,8 @@ describe('a reader that installs a checkpoint', () => {
   });
 });
 
-describe('what is read while a checkpoint is fetched and installed', () => {
-  it('is one state or another, and never parts of two', async () => {
+describe('a read while a checkpoint is fetched and installed', () => {
+  it('sees one state or the other, and never a mix', async () => {
     const keys = Array.from({ length: 200 }, (_, i) => `same ${i}`);
     const all = (value: number): KvCommand => ({ op: 'mset', items: keys.map((key) => [key, `${value}`]) });
     const cluster = await frozen([all(1), ...bulk(items(3_000))], SMALL_ANSWERS, FAR);

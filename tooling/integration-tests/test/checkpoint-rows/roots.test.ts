@@ -52,7 +52,7 @@ function anyCommand(random: SimRandom): KvCommand {
 
 describe('roots', () => {
   it.each(oneIn(3, [1, 2, 3]))(
-    'H16: are equal at every checkpoint, over restarts, changes of leader and installs (seed %i)',
+    'H16: are equal at every checkpoint, across restarts, leader changes and installs (seed %i)',
     async (seed) => {
       const cluster = new KvCluster({
         checkpoints: { everyEntries: 40, keepBytes: 0 },
@@ -90,7 +90,7 @@ describe('roots', () => {
     },
   );
 
-  it('H16: are equal although each node cuts at another time, after 10,000 commands more, and are what replay gives', async () => {
+  it('H16: are equal and match replay, although each node chunks at a different time, after 10,000 more commands', async () => {
     const { cluster, read, taken } = await capturedWorld();
     await cluster.each(singles(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
@@ -114,7 +114,7 @@ describe('roots', () => {
     expect(await quiet.cluster.sim.complete(quiet.taken, 60_000)).toEqual({ marker, root });
   }, 60_000);
 
-  it('are the same for whoever installs and for whoever replays, and so is all that comes after', async () => {
+  it('are the same after an install and after a replay, as is all later state', async () => {
     const ways = { install: [snapshotSync(), logReplay()], replay: [logReplay(), snapshotSync()] };
     const cluster = new KvCluster({
       checkpoints: {},

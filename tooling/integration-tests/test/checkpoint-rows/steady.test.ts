@@ -30,7 +30,7 @@ const WRITES = 1_800;
 const KEYS = 100;
 
 describe('a group under steady writes', () => {
-  it('takes joiners from nothing to voters, while no log grows beyond its bound', async () => {
+  it('brings empty joiners up to voters, while no log grows beyond its bound', async () => {
     const cluster = new KvCluster({
       checkpoints: { everyBytes: EVERY_BYTES, keepBytes: KEEP_BYTES },
       join: { limits: { windowBytes: 16 * KIB } },

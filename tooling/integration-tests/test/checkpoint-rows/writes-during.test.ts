@@ -18,34 +18,31 @@ const ROWS = [
   [100_000, 5_000, 1_000],
 ] as const;
 
-describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])(
-  'what is written meanwhile by %s',
-  (way) => {
-    it.each(
-      ROWS.filter(
-        ([before, , batch]) => THOROUGH || before <= SHORT || (way === 'one bulk command' && batch === 1_000),
-      ),
-    )(
-      '%i items and %i more, about %i in an answer: all are on all nodes',
-      async (before, during, batch) => {
-        const cluster = await frozen(
-          WRITE_MODES[way](items(before)),
-          { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 },
-          FAR,
-        );
-        const reader = await cluster.reader('r1');
-        await untilFetching(cluster, reader);
-        // The first is committed before the reader has installed anything.
-        const all = WRITE_MODES[way](items(during, before));
-        const first = cluster.member('n1').group.execute(all[0] as never);
-        await cluster.sim.complete(Promise.race([first, reader.group.when.online()]));
-        expect(reader.group.status(), cluster.show()).toMatchObject({ role: 'follower', log: { first: 1 } });
-        await cluster.each(all.slice(1));
-        await cluster.untilEqual(reader, 2_000 + 10 * (before + during));
-        expectInstalled(cluster, reader);
-        await cluster.expectEqual(before + during);
-      },
-      300_000,
-    );
-  },
-);
+describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])('concurrent writes by %s', (way) => {
+  it.each(
+    ROWS.filter(
+      ([before, , batch]) => THOROUGH || before <= SHORT || (way === 'one bulk command' && batch === 1_000),
+    ),
+  )(
+    '%i items and %i more, about %i per response: all reach all nodes',
+    async (before, during, batch) => {
+      const cluster = await frozen(
+        WRITE_MODES[way](items(before)),
+        { batchBytes: batchBytesFor(batch), busyBytesPerSecond: 0 },
+        FAR,
+      );
+      const reader = await cluster.reader('r1');
+      await untilFetching(cluster, reader);
+      // The first is committed before the reader has installed anything.
+      const all = WRITE_MODES[way](items(during, before));
+      const first = cluster.member('n1').group.execute(all[0] as never);
+      await cluster.sim.complete(Promise.race([first, reader.group.when.online()]));
+      expect(reader.group.status(), cluster.show()).toMatchObject({ role: 'follower', log: { first: 1 } });
+      await cluster.each(all.slice(1));
+      await cluster.untilEqual(reader, 2_000 + 10 * (before + during));
+      expectInstalled(cluster, reader);
+      await cluster.expectEqual(before + during);
+    },
+    300_000,
+  );
+});

@@ -11,8 +11,8 @@ import { until } from '../../processes/until.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 
-describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the file for Docker Compose', () => {
-  it('starts a group from nothing, and again with what it had', { timeout: 600_000 }, async () => {
+describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the Docker Compose file', () => {
+  it('starts a new group, and restarts it with its data', { timeout: 600_000 }, async () => {
     await buildImage();
     const place = mkdtempSync(join(tmpdir(), 'smalti-compose-'));
     const socket = join(place, 'podman.sock');

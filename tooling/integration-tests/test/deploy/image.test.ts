@@ -16,7 +16,7 @@ const ALONE = [
 ];
 
 describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the image', () => {
-  it('is small, and runs a node that is not root, knows its health, and ends well', {
+  it('is small, and runs a non-root node that has a health check and stops cleanly', {
     timeout: 600_000,
   }, async () => {
     await buildImage();

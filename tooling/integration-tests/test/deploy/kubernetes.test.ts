@@ -18,7 +18,7 @@ async function membersOf(pods: Pods, id: string): Promise<string> {
 }
 
 describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the StatefulSet', () => {
-  it('starts from nothing, is updated under writes, survives the end of all pods, and grows', {
+  it('starts a new group, is updated under writes, survives the loss of all pods, and scales up', {
     timeout: 900_000,
   }, async () => {
     await buildImage();

@@ -36,8 +36,8 @@ async function buildMachine(): Promise<void> {
   rmSync(place, { recursive: true });
 }
 
-describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the unit of systemd', () => {
-  it('starts a node with its machine, again when it was killed, and ends it well', {
+describe.skipIf(process.env.SMALTI_THOROUGH === undefined)('the systemd unit', () => {
+  it('starts a node at boot, restarts it after a kill, and stops it cleanly', {
     timeout: 600_000,
   }, async () => {
     await buildMachine();

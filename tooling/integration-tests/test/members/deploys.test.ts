@@ -19,7 +19,7 @@ describe('deploys', { timeout: 120_000 }, () => {
 });
 
 describe('planted bugs of deploys', () => {
-  it('have their places in the source', () => {
+  it('match the source', () => {
     for (const mutant of MUTANTS) expect(mutated(mutant).size, mutant.id).toBeGreaterThan(0);
   });
 

@@ -29,8 +29,8 @@ async function alone(options: ConstructorParameters<typeof CounterCluster>[0] = 
 
 const JOIN = { peers: {}, join: ['n1'] };
 
-describe('nodes that join by themselves', () => {
-  it('become learners, and voters when there is an odd number of those', async () => {
+describe('nodes that join automatically', () => {
+  it('become learners, and voters when that gives an odd number of voters', async () => {
     const orders: Order[] = [];
     const cluster = await alone({ join: { ordered: (order) => orders.push(order) } });
     await cluster.sim.complete(cluster.member('n1').group.execute(5));
@@ -51,7 +51,7 @@ describe('nodes that join by themselves', () => {
     ]);
   });
 
-  it('ask again when the entry that named them was lost with the leader that wrote it', async () => {
+  it('ask again if the entry that added them was lost with its leader', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     const { group } = await cluster.boot('n4', { peers: {}, join: [leader.id] });
@@ -72,7 +72,7 @@ describe('nodes that join by themselves', () => {
     cluster.expectEqual();
   });
 
-  it('are at most five voters, and the others wait in reserve', async () => {
+  it('become at most five voters, and the others wait in reserve', async () => {
     const cluster = await alone();
     for (const id of ['n2', 'n3', 'n4', 'n5', 'n6', 'n7']) await cluster.boot(id, JOIN);
     await untilRoles(
@@ -94,7 +94,7 @@ describe('nodes that join by themselves', () => {
     cluster.expectEqual();
   });
 
-  it('come back after a restart as what they were, and need no address to join at any more', async () => {
+  it('keep their role across a restart, and no longer need a join address', async () => {
     const cluster = await alone();
     await cluster.boot('n2', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 learner');
@@ -106,7 +106,7 @@ describe('nodes that join by themselves', () => {
     expect(cluster.member('n2').machine.value).toBe(3);
   });
 
-  it('are told to, if they were removed and come back empty, with the peers that they were founded with', async () => {
+  it('are advised to, if they were removed and return empty with their bootstrap peers', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     cluster.kill('n3');
     await cluster.sim.complete((await cluster.untilLeader()).group.members.remove('n3'));
@@ -119,7 +119,7 @@ describe('nodes that join by themselves', () => {
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter');
   });
 
-  it('observe for ever if that is what they are for', async () => {
+  it('stay observers if that is their preference', async () => {
     const cluster = await alone();
     for (const id of ['n2', 'n3', 'n4']) await cluster.boot(id, { ...JOIN, preference: 'observer' });
     await untilRoles(cluster, 'n1 voter, n2 learner, n3 learner, n4 learner');
@@ -130,7 +130,7 @@ describe('nodes that join by themselves', () => {
     ).rejects.toMatchObject({ code: 'MEMBERSHIP_REFUSED', details: { reason: 'observer' } });
   });
 
-  it('H4: have no say as learners: with both voters of three gone nothing is committed, whatever the learners hold', async () => {
+  it('H4: do not count as learners: with two of three voters gone nothing is committed, whatever the learners hold', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     for (const id of ['n4', 'n5']) await cluster.boot(id, { ...JOIN, preference: 'observer' });
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter, n4 learner, n5 learner');
@@ -146,7 +146,7 @@ describe('nodes that join by themselves', () => {
 });
 
 describe('voters that are gone', () => {
-  it('make room for a learner after a while, and come back as learners', async () => {
+  it('are replaced by a learner after a while, and return as learners', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     await cluster.boot('n4', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter, n4 learner');
@@ -164,7 +164,7 @@ describe('voters that are gone', () => {
     expect(rolesOf(cluster)).toBe(rest.join(', '));
   });
 
-  it('H5: that lost their disks get their place back in one change, under the new incarnation', async () => {
+  it('H5: that lost their disks regain their place in one change, under the new incarnation', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     const [lost] = cluster.others(leader);
@@ -185,8 +185,8 @@ describe('voters that are gone', () => {
   });
 });
 
-describe('changes by hand', () => {
-  it('go through any node: promote, demote, remove, and hand over', async () => {
+describe('manual changes', () => {
+  it('go through any node: promote, demote, remove and transfer', async () => {
     const cluster = await new CounterCluster({ size: 3, join: { policy: null } }).ready();
     await cluster.boot('n4', JOIN);
     await untilRoles(cluster, 'n1 voter, n2 voter, n3 voter, n4 learner');
@@ -206,7 +206,7 @@ describe('changes by hand', () => {
     expect(result).toBe(1);
   });
 
-  it('H33: a removed node is told, its calls end with REMOVED, and it disturbs nobody, though it restarts', async () => {
+  it('H33: a removed node is notified, its calls fail with REMOVED, and it disturbs no peer even after a restart', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     const [gone] = cluster.others(leader);
@@ -229,7 +229,7 @@ describe('changes by hand', () => {
     await cluster.sim.complete(leader.group.execute(1));
   });
 
-  it('H33: a removed node that was away meanwhile is told when it comes back', async () => {
+  it('H33: a node that was removed while away is notified when it returns', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     const [gone] = cluster.others(leader);
@@ -243,7 +243,7 @@ describe('changes by hand', () => {
     expect(leader.group.status()).toMatchObject({ term, role: 'leader' });
   });
 
-  it('are refused when the quorum would be lost at once, and made by force', async () => {
+  it('are refused if the quorum would be lost immediately, unless forced', async () => {
     const cluster = await new CounterCluster({ size: 3, join: { policy: null } }).ready();
     const leader = await cluster.untilLeader();
     const [down, up] = cluster.others(leader);
@@ -299,7 +299,7 @@ describe('changes by hand', () => {
 });
 
 describe('leadership', () => {
-  it('is handed over when a leader stops: no election timeout passes', async () => {
+  it('is transferred when a leader stops, without an election timeout', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     await cluster.sim.runFor(1_000);
@@ -311,7 +311,7 @@ describe('leadership', () => {
     expect(cluster.sim.now - began).toBeLessThan(100);
   });
 
-  it('is not wanted by the reluctant as long as others live', async () => {
+  it('is avoided by reluctant nodes while others are alive', async () => {
     const cluster = new CounterCluster({ size: 3 });
     for (const id of cluster.ids) {
       await cluster.boot(id, { bootstrap: id === 'n1', preference: id === 'n3' ? 'normal' : 'reluctant' });
@@ -320,7 +320,7 @@ describe('leadership', () => {
     expect(cluster.leader?.id).toBe('n3');
   });
 
-  it('stays where it is for ten minutes of quiet', async () => {
+  it('does not move during ten idle minutes', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     const leader = await cluster.untilLeader();
     const { term } = leader.group.status();

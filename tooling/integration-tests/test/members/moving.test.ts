@@ -24,7 +24,7 @@ async function move(cluster: CounterCluster, id: string, address: string): Promi
 }
 
 describe('members that move to other addresses', () => {
-  it('H51: have the list of the members follow, and are found though all have moved, one after the other', async () => {
+  it('H51: update the member list, and stay reachable after all have moved one by one', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     for (const id of cluster.ids) {
       await move(cluster, id, `new-${id}`);
@@ -37,7 +37,7 @@ describe('members that move to other addresses', () => {
     cluster.expectEqual();
   });
 
-  it('H51: find each other by what one knows that has stayed, and cannot lead', async () => {
+  it('H51: find each other through an observer that has not moved', async () => {
     const cluster = await new CounterCluster({ size: 2 }).ready();
     await cluster.boot('n3', { peers: {}, join: ['n1'], preference: 'observer' });
     await untilListed(cluster, { n1: 'n1', n2: 'n2', n3: 'n3' });
@@ -47,7 +47,7 @@ describe('members that move to other addresses', () => {
     expect((await cluster.sim.complete(cluster.member('n3').group.execute(7))).result).toBe(7);
   });
 
-  it('say so once: whoever gives them another address afterwards knows better', async () => {
+  it('announce the move once, so that an address set afterwards is kept', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     await move(cluster, 'n2', 'new-n2');
     await untilListed(cluster, { n1: 'n1', n2: 'new-n2', n3: 'n3' });
@@ -58,7 +58,7 @@ describe('members that move to other addresses', () => {
     await untilListed(cluster, { n1: 'n1', n2: 'gate', n3: 'n3' });
   });
 
-  it('do not come back by that if they were removed meanwhile', async () => {
+  it('do not rejoin by moving if they were removed meanwhile', async () => {
     const cluster = await new CounterCluster({ size: 3 }).ready();
     cluster.kill('n3');
     await cluster.sim.complete((await cluster.untilLeader()).group.members.remove('n3'));

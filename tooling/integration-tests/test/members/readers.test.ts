@@ -31,8 +31,8 @@ class Ledgers extends SimCluster<number, void, number, LedgerMachine> {
   }
 }
 
-describe('nodes that only read', () => {
-  it('join a loaded group ten at a time: no leader is lost, no write waits for them, and all have all of it', async () => {
+describe('read-only nodes', () => {
+  it('join a loaded group ten at a time: no leader is lost, no write waits for them, and all catch up', async () => {
     const cluster = await Ledgers.voters();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -63,7 +63,7 @@ describe('nodes that only read', () => {
     }
   }, 60_000);
 
-  it('are forgotten when they were gone for long, and are welcome again with an empty disk', async () => {
+  it('are forgotten after a long absence, and can rejoin with an empty disk', async () => {
     const cluster = await Ledgers.voters(autopilot({ forgetAfterMs: 30_000 }));
     for (const id of ['r1', 'r2']) await cluster.boot(id, READER);
     await cluster.untilLearners(2);

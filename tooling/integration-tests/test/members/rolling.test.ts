@@ -56,7 +56,7 @@ async function underLoad(of: Ledger, what: (clients: Clients) => Promise<void>):
 }
 
 describe('a rolling restart', () => {
-  it('H25: may change every time that nodes wait for: they stay one group, and writes go on', async () => {
+  it('H25: may change every timeout: the nodes stay one group, and writes continue', async () => {
     const of = await cluster();
     const timing = { heartbeatMs: 40, electionMinMs: 400, electionMaxMs: 700, diskStallMs: 900 };
     const limits = { maxAppendBytes: 4_000, windowBytes: 100_000, maxInflightBytes: 20_000 };
@@ -66,7 +66,7 @@ describe('a rolling restart', () => {
     });
   });
 
-  it('H25: may change the key of the group: both count, the new one first, and then the new one alone', async () => {
+  it('H25: may rotate the group key: both keys, then the new one first, then only the new one', async () => {
     const of = await cluster();
     const { group } = of.member('n1').group.status();
     await underLoad(of, async (clients) => {
@@ -77,7 +77,7 @@ describe('a rolling restart', () => {
 });
 
 describe('a node that is paused for a minute', () => {
-  it.each(['leader', 'follower'])('H34: as a %s, answers no stale read when it goes on', async (role) => {
+  it.each(['leader', 'follower'])('H34: as a %s, answers no stale read when it resumes', async (role) => {
     for (let seed = 1; seed <= 5; seed++) {
       const of = await new SimCluster<number, void, number, LedgerMachine>({
         size: 3,

@@ -47,17 +47,21 @@ async function takesWrites(nodes: readonly ClusterNode[]): Promise<void> {
   }
 }
 
-describe.skipIf(!canMakeNamespaces())('nodes that listen at all addresses of their machines', () => {
-  it('are found at the right ones, and go on when the one that all have joined is lost', SLOW, async () => {
-    using namespaces = new Namespaces(3);
-    await using cluster = await Cluster.plan({ joining: true, timing: QUICK, namespaces });
-    await founded(cluster, ({ place }) => ['--listen', `0.0.0.0:${place.ports.listen}`]);
-    const [first, ...others] = cluster.nodes;
-    const where = Object.fromEntries(cluster.nodes.map(({ id, listen }) => [id, listen]));
-    for (const node of cluster.nodes) await lists(node, where);
+describe.skipIf(!canMakeNamespaces())('nodes that listen on all addresses of their machines', () => {
+  it(
+    'are reached at the right ones, and continue when the node that all joined through is lost',
+    SLOW,
+    async () => {
+      using namespaces = new Namespaces(3);
+      await using cluster = await Cluster.plan({ joining: true, timing: QUICK, namespaces });
+      await founded(cluster, ({ place }) => ['--listen', `0.0.0.0:${place.ports.listen}`]);
+      const [first, ...others] = cluster.nodes;
+      const where = Object.fromEntries(cluster.nodes.map(({ id, listen }) => [id, listen]));
+      for (const node of cluster.nodes) await lists(node, where);
 
-    await first?.kill();
-    await cluster.leader(others);
-    await takesWrites(others);
-  });
+      await first?.kill();
+      await cluster.leader(others);
+      await takesWrites(others);
+    },
+  );
 });

@@ -6,7 +6,7 @@ import { Load } from '../../processes/writers.ts';
 
 const TIMES = often(3, 10);
 
-it(`kill -9 of all three under load, ${TIMES} times: every acknowledged write is there`, {
+it(`kill -9 of all three under load, ${TIMES} times: every acknowledged write survives`, {
   timeout: 120_000,
 }, async () => {
   await using cluster = await Cluster.start({ timing: QUICK });

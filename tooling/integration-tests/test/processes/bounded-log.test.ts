@@ -10,7 +10,7 @@ const CHECKPOINT_BYTES = 64 * 1024;
 
 /** Every run covers this on virtual time, in `checkpoint-rows/steady.test.ts`. */
 it.runIf(THOROUGH)(
-  'five nodes whose logs are cut under steady writes take a joiner from nothing to voter',
+  'five nodes whose logs are compacted under steady writes bring an empty joiner up to voter',
   {
     timeout: 120_000,
   },

@@ -12,7 +12,7 @@ const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
 /** Every run covers a smaller case, in `counter-catch-up.test.ts`. */
 it.runIf(THOROUGH)(
-  'a node that lacks 100,000 writes fetches them from two peers while writes go on',
+  'a node that lacks 100,000 writes fetches them from two peers while writes continue',
   {
     timeout: 120_000,
   },

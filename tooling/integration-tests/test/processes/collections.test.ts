@@ -59,7 +59,7 @@ const ROWS: readonly (readonly [before: number, during: number, way: WriteMode])
 
 describe.runIf(THOROUGH)('maps, sets, vecs and queues of real processes', () => {
   it.each(ROWS)(
-    '%i items and %i more by %s are in a process that joins',
+    '%i items and %i more by %s reach a process that joins',
     async (before, during, way) => {
       const folder = mkdtempSync(join(tmpdir(), 'smalti-collections-'));
       const all: CollectionsMember[] = [];

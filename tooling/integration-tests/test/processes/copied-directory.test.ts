@@ -6,7 +6,7 @@ import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 import { RespClient } from '../../processes/resp-client.ts';
 
-it('H35: a copy of a directory, started beside the node itself, is told so and ends', async () => {
+it('H35: a copy of a directory, started beside the original node, is detected and exits', async () => {
   await using cluster = await Cluster.start({ timing: QUICK });
   const node = cluster.node('n1');
   await node.stop();

@@ -42,7 +42,7 @@ async function caughtUp(
 
 describe('catching up on real sockets and disks', () => {
   it.each(oneIn(3, [7, 20, 100, 1000]))(
-    'by %d entries a request: 19,900, and then 39,800 through a follower',
+    'with %d entries per request: 19,900, and then 39,800 through a follower',
     async (batchEntries) => {
       await using cluster = await LocalCluster.start({ batchEntries });
       const [joiner, other] = cluster.followers;

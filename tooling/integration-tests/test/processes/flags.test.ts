@@ -38,7 +38,7 @@ async function run(command: string, flags: Readonly<Record<string, string>>) {
   return { code, said };
 }
 
-describe('a process with a wrong flag: says which, ends, and has made nothing', () => {
+describe('a process with an invalid flag names it, exits, and creates nothing', () => {
   // The tests of the flag parser check each message.
   it.each(
     oneIn(3, [

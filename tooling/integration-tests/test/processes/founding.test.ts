@@ -5,7 +5,7 @@ import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { http } from '../../processes/http.ts';
 import { until } from '../../processes/until.ts';
 
-it('nodes with equal flags, each started once the one before is ready, found one cluster on fresh volumes', {
+it('nodes with identical flags, each started once the previous one is ready, bootstrap one cluster on fresh volumes', {
   timeout: 60_000,
 }, async () => {
   await using cluster = await Cluster.plan({ timing: QUICK, flags: ['--bootstrap'] });

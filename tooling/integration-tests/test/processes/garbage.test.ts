@@ -49,7 +49,7 @@ describe('garbage', () => {
     ['HTTP', 'http', { ...FOREIGN, ...TO_HTTP }, /^HTTP\/1.1 4\d\d /],
     ['group', 'listen', { ...FOREIGN, ...TO_GROUP }, /^HTTP\/1.1 (?:101|4\d\d) /],
   ] as const)(
-    'on the %s port: is answered with an error, or ended',
+    'on the %s port: gets an error, or is disconnected',
     { timeout: 40_000 },
     async (_, port, payloads, error) => {
       const [node] = cluster.nodes;
@@ -70,7 +70,9 @@ describe('garbage', () => {
     },
   );
 
-  it('that comes slowly, or never: is cut off where nobody may wait', { timeout: 40_000 }, async () => {
+  it('that arrives slowly or never: is disconnected on ports that allow no waiting', {
+    timeout: 40_000,
+  }, async () => {
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('there are three');
     for (let i = 0; i < 100; i++) sockets.push(open(node.resp), open(node.http));
@@ -87,7 +89,7 @@ describe('garbage', () => {
     await nothingHappened();
   });
 
-  it('in the queue before it: does not keep a member away', { timeout: 60_000 }, async () => {
+  it('queued ahead of a member: does not keep that member out', { timeout: 60_000 }, async () => {
     const leader = await cluster.leader();
     const [follower] = cluster.others(leader);
     for (const { listen } of cluster.nodes) {

@@ -5,7 +5,7 @@ import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const ROUNDS = often(2, 4);
 
-it('a leader that is told to stop hands over: no election timeout passes without a write', {
+it('a leader that is stopped transfers leadership, so writes pause for less than an election timeout', {
   timeout: 120_000,
 }, async () => {
   await using cluster = await Cluster.start({ timing: SLOW_ELECTIONS });

@@ -12,7 +12,7 @@ import { Load } from '../../processes/writers.ts';
 const ASKED = 15;
 
 /** These tests require Linux and root. */
-describe.skipIf(!canMakeNamespaces())('a leader whose lines are cut', () => {
+describe.skipIf(!canMakeNamespaces())('a leader whose links are cut', () => {
   let namespaces: Namespaces;
   let cluster: Cluster;
 

@@ -22,7 +22,7 @@ function audit(writes: KnownWrites, k: number | null, counter: string): string[]
   );
 }
 
-describe('what writers know', () => {
+describe('the record of acknowledged writes', () => {
   it.each([
     [2, '1'],
     [4, '1'],
@@ -42,7 +42,7 @@ describe('what writers know', () => {
     expect(audit(written(), k, counter).join('\n')).toMatch(fault);
   });
 
-  it('finds numbers that were given twice, or against the order of time', () => {
+  it('finds numbers that were returned twice, or out of time order', () => {
     const twice = written();
     twice.incremented(0, 1);
     expect(audit(twice, 2, '2').join('\n')).toMatch(/1 numbers of the counter were given twice/);
@@ -52,7 +52,7 @@ describe('what writers know', () => {
     expect(back.audit(new Map([[back.counter, '6']])).join('\n')).toMatch(/gave 4 after 5/);
   });
 
-  it('knows its values from others', () => {
+  it('distinguishes its own values from others', () => {
     expect(numberIn(valueFor(12))).toBe(12);
     expect(() => numberIn(`${valueFor(12)}x`)).toThrow(/not a value that was written/);
   });

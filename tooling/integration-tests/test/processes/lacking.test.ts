@@ -54,7 +54,7 @@ function idler(): { readonly socket: Socket; said: string } {
   return client;
 }
 
-describe.runIf(process.platform === 'linux')('a node serves, and ends when it is told to', () => {
+describe.runIf(process.platform === 'linux')('a node serves clients, and stops on request', () => {
   it.each(['on a full disk', 'in a pipe that nobody reads'])('with its log %s', async (where) => {
     const pipe = where.includes('pipe') ? fullPipe(join(directory, 'log')) : null;
     try {
@@ -69,7 +69,7 @@ describe.runIf(process.platform === 'linux')('a node serves, and ends when it is
     }
   });
 
-  it('with more clients than it may have descriptors', async () => {
+  it('with more clients than its file descriptor limit', async () => {
     const program = await start({ log: join(directory, 'log'), descriptors: 128 });
     const client = await RespClient.connect(resp);
     const idlers = Array.from({ length: 200 }, idler);

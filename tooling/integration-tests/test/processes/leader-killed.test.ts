@@ -9,7 +9,7 @@ const WRITES_GO_ON_MS = 10_000;
 
 /** In every run, `tooling/chaos` also kills nodes under load and checks every reply. */
 it.runIf(THOROUGH)(
-  'kill -9 of the leader under load: writes go on, and it comes back to the same state',
+  'kill -9 of the leader under load: writes continue, and it returns to the same state',
   {
     timeout: 60_000,
   },

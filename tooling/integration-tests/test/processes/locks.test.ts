@@ -44,7 +44,7 @@ async function lineOf({ lines }: Reporter): Promise<string> {
   return done === true ? 'ended' : value;
 }
 
-it('a process that was stopped while it had a lock writes nothing when it goes on', {
+it('a process that was paused while it held a lock writes nothing when it resumes', {
   timeout: 60_000,
 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-locks-'));

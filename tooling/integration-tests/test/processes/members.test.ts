@@ -20,52 +20,56 @@ function join(cluster: Cluster, at: string, ...ids: readonly string[]): void {
   for (const id of ids) cluster.node(id).launch(['--join', to, ...tokenFlags(cluster.directory)]);
 }
 
-it('1, 3, 5, 3, 1 nodes under load, by commands alone: no write fails, and none is lost', SLOW, async () => {
-  const [made, operator] = await founded(5, ['--promote-after', '200']);
-  await using cluster = made;
-  await using load = new SteadyWrites(cluster);
-  await load.more(200);
+it(
+  '1, 3, 5, 3, 1 nodes under load, using only CLI commands: no write fails, and none is lost',
+  SLOW,
+  async () => {
+    const [made, operator] = await founded(5, ['--promote-after', '200']);
+    await using cluster = made;
+    await using load = new SteadyWrites(cluster);
+    await load.more(200);
 
-  join(cluster, 'n1', 'n2', 'n3');
-  await operator.sees('n1 voter, n2 voter, n3 voter');
-  await load.more(200);
+    join(cluster, 'n1', 'n2', 'n3');
+    await operator.sees('n1 voter, n2 voter, n3 voter');
+    await load.more(200);
 
-  // Join through a node that did not bootstrap the group and need not be its leader.
-  join(cluster, 'n2', 'n4', 'n5');
-  await operator.sees('n1 voter, n2 voter, n3 voter, n4 voter, n5 voter');
-  expect(await operator.does('transfer', 'n5')).toMatch(/^n5 is the leader\n/);
-  await load.more(200);
+    // Join through a node that did not bootstrap the group and need not be its leader.
+    join(cluster, 'n2', 'n4', 'n5');
+    await operator.sees('n1 voter, n2 voter, n3 voter, n4 voter, n5 voter');
+    expect(await operator.does('transfer', 'n5')).toMatch(/^n5 is the leader\n/);
+    await load.more(200);
 
-  // One of them is the leader. It transfers leadership first, and is then notified like the other.
-  const [four, five] = [cluster.node('n4'), cluster.node('n5')];
-  await operator.does('remove', 'n4', 'n5');
-  expect(await Promise.all([four.ended, five.ended])).toEqual([
-    { code: 0, signal: null },
-    { code: 0, signal: null },
-  ]);
-  expect(five.said).toContain('was removed from the group');
-  await operator.sees('n1 voter, n2 voter, n3 voter');
-  await load.more(200);
+    // One of them is the leader. It transfers leadership first, and is then notified like the other.
+    const [four, five] = [cluster.node('n4'), cluster.node('n5')];
+    await operator.does('remove', 'n4', 'n5');
+    expect(await Promise.all([four.ended, five.ended])).toEqual([
+      { code: 0, signal: null },
+      { code: 0, signal: null },
+    ]);
+    expect(five.said).toContain('was removed from the group');
+    await operator.sees('n1 voter, n2 voter, n3 voter');
+    await load.more(200);
 
-  await operator.does('remove', 'n2', 'n3');
-  await Promise.all([cluster.node('n2').ended, cluster.node('n3').ended]);
-  await operator.sees('n1 voter');
-  await until('n1 leads', async () => (await operator.members()).leader === 'n1');
-  await load.more(200);
-  await load.stop();
+    await operator.does('remove', 'n2', 'n3');
+    await Promise.all([cluster.node('n2').ended, cluster.node('n3').ended]);
+    await operator.sees('n1 voter');
+    await until('n1 leads', async () => (await operator.members()).leader === 'n1');
+    await load.more(200);
+    await load.stop();
 
-  expect(load.failed).toEqual([]);
-  expect(await load.audit(cluster.node('n1'))).toEqual([]);
-  const { acknowledged, refused, unknown } = load.writes;
-  const { gapMs, waitMs } = load.takeLongest();
-  console.log(
-    `1, 3, 5, 3, 1: ${acknowledged} acknowledged, ${refused} refused, ${unknown} unknown, ` +
-      `at most ${gapMs} ms without a write, and ${waitMs} ms for one`,
-  );
-});
+    expect(load.failed).toEqual([]);
+    expect(await load.audit(cluster.node('n1'))).toEqual([]);
+    const { acknowledged, refused, unknown } = load.writes;
+    const { gapMs, waitMs } = load.takeLongest();
+    console.log(
+      `1, 3, 5, 3, 1: ${acknowledged} acknowledged, ${refused} refused, ${unknown} unknown, ` +
+        `at most ${gapMs} ms without a write, and ${waitMs} ms for one`,
+    );
+  },
+);
 
 it(
-  'promotes, demotes, removes and hands over as it is told, refuses what is risky, and tells why',
+  'promotes, demotes, removes and transfers on request, and refuses risky changes with a reason',
   SLOW,
   async () => {
     const [made, operator] = await founded(3, ['--policy', 'none']);
@@ -114,7 +118,7 @@ it(
   },
 );
 
-it('a node that observes reads and never votes', SLOW, async () => {
+it('an observer serves reads and never votes', SLOW, async () => {
   const [made, operator] = await founded(3, ['--promote-after', '200']);
   await using cluster = made;
   join(cluster, 'n1', 'n2');

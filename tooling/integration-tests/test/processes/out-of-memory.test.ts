@@ -11,7 +11,7 @@ async function clientOf(node: ClusterNode): Promise<RespClient> {
   return await RespClient.connect(node.resp);
 }
 
-it('H50: who has the least memory decides how large the state may be, and all nodes go on', {
+it('H50: the node with the least memory limits the size of the state, and all nodes keep running', {
   timeout: 120_000,
 }, async () => {
   await using cluster = await Cluster.plan({ timing: QUICK, flags: ['--max-memory', '512'] });

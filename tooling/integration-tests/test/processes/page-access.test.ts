@@ -14,7 +14,7 @@ const TOKEN = 'the-token-of-the-operator';
 
 const isLeftOut = CHROMIUM === undefined || process.env.SMALTI_THOROUGH === undefined;
 
-describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
+describe.skipIf(isLeftOut)('the dashboard of a node with TLS and a password', () => {
   let cluster: Cluster;
   let node: ClusterNode;
   let browser: TestBrowser;
@@ -64,12 +64,12 @@ describe.skipIf(isLeftOut)('the page of a node with TLS and a password', () => {
     await page.close();
   }
 
-  it('is reached by its own address', { timeout: 30_000 }, async () => {
+  it('works at its own address', { timeout: 30_000 }, async () => {
     await works(`https://${node.http}/`);
     expect(browser.complaints).toEqual([]);
   });
 
-  it('is reached through a proxy that has it under another path', { timeout: 30_000 }, async () => {
+  it('works through a proxy that serves it under another path', { timeout: 30_000 }, async () => {
     await using proxy = await PrefixProxy.start(node.http, '/clusters/one/');
     await works(proxy.url);
     expect(browser.complaints).toEqual([]);

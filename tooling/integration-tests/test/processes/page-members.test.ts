@@ -11,10 +11,10 @@ import { until } from '../../processes/until.ts';
 
 const isLeftOut = CHROMIUM === undefined || process.env.SMALTI_THOROUGH === undefined;
 
-describe.skipIf(isLeftOut)('an operator at the page of a node', () => {
+describe.skipIf(isLeftOut)('an operator using the dashboard', () => {
   afterAll(killAll);
 
-  it('changes who leads and who the members are, and takes a checkpoint', { timeout: 60_000 }, async () => {
+  it('changes the leader and the members, and takes a checkpoint', { timeout: 60_000 }, async () => {
     await using cluster = await Cluster.plan({ nodes: 4, joining: true, timing: QUICK });
     const [first, second, third, fourth] = cluster.nodes as [
       ClusterNode,

@@ -40,10 +40,10 @@ async function forPictures(page: Page, ms: number): Promise<void> {
   if (pictures !== undefined) await page.waitForTimeout(ms);
 }
 
-describe.skipIf(CHROMIUM === undefined)('the page of a node', () => {
+describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
   afterAll(killAll);
 
-  it('shows who leads, kills a node, and sees it come back', { timeout: 300_000 }, async () => {
+  it('shows the leader, kills a node, and shows it coming back', { timeout: 300_000 }, async () => {
     await using place = await StartPlace.find();
     const start = place.launch();
     await using browser = await TestBrowser.open();

@@ -50,7 +50,7 @@ const cli = async (...args: readonly string[]): Promise<string> => {
 };
 
 describe('a node with a password', () => {
-  it('lets redis-cli in by its option and by a URL, and nobody without', async () => {
+  it('authenticates redis-cli by its option and by a URL, and refuses it without a password', async () => {
     expect(await cli('--no-auth-warning', '-a', PASSWORD, 'set', 'a', '1')).toBe('OK');
     expect(await cli('--no-auth-warning', '-3', '--user', 'default', '--pass', PASSWORD, 'get', 'a')).toBe(
       '1',
@@ -70,7 +70,7 @@ describe('a node with a password', () => {
     );
   });
 
-  it.each([2, 3] as const)('lets ioredis in, RESP%i', async (protocol) => {
+  it.each([2, 3] as const)('authenticates ioredis, RESP%i', async (protocol) => {
     const clients = [
       new Redis(`redis://${LOGIN}@${node.resp}`, { protocol }),
       new Redis({ host: node.place.host, port: node.place.ports.resp, password: PASSWORD, protocol }),
@@ -82,7 +82,7 @@ describe('a node with a password', () => {
     }
   });
 
-  it.each([2, 3] as const)('lets node-redis in, RESP%i, and it knows what is wrong', async (RESP) => {
+  it.each([2, 3] as const)('authenticates node-redis, RESP%i, which recognizes the errors', async (RESP) => {
     for (const options of [
       { url: `redis://${LOGIN}@${node.resp}` },
       { url: `redis://${node.resp}`, password: PASSWORD },
@@ -102,7 +102,7 @@ describe('a node with a password', () => {
     await expect(stranger.connect()).rejects.toThrow(/^WRONGPASS /);
   });
 
-  it('lets clients of HTTP in, as curl --user does it, and smalti', async () => {
+  it('authenticates HTTP clients as with curl --user, and the smalti command', async () => {
     const authorization = `Basic ${Buffer.from(`default:${PASSWORD}`).toString('base64')}`;
     const headers = { authorization };
     expect((await fetch(`http://${node.http}/kv/http`, { method: 'PUT', body: 'x', headers })).status).toBe(
@@ -116,7 +116,7 @@ describe('a node with a password', () => {
     expect(unknown.stderr).toMatch(/^smalti: UNAUTHORIZED .*the password is missing/);
   });
 
-  it('takes another password without a restart, and keeps who is in', async () => {
+  it('changes its password without a restart, and keeps authenticated clients', async () => {
     const before = new Redis(`redis://${LOGIN}@${node.resp}`);
     try {
       await before.ping();
@@ -134,7 +134,7 @@ describe('a node with a password', () => {
 });
 
 /** Requires Linux and root. To a node in a namespace, this process is a remote machine. */
-describe.skipIf(!canMakeNamespaces())('a node without a password, to another machine', () => {
+describe.skipIf(!canMakeNamespaces())('a node without a password, reached from another machine', () => {
   let namespaces: Namespaces;
   let open: Cluster;
   let shut: Cluster;
@@ -153,7 +153,7 @@ describe.skipIf(!canMakeNamespaces())('a node without a password, to another mac
     namespaces?.[Symbol.dispose]();
   });
 
-  it('serves, and says so', async () => {
+  it('serves it, and logs a warning', async () => {
     const [{ place, resp, http, said }] = open.nodes as [ClusterNode];
     const warning = `anyone who can reach --resp ${resp} or --http ${http} can read and change all data`;
     expect(said).toContain(warning);
@@ -164,7 +164,7 @@ describe.skipIf(!canMakeNamespaces())('a node without a password, to another mac
     client.disconnect();
   });
 
-  it('does not in protected mode, and says why', async () => {
+  it('refuses it in protected mode, with the reason', async () => {
     const [{ place, http, said }] = shut.nodes as [ClusterNode];
     expect(said).not.toContain('anyone who can reach');
     const { stdout, stderr } = await run(

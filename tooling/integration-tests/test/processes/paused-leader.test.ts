@@ -10,7 +10,7 @@ const PAUSED_MS = 3 * QUICK.electionMaxMs + 200;
 
 /** In every run, `tooling/chaos` also pauses leaders and checks for stale reads. */
 it.runIf(THOROUGH)(
-  'H34: a leader that was paused for three election timeouts answers fresh or not at all',
+  'H34: a leader that was paused for three election timeouts returns fresh data or none',
   {
     timeout: 60_000,
   },

@@ -18,7 +18,7 @@ async function say(node: ClusterNode, ...words: string[]): Promise<string> {
   }
 }
 
-it('H49: two of three nodes are gone for good: a new cluster has all that the third has', {
+it('H49: two of three nodes are lost permanently: a new cluster has all the data of the third', {
   timeout: 120_000,
 }, async () => {
   const checkpoints = { everyEntries: 200, keepBytes: 1_024 };

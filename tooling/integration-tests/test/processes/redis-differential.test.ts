@@ -118,7 +118,7 @@ describe('a real Redis and the cluster', () => {
     await cluster.agree();
   });
 
-  it('know the same commands by the same names, arities and keys, of those that there are', async () => {
+  it('agree on the names, arities and keys of the supported commands', async () => {
     const all = (await nodes[1].call('COMMAND')) as readonly (readonly Reply[])[];
     expect(await nodes[0].call('COMMAND', 'COUNT')).toBe(all.length);
     const ours = all.filter(([name]) => !String(name).startsWith('smalti.'));

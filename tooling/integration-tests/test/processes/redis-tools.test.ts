@@ -31,8 +31,8 @@ async function tool(name: string, node: ClusterNode, ...args: readonly string[])
 
 const cli = (node: ClusterNode, ...args: readonly string[]) => tool('redis-cli', node, ...args);
 
-describe('the tools of Redis', () => {
-  it.each([2, 3])('redis-cli, RESP%i: what one node takes, every other has', async (protocol) => {
+describe('the Redis tools', () => {
+  it.each([2, 3])('redis-cli, RESP%i: a write to one node is visible on every other', async (protocol) => {
     const version = protocol === 3 ? ['-3'] : [];
     for (const [i, from] of cluster.nodes.entries()) {
       const to = cluster.nodes[(i + 1) % cluster.nodes.length] ?? from;
@@ -99,7 +99,7 @@ describe('ioredis', () => {
     }
   });
 
-  it.each([2, 3] as const)('RESP%i: has the whole small surface', async (protocol) => {
+  it.each([2, 3] as const)('RESP%i: supports all the basic commands', async (protocol) => {
     const [follower = leader] = followers;
     const [writer, reader] = [leader, follower].map(
       ({ place }) =>
@@ -155,7 +155,7 @@ describe('ioredis', () => {
   });
 
   it.each([2, 3] as const)(
-    'RESP%i: moves money in transactions, over all nodes, and none is lost',
+    'RESP%i: moves money in transactions across all nodes, and none is lost',
     async (protocol) => {
       const clients = cluster.nodes.map(
         ({ place }) => new Redis({ host: place.host, port: place.ports.resp, protocol }),
@@ -200,7 +200,7 @@ describe('ioredis', () => {
     },
   );
 
-  it('reads weakly on a follower what the connection has written, and soon what others have', async () => {
+  it('sees its own writes in weak reads on a follower, and soon those of others', async () => {
     const { place } = followers[0] ?? leader;
     const weak = new Redis({ host: place.host, port: place.ports.resp });
     const other = new Redis({ host: leader.place.host, port: leader.place.ports.resp });
@@ -223,7 +223,7 @@ describe('ioredis', () => {
     }
   });
 
-  it('sees a key expire on all nodes alike, and soon after its time', async () => {
+  it('sees a key expire consistently on all nodes, soon after its TTL', async () => {
     const clients = cluster.nodes.map(({ place }) => new Redis({ host: place.host, port: place.ports.resp }));
     try {
       await clients[0]?.set('short', 'v', 'PX', 200);

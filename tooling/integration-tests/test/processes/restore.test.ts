@@ -48,7 +48,7 @@ async function refusal(data: string): Promise<string> {
 }
 
 describe('smalti verify', () => {
-  it('tells what is in a file', async () => {
+  it('describes the contents of a file', async () => {
     const { code, said } = await runToEnd(['verify', backup, '--json'], {
       log: join(directory, 'verify.log'),
     });
@@ -62,7 +62,7 @@ describe('smalti verify', () => {
 });
 
 describe('a restore that is killed', () => {
-  it('leaves a directory in which no node starts, until it was run to its end', async () => {
+  it('leaves a directory in which no node starts until the restore is completed', async () => {
     const refused: string[] = [];
     for (const [i, afterMs] of [0, 60].entries()) {
       const data = join(directory, `data-${i}`);

@@ -37,7 +37,7 @@ describe.skipIf(!canMakeNamespaces())('H35: a volume that two containers share',
   });
   const refusal = (said: string) => said.split('\n').filter((line) => line.startsWith('smalti: '));
 
-  it('is one node’s until that is killed', { timeout: 60_000 }, async () => {
+  it('is locked by one node until that is killed', { timeout: 60_000 }, async () => {
     const data = join(directory, 'n1');
     const node = ['node', '--id', 'n1', '--data', data, '--key-file', keyFile, '--bootstrap'];
     const at = ['--listen', '127.0.0.1:9001', '--resp', '127.0.0.1:7001', '--http', '127.0.0.1:8001'];
@@ -62,7 +62,9 @@ describe.skipIf(!canMakeNamespaces())('H35: a volume that two containers share',
     await third.kill();
   });
 
-  it('is one start’s, and nothing is removed under its nodes', { timeout: 60_000 }, async () => {
+  it('is locked by one smalti start, and nothing is removed while its nodes run', {
+    timeout: 60_000,
+  }, async () => {
     const data = join(directory, 'started');
     const args = ['start', '--nodes', '1', '--data', data, '--base-port', String(await freeBase(1))];
     const first = new Program(args, run(0, 'start'));
@@ -74,7 +76,7 @@ describe.skipIf(!canMakeNamespaces())('H35: a volume that two containers share',
     await first.ended;
   });
 
-  it('is locked by the oldest Node.js too, which says nothing of how', async () => {
+  it('is locked on the oldest Node.js too, without a warning', async () => {
     const folder = mkdtempSync(join(directory, 'locked-'));
     const program = `
       const { openDisk } = await import(${JSON.stringify(import.meta.resolve('@smalti/platform-node'))});

@@ -25,7 +25,7 @@ describe('smalti start', () => {
   // Unlike a node, `smalti start` does not exit when its channel to this process closes.
   afterAll(killAll);
 
-  it('goes on without a node that was removed, and says so', SLOW, async () => {
+  it('continues without a node that was removed, and reports that', SLOW, async () => {
     await using place = await StartPlace.find();
     const start = place.launch();
     await place.ready(start);
@@ -37,7 +37,7 @@ describe('smalti start', () => {
     expect((await place.interrupt(start)).code).toBe(0);
   });
 
-  it('says ready, ends with Ctrl-C, and goes on where it ended', SLOW, async () => {
+  it('prints ready, stops on Ctrl-C, and resumes with its data', SLOW, async () => {
     await using place = await StartPlace.find();
     const first = place.launch();
     const ready = await place.ready(first);
@@ -71,7 +71,7 @@ describe('smalti start', () => {
     expect((await place.interrupt(fresh)).code).toBe(0);
   });
 
-  it('touches nothing when a port is in use', SLOW, async () => {
+  it('changes nothing when a port is in use', SLOW, async () => {
     await using place = await StartPlace.find();
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(place.base + 2_002, '127.0.0.1', resolve));
@@ -116,7 +116,7 @@ describe('smalti start', () => {
     expect(await call(place.resp(3), 'GET', 'kept')).toBe('yes');
   });
 
-  it('goes on after everything was killed while the group was being born', SLOW, async () => {
+  it('recovers after everything was killed during bootstrap', SLOW, async () => {
     const moments = [150, 500, 900, 1_400];
     await Promise.all(
       moments.map(async (moment) => {

@@ -105,7 +105,7 @@ describe('a node with TLS and a password', () => {
     redis.destroy();
   });
 
-  it('tells smalti what is wrong', async () => {
+  it('lets the smalti command explain what is wrong', async () => {
     const ask = (...how: string[]): Promise<string> =>
       run(process.execPath, PROGRAM, 'members', '--http', node.http, ...how);
     expect(await ask()).toMatch(/^smalti: TLS_REQUIRED .*--tls/);
@@ -113,7 +113,7 @@ describe('a node with TLS and a password', () => {
     expect(await ask('--tls-ca-file', authority)).toMatch(/^smalti: UNAUTHORIZED .*password/);
   });
 
-  it('shows another certificate without a restart, on all of its ports, and none that is wrong', async () => {
+  it('reloads its certificate on all ports without a restart, and ignores an invalid one', async () => {
     const { resp, http, listen } = node;
     const all = async (): Promise<string[]> => Promise.all([resp, http, listen].map(shown));
     mount({ cert: SECOND.cert, key: FIRST.key }, 'odd');
@@ -126,8 +126,8 @@ describe('a node with TLS and a password', () => {
   });
 });
 
-describe('a group that gets TLS', () => {
-  it('goes on while its nodes change one after the other', {
+describe('a group that enables TLS', () => {
+  it('keeps running while its nodes change one by one', {
     timeout: 120_000,
   }, async () => {
     await using cluster = await Cluster.start({ timing: QUICK });

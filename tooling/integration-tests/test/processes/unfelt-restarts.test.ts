@@ -53,7 +53,7 @@ class Counting implements AsyncDisposable {
   }
 }
 
-it('a rolling restart refuses clients nothing, and repeats nothing', { timeout: 180_000 }, async () => {
+it('a rolling restart refuses no client request, and repeats none', { timeout: 180_000 }, async () => {
   await using cluster = await Cluster.start();
   await using clients = new AsyncDisposableStack();
   const counting = cluster.nodes.flatMap((node) =>

@@ -5,7 +5,7 @@ import { doneOf, Prober } from '../../processes/prober.ts';
 import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
-it('H5: a node that lost its disk comes back as another, catches up, and is counted for nothing', {
+it('H5: a node that lost its disk returns as a new incarnation, catches up, and does not count for the quorum', {
   timeout: 60_000,
 }, async () => {
   // With the default policy, the node would become a voter again after keeping up for two seconds.

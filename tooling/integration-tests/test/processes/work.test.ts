@@ -25,7 +25,7 @@ function program(): string {
     await smalti.close();`;
 }
 
-it('work goes on in other processes when one is killed that had it', { timeout: 60_000 }, async () => {
+it('jobs continue in other processes when their worker is killed', { timeout: 60_000 }, async () => {
   await withPrograms(program(), 3, async ([first, ...others]) => {
     if (first === undefined) throw new Error('there are three');
     for (const each of [first, ...others]) expect(await each.line()).toBe('open');

@@ -70,7 +70,7 @@ describe('H35: a data directory that is not this node’s', () => {
     expect(treeHash(data)).toEqual(before);
   });
 
-  it('of another cluster with the same key: its members refuse it, and say so', async () => {
+  it('of another cluster with the same key: its members refuse it, and report that', async () => {
     await using other = await Cluster.start({ timing: QUICK });
     const [first, second] = other.nodes;
     await first?.stop();
@@ -121,7 +121,7 @@ describe('H35: a data directory that is not this node’s', () => {
     expect(readFileSync(cluster.keyFile, 'utf8')).toBe(before);
   });
 
-  it('of something else: is refused, and nothing is changed', async () => {
+  it('with unrelated files: is refused, and nothing is changed', async () => {
     const before = treeHash(cluster.directory);
     const { code, lines } = await refusal('n1', cluster.directory);
     expect(lines).toEqual([expect.stringMatching(/^smalti: STORAGE_FOREIGN /)]);

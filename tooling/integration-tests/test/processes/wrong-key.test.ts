@@ -5,7 +5,9 @@ import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
-it('a node with another key is refused, is told why, and disturbs nothing', { timeout: 60_000 }, async () => {
+it('a node with another key is refused with the reason, and disturbs nothing', {
+  timeout: 60_000,
+}, async () => {
   await using cluster = await Cluster.start({ timing: SLOW_ELECTIONS });
   await using load = new Load(cluster.nodes, 2);
   const leader = await cluster.leader();

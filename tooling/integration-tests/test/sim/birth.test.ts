@@ -30,8 +30,8 @@ async function joined(
   return cluster;
 }
 
-describe('the birth of a group', () => {
-  it('waits for every node that is named', async () => {
+describe('bootstrapping a group', () => {
+  it('waits for every listed node', async () => {
     const cluster = new CounterCluster();
     await cluster.boot('n1', { bootstrap: true });
     await cluster.boot('n2');
@@ -59,7 +59,7 @@ describe('the birth of a group', () => {
     { told: 'nobody', bootstrap: [] },
     { told: 'every node', bootstrap: ['n1', 'n2', 'n3'] },
     { told: 'two of them', bootstrap: ['n2', 'n3'] },
-  ])('with equal peers happens once, whether $told is to bootstrap', async ({ bootstrap }) => {
+  ])('with identical peers happens once, when $told has the bootstrap option', async ({ bootstrap }) => {
     const cluster = new CounterCluster({ storage: 'wal' });
     const flags = (id: string) => ({ bootstrap: bootstrap.includes(id) });
     for (const id of cluster.ids.toReversed()) await cluster.boot(id, flags(id));
@@ -84,7 +84,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toEqual(born);
   });
 
-  it('is left to nobody where several would found another one', async () => {
+  it('does not happen if nodes list different peers', async () => {
     const cluster = new CounterCluster();
     await cluster.boot('n1', { peers: { n1: 'n1', n2: 'n2' } });
     await cluster.boot('n2');
@@ -101,7 +101,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toHaveLength(1);
   });
 
-  it('by one that is to observe makes it vote for as long as nobody else leads', async () => {
+  it('by an observer makes it a voter until another node leads', async () => {
     const cluster = new CounterCluster();
     for (const id of cluster.ids) await cluster.boot(id, id === 'n1' ? { preference: 'observer' } : {});
     await cluster.untilLeader();
@@ -112,7 +112,7 @@ describe('the birth of a group', () => {
     expect(await cluster.sim.runUntil(observes, 20_000)).toBe(true);
   });
 
-  it('by one node alone waits until a member that knows it would have reached it', async () => {
+  it('by a single node waits until an existing member could have reached it', async () => {
     const cluster = new CounterCluster({ size: 1, storage: 'wal' });
     const { group } = await cluster.boot('n1', { bootstrap: true });
     await cluster.sim.runFor(7_500);
@@ -122,14 +122,14 @@ describe('the birth of a group', () => {
     expect(group.status()).toMatchObject({ cluster: expect.any(String), founding: null, trouble: null });
   });
 
-  it('of nodes without a disk, or whom nobody can dial, waits for nothing', async () => {
+  it('does not wait on nodes that have no disk or cannot be dialled', async () => {
     const cluster = new CounterCluster({ size: 1 });
     const { group } = await cluster.boot('n1', { bootstrap: true });
     await cluster.sim.runFor(10);
     expect(group.status().cluster).not.toBeNull();
   });
 
-  it('does not happen again when the founder comes back without its disk, and names nobody', async () => {
+  it('does not happen again when the bootstrapping node returns without its disk, and lists no peers', async () => {
     const cluster = await joined(['n2', 'n3']);
     const born = clustersOf(cluster);
     cluster.crash('n1');
@@ -141,7 +141,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toEqual(born);
   });
 
-  it('does not happen again when all founders come back without their disks, and somebody else has the cluster', async () => {
+  it('does not happen again when all initial members return without their disks, and another node has the cluster', async () => {
     const cluster = await joined(['n2', 'n3', 'n4', 'n5'], ['n1', 'n2', 'n3']);
     const born = clustersOf(cluster);
     for (const id of ['n1', 'n2', 'n3']) cluster.crash(id);
@@ -153,7 +153,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toEqual(born);
   });
 
-  it('a member that joined later comes back as itself, though it is told to bootstrap and its disk is gone', async () => {
+  it('a member that joined later rejoins its cluster, even with the bootstrap option and an empty disk', async () => {
     const cluster = await joined(['n2', 'n3']);
     const born = clustersOf(cluster);
     cluster.crash('n3');
@@ -165,7 +165,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toEqual(born);
   });
 
-  it('is refused to a node that is to bootstrap, and knows a cluster that does not know it', async () => {
+  it('is refused to a node with the bootstrap option that reaches a cluster which does not list it', async () => {
     const cluster = await new CounterCluster().ready();
     const stranger = await cluster.boot('n9', { peers: { n1: 'n1', n9: 'n9' }, bootstrap: true });
     const error = await cluster.sim.complete(stranger.node.failed);
@@ -175,7 +175,7 @@ describe('the birth of a group', () => {
     expect(refused).toMatchObject({ code: 'STOPPED', outcome: 'not-applied' });
   });
 
-  it('a blank node that the group names later becomes a member', async () => {
+  it('an uninitialized node that the group adds later becomes a member', async () => {
     const cluster = await new CounterCluster().ready();
     const stranger = await cluster.boot('n9', { peers: { n1: 'n1', n9: 'n9' } });
     await cluster.sim.runFor(5_000);
@@ -187,7 +187,7 @@ describe('the birth of a group', () => {
     expect(clustersOf(cluster)).toHaveLength(1);
   });
 
-  it('goes on wherever the founder or all of them crash meanwhile', async () => {
+  it('completes wherever the bootstrapping node, or all nodes, crash meanwhile', async () => {
     for (let at = 0; at < 40; at++) {
       const cluster = new CounterCluster({
         seed: at + 1,
@@ -208,7 +208,7 @@ describe('the birth of a group', () => {
     }
   });
 
-  it('a blank node that the group does not name stays blank', async () => {
+  it('an uninitialized node that the group does not list stays uninitialized', async () => {
     const cluster = await new CounterCluster().ready();
     const stranger = await cluster.boot('n9', { peers: { n1: 'n1', n9: 'n9' } });
     await cluster.sim.runFor(5000);
@@ -218,7 +218,7 @@ describe('the birth of a group', () => {
     expect(error).toMatchObject({ code: 'OFFLINE', outcome: 'not-applied' });
   });
 
-  it('a node that is to belong to another cluster takes no place in this one', async () => {
+  it('a node that is configured for another cluster does not become a member of this one', async () => {
     const cluster = await joined([]);
     const other = 'f'.repeat(32) as ClusterId;
     const stranger = await cluster.boot('n9', { peers: {}, join: ['n1'], cluster: other });
@@ -226,7 +226,7 @@ describe('the birth of a group', () => {
     expect(stranger.group.status()).toMatchObject({ role: 'blank', cluster: null });
   });
 
-  it('that finds no room on the disk is written when there is some', async () => {
+  it('on a full disk completes once there is space', async () => {
     const cluster = new CounterCluster();
     for (const id of cluster.ids) {
       await cluster.boot(id, { bootstrap: id === 'n1' });
@@ -244,8 +244,8 @@ describe('the birth of a group', () => {
   });
 });
 
-describe('who a node is', () => {
-  it('H5: a node that lost its disk is another: it catches up, is counted for nothing, and says so', async () => {
+describe('the identity of a node', () => {
+  it('H5: a node that lost its disk is a new incarnation: it catches up, does not count for the quorum, and reports that', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     await sim.complete(cluster.member('n1').group.execute(6));
@@ -271,7 +271,7 @@ describe('who a node is', () => {
     expect(cluster.leader).toBeNull();
   });
 
-  it('H5: a node whose group key was rotated away does not come back blank under its old name', async () => {
+  it('H5: a node whose group key was rotated away does not return uninitialized under its old name', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     await sim.complete(cluster.member('n1').group.execute(6));
@@ -297,7 +297,7 @@ describe('who a node is', () => {
     expect(found.group.id).toBe(group.id);
   });
 
-  it('H35: nodes of two clusters with one key do not mix, and each says whose the other is', async () => {
+  it('H35: nodes of two clusters with one key do not mix, and each names the other’s cluster', async () => {
     const cluster = await new CounterCluster().ready();
     const clusters = new Set([cluster.member('n1').group.status().cluster]);
     const other = await cluster.boot('m1', { peers: { m1: 'm1' }, bootstrap: true });

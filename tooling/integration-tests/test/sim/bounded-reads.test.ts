@@ -9,8 +9,8 @@ async function busy(cluster: CounterCluster, ms: number): Promise<void> {
   }
 }
 
-describe('a query that says how old its answer may be', () => {
-  it('is answered at once by whatever node is fresh enough, and says how old the answer may be', async () => {
+describe('a query with bounded staleness', () => {
+  it('is answered immediately by any node that is fresh enough, with the maximum age of the answer', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -28,7 +28,7 @@ describe('a query that says how old its answer may be', () => {
     }
   });
 
-  it('is asked of the leader if what the node has is older, and is as fresh as a strong one then', async () => {
+  it('goes to the leader if local state is too old, and is then as fresh as a strong one', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -43,7 +43,7 @@ describe('a query that says how old its answer may be', () => {
     expect(sim.now).toBeGreaterThan(asked);
   });
 
-  it('fails at its deadline on a node that is cut off for longer; a weak one tells its age', async () => {
+  it('fails at its deadline on a node that is cut off for longer; a weak one reports its age', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -63,7 +63,7 @@ describe('a query that says how old its answer may be', () => {
     expect(weak.ageMs).toBeGreaterThanOrEqual(5000);
   });
 
-  it('H34: of a node that stood still for a minute is not answered from what it had', async () => {
+  it('H34: on a node that was paused for a minute is not answered from its old state', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       for (const which of ['leader', 'follower'] as const) {
         const cluster = await new CounterCluster({ seed }).ready();
@@ -102,7 +102,7 @@ describe('a query that says how old its answer may be', () => {
     }
   });
 
-  it('costs a group at rest one round, and none soon after', async () => {
+  it('costs a quiescent group one round, and none soon after', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -118,7 +118,7 @@ describe('a query that says how old its answer may be', () => {
     expect(sim.now).toBe(again);
   });
 
-  it('is refused if it does not say so sensibly', async () => {
+  it('is refused if its bound is invalid', async () => {
     const cluster = await new CounterCluster().ready();
     for (const maxAgeMs of [-1, Number.NaN, '5' as unknown as number]) {
       const { error } = await outcomeOf(

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 import type { CounterMachine } from '../../src/counter.ts';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
-describe('a call that cannot be done says why', () => {
-  it('no commands, and too large a one', async () => {
+describe('a call fails with a reason for', () => {
+  it('no commands, and an oversized command', async () => {
     const cluster = await new CounterCluster({ join: { limits: { maxCommandBytes: 100 } } }).ready();
     const { sim } = cluster;
     for (const { group } of cluster.running) {
@@ -35,7 +35,7 @@ describe('a call that cannot be done says why', () => {
   });
 
   it.each([Number.NaN, -1, Number.POSITIVE_INFINITY, '5' as never, null as never])(
-    'a deadline that cannot be: %s',
+    'an invalid deadline: %s',
     async (timeoutMs) => {
       const cluster = await new CounterCluster().ready();
       const { group } = await cluster.untilLeader();
@@ -99,7 +99,7 @@ describe('a call that cannot be done says why', () => {
     },
   );
 
-  it('aborted before and after it was sent', async () => {
+  it('an abort before and after it was sent', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -114,7 +114,7 @@ describe('a call that cannot be done says why', () => {
     expect(leader.machine.value).toBe(2);
   });
 
-  it('more than may wait, by number and by bytes; and there is room again when those are done', async () => {
+  it('too many pending calls or bytes, and there is capacity again when those are done', async () => {
     for (const limits of [{ maxPending: 3 }, { maxPendingBytes: 60 }]) {
       const cluster = await new CounterCluster({ join: { limits } }).ready();
       const { sim } = cluster;
@@ -131,7 +131,7 @@ describe('a call that cannot be done says why', () => {
     }
   });
 
-  it('no leader: commands are not applied, reads time out, and nothing of them is kept', async () => {
+  it('no leader: commands are not applied, reads time out, and none is retained', async () => {
     const cluster = await new CounterCluster({ join: { limits: { maxHandlePending: 4000 } } }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -156,7 +156,7 @@ describe('a call that cannot be done says why', () => {
   });
 });
 
-describe('what can be waited for', () => {
+describe('a caller can wait for', () => {
   it('leaders, being online, and positions', async () => {
     const cluster = new CounterCluster();
     await cluster.start();
@@ -193,7 +193,7 @@ describe('what can be waited for', () => {
     expect(never.error?.code).toBe('TIMEOUT');
   });
 
-  it('changes of a position, the newest only, until it is aborted', async () => {
+  it('changes of a position, receiving only the newest, until it aborts', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();

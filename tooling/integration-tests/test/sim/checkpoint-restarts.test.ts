@@ -65,7 +65,7 @@ async function grown(storage: 'memory' | 'wal' = 'memory'): Promise<World> {
 }
 
 describe.each(['memory', 'wal'] as const)('a restart of a node that keeps checkpoints (%s)', (storage) => {
-  it('H41: the power goes everywhere, after the log was cut: all that was acknowledged is there', async () => {
+  it('H41: all acknowledged writes survive a power loss on all nodes after log compaction', async () => {
     const world = await grown(storage);
     for (const { id } of world.running) expect(world.firstOf(id)).toBeGreaterThan(50);
     for (const id of world.ids) world.crash(id);
@@ -82,7 +82,7 @@ describe.each(['memory', 'wal'] as const)('a restart of a node that keeps checkp
     expect(new Set(roots).size).toBe(1);
   });
 
-  it('no node is online before it has what was acknowledged after the checkpoint', async () => {
+  it('no node is online before it has the writes acknowledged after the checkpoint', async () => {
     const world = await grown(storage);
     await world.say(7);
     for (const id of world.ids) world.crash(id);
@@ -95,7 +95,7 @@ describe.each(['memory', 'wal'] as const)('a restart of a node that keeps checkp
     expect(await world.sim.complete(Promise.all(seen))).toEqual(world.ids.map((id) => `${id} ${world.said}`));
   });
 
-  it('commands of before count once, by the sessions of the checkpoint', async () => {
+  it('earlier commands are deduplicated by the sessions in the checkpoint', async () => {
     const world = await grown(storage);
     const { group } = world.member('n1');
     const session = await world.sim.complete(group.openSession());
@@ -114,7 +114,7 @@ describe.each(['memory', 'wal'] as const)('a restart of a node that keeps checkp
   });
 });
 
-describe('a node that lacks what others have cut', () => {
+describe('a node that lacks entries that others have compacted', () => {
   it('H36: installs their checkpoint, and keeps what follows it', async () => {
     const world = await grown();
     const late = world.others(await world.untilLeader())[0] as TallyMember;
@@ -177,7 +177,7 @@ async function lagging(storage: 'memory' | 'wal' | 'disk'): Promise<{ world: Wor
 }
 
 describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it installs (%s)', (storage) => {
-  it('H39: goes on from any point of it, with what was acknowledged', async () => {
+  it('H39: resumes from any point of the install, with all acknowledged writes', async () => {
     const { world: first } = await lagging(storage);
     const begin = first.sim.events;
     const isKnown = (): boolean => first.kept('n3') > 0;
@@ -204,7 +204,7 @@ describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it 
 });
 
 describe('a node whose checkpoint is damaged', () => {
-  it('answers nothing, replicates and votes, until it has installed one', async () => {
+  it('replicates and votes, but answers nothing until it has installed one', async () => {
     const world = await grown();
     const leader = await world.untilLeader();
     const bad = world.others(leader)[0] as TallyMember;
@@ -241,7 +241,7 @@ describe('a node whose checkpoint is damaged', () => {
     world.check();
   });
 
-  it('that the one before and the log make up for, cuts it anew, and prunes nothing before that', async () => {
+  it('rebuilds it from the previous checkpoint and the log, and prunes nothing until then', async () => {
     const world = (await new World('memory').ready()) as World;
     await world.say(100);
     await world.sim.runFor(20_000);
@@ -266,7 +266,7 @@ describe('a node whose checkpoint is damaged', () => {
     }
   });
 
-  it('installs a younger one if nobody has that one any more, though its log is whole', async () => {
+  it('installs a newer one if no peer still has that one, even though its log is complete', async () => {
     const options = { ...OFTEN };
     const world = (await new World('memory', options, {}).ready()) as World;
     await world.say(100);

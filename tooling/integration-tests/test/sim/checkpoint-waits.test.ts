@@ -43,8 +43,8 @@ async function catchesUp(restarted: boolean): Promise<void> {
   expect(new Set(counts).size).toBe(1);
 }
 
-describe('a group that commits nothing without the node that lacks what was cut', () => {
-  it('H37: catches up from the checkpoint and the log that the leader has', () => catchesUp(false));
+describe('a group that cannot commit without the node that lacks compacted entries', () => {
+  it('H37: catches up from the leader’s checkpoint and log', () => catchesUp(false));
 
   it('H37: catches up from those of a new leader, which has not committed anything', () => catchesUp(true));
 });

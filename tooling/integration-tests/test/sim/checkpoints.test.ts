@@ -20,7 +20,7 @@ function listen({ group }: TallyMember): GroupEvent[] {
 }
 
 describe('checkpoints of a group', () => {
-  it('are taken on whichever node asks, and are the same on all', async () => {
+  it('are taken on request from any node, and are the same on all', async () => {
     const cluster = await grown();
     const asked = [...cluster.running, ...cluster.running].map(({ group }) => group.checkpoints.take());
     const taken = await cluster.sim.complete(Promise.all(asked));
@@ -34,7 +34,7 @@ describe('checkpoints of a group', () => {
     expect(again).toEqual(taken[0]);
   });
 
-  it('come by themselves while clients write, and go on over changes of leader', async () => {
+  it('are taken automatically while clients write, and continue across leader changes', async () => {
     const cluster = await grown({ everyEntries: 20 });
     await cluster.sim.runFor(10_000);
     const before = cluster.member('n2').group.checkpoints.list().at(-1)?.anchor.index ?? 0;
@@ -52,7 +52,7 @@ describe('checkpoints of a group', () => {
     expect(new Set(roots).size).toBe(1);
   });
 
-  it('cost nothing in a group that rests', async () => {
+  it('cost nothing in an idle group', async () => {
     const rest = async (everyEntries: number): Promise<number> => {
       const cluster = await grown({ everyEntries });
       await cluster.sim.runFor(60_000);
@@ -63,7 +63,7 @@ describe('checkpoints of a group', () => {
     expect(await rest(20)).toBeLessThanOrEqual((await rest(1_000_000)) * 1.01);
   });
 
-  it('H40: show a leader whose state is not the majority\u2019s: it answers nothing, and another leads', async () => {
+  it('H40: reveal a leader whose state differs from the majority’s: it answers nothing, and another node leads', async () => {
     const cluster = await grown();
     const odd = await cluster.untilLeader();
     const events = listen(odd);
@@ -100,7 +100,7 @@ describe('checkpoints of a group', () => {
     expect(odd.faults).toEqual([]);
   });
 
-  it('end with the group: the store is closed, and whoever waits is told', async () => {
+  it('end with the group: the store is closed, and waiting calls fail', async () => {
     const cluster = await grown();
     const { group } = cluster.member('n2');
     cluster.isolate('n2');
@@ -118,8 +118,8 @@ describe('checkpoints of a group', () => {
   });
 });
 
-describe('a group without checkpoints on a node', () => {
-  it('says so, and does without that node', async () => {
+describe('a group in which one node keeps no checkpoints', () => {
+  it('reports that, and agrees on checkpoints without that node', async () => {
     const cluster = new TallyCluster();
     await cluster.boot('n1', { bootstrap: true });
     await cluster.boot('n2');

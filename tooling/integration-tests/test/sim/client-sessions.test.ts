@@ -50,9 +50,9 @@ function killLeaders(cluster: CounterCluster, spared: string): () => number {
   };
 }
 
-describe('H7: commands count once', () => {
+describe('H7: commands are applied exactly once', () => {
   it.each(oneIn(3, [1, 2, 3]))(
-    'one after the other, while leaders fall (seed %i)',
+    'one after the other, while leaders fail (seed %i)',
     { timeout: 60_000 },
     async (seed) => {
       const { cluster, follower } = await scene(seed);
@@ -76,7 +76,7 @@ describe('H7: commands count once', () => {
   );
 
   it.each(oneIn(3, [1, 2, 3]))(
-    'all at once, while leaders fall (seed %i)',
+    'all at once, while leaders fail (seed %i)',
     { timeout: 60_000 },
     async (seed) => {
       const { cluster, follower } = await scene(seed);
@@ -94,7 +94,7 @@ describe('H7: commands count once', () => {
     },
   );
 
-  it('a command that waits on a leader cut off from the others is taken by the next, and by it alone', async () => {
+  it('a command that waits on an isolated leader is applied only by the next leader', async () => {
     const { cluster, leader } = await scene();
     const { sim } = cluster;
     cluster.isolate(leader.id);
@@ -107,8 +107,8 @@ describe('H7: commands count once', () => {
   });
 });
 
-describe('a call that is given up', () => {
-  it('leaves its number filled, so that later commands of its handle are applied', async () => {
+describe('an abandoned call', () => {
+  it('has its sequence number filled, so that later commands of its handle are applied', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();
@@ -124,7 +124,7 @@ describe('a call that is given up', () => {
     expect(leader.machine.value).toBe(101);
   });
 
-  it('H6: is told what became of it, on whichever node it asks', async () => {
+  it('H6: can get its outcome from any node', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();
@@ -141,7 +141,7 @@ describe('a call that is given up', () => {
     expect(outcome).toMatchObject({ applied: true, results: [11, 31, 61] });
   });
 
-  it('is told its rejection, too', async () => {
+  it('can get its rejection, too', async () => {
     const { cluster, leader } = await scene();
     const { sim } = cluster;
     await sim.complete(leader.group.execute(1));
@@ -154,7 +154,7 @@ describe('a call that is given up', () => {
     expect(error).toMatchObject({ code: 'REJECTED', message: 'adding nothing is refused' });
   });
 
-  it('is told that nobody knows, once its reply is not kept any more', async () => {
+  it('gets an unknown outcome once its reply is no longer kept', async () => {
     const { cluster, leader } = await scene();
     const { sim } = cluster;
     const stop = new AbortController();
@@ -167,7 +167,7 @@ describe('a call that is given up', () => {
     expect(error).toMatchObject({ code: 'REPLY_GONE', outcome: 'unknown' });
   });
 
-  it('before it was sent was surely not applied, and takes no number', async () => {
+  it('that was never sent is certainly not applied, and uses no sequence number', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     cluster.isolate(follower.id);
@@ -180,8 +180,8 @@ describe('a call that is given up', () => {
   });
 });
 
-describe('a session that a client keeps itself', () => {
-  it('gives the same answer to the same number, on every node and after a restart', async () => {
+describe('a session that a client manages itself', () => {
+  it('gives the same answer to the same sequence number, on every node and after a restart', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
@@ -202,7 +202,7 @@ describe('a session that a client keeps itself', () => {
     expect(cluster.running.map(({ machine }) => machine.value)).toEqual([8, 8, 8]);
   });
 
-  it('asks twice at the same time, and both calls are answered by one effect', async () => {
+  it('applies two concurrent calls with one sequence number once, and answers both', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
@@ -212,7 +212,7 @@ describe('a session that a client keeps itself', () => {
     expect(leader.machine.value).toBe(3);
   });
 
-  it('is refused out of order, when it is unknown, and when what is asked was dropped or filled', async () => {
+  it('refuses calls that are out of order, of an unknown session, or whose number was dropped or filled', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const session = await sim.complete(leader.group.openSession());
@@ -233,7 +233,7 @@ describe('a session that a client keeps itself', () => {
     expect(leader.machine.value).toBe(2);
   });
 
-  it('is refused at once when its number cannot be one', async () => {
+  it('refuses an invalid sequence number immediately', async () => {
     const { cluster, leader } = await scene();
     const session = await cluster.sim.complete(leader.group.openSession());
     for (const [id, sequence, through] of [
@@ -250,7 +250,7 @@ describe('a session that a client keeps itself', () => {
 });
 
 describe('a handle', () => {
-  it('that is closed ends its session after what is under way, and takes no more calls', async () => {
+  it('that is closed ends its session after the calls in flight, and accepts no more calls', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle: GroupHandle<number, void, number> = follower.group.handle();
@@ -271,7 +271,7 @@ describe('a handle', () => {
     await sim.complete(handle.close());
   });
 
-  it('begins another session after it was idle for half of what is allowed', async () => {
+  it('opens a new session after it was idle for half of the session timeout', async () => {
     const { cluster, leader } = await scene();
     const { sim } = cluster;
     const sessionOf = async (): Promise<string> => {
@@ -290,8 +290,8 @@ describe('a handle', () => {
   });
 });
 
-describe('a number that no command has had yet', () => {
-  it('is answered at once by the node whose session it is of, and is not used up', async () => {
+describe('an unused sequence number', () => {
+  it('is answered immediately by the node that owns the session, and is not consumed', async () => {
     const { cluster, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();
@@ -312,8 +312,8 @@ describe('a number that no command has had yet', () => {
   });
 });
 
-describe('H6: a question for an outcome that comes to nothing', () => {
-  it('says nothing of the command: it may come', async () => {
+describe('H6: an outcome request that fails', () => {
+  it('implies nothing about the command, which may still be applied', async () => {
     const cluster = await new CounterCluster({ join: { limits: { maxPending: 1 } } }).ready();
     const { sim } = cluster;
     const { group } = await cluster.untilLeader();
@@ -333,8 +333,8 @@ describe('H6: a question for an outcome that comes to nothing', () => {
   });
 });
 
-describe('H6: an outcome that is asked before the session has begun', () => {
-  it('says nothing of the commands that wait', async () => {
+describe('H6: an outcome request before the session has begun', () => {
+  it('implies nothing about the waiting commands', async () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();

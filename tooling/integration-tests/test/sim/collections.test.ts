@@ -6,7 +6,7 @@ function hset(all: readonly (readonly [string, string])[]): KvCommand {
   return { op: 'hset', key: 'users', when: 'always', expiry: 'never', items: all };
 }
 
-it('collections come with a rolling upgrade, and are in the checkpoints that new members get', async () => {
+it('collections become available through a rolling upgrade, and are in the checkpoints that new members get', async () => {
   const upgraded = new Set<string>();
   let booting = '';
   class Cluster extends KvCluster {

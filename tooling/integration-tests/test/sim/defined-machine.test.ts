@@ -25,7 +25,7 @@ describe('a defined machine under crashes and a rolling upgrade', { timeout: 120
     expect([...seen]).toEqual(expect.arrayContaining(expected));
   });
 
-  it('has a place in the source for each planted bug', () => {
+  it('finds the target of each planted bug in the source', () => {
     for (const mutant of MUTANTS) expect(mutated(mutant).size, mutant.id).toBe(1);
   });
 

@@ -21,7 +21,7 @@ function types(seen: readonly GroupEvent[]): string[] {
 }
 
 describe('the events of a group', () => {
-  it('tell of roles, leaders and being online, in the order in which they happen', async () => {
+  it('report roles, leaders and being online, in order', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -46,7 +46,7 @@ describe('the events of a group', () => {
     await sim.complete(over);
   });
 
-  it('tell of peers that go and come', async () => {
+  it('report peers that disconnect and reconnect', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -66,7 +66,7 @@ describe('the events of a group', () => {
     ]);
   });
 
-  it('tell of a full disk, and of its having room again', async () => {
+  it('report a full disk, and that it has space again', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -82,7 +82,7 @@ describe('the events of a group', () => {
     expect(disk).toEqual([true, false]);
   });
 
-  it('tell how a node catches up, with what its session reports', async () => {
+  it('report a catch-up, with the progress of its session', async () => {
     const cluster = await new CatchUpCluster().ready();
     const { sim } = cluster;
     const [behind, writer] = await cluster.followers();
@@ -99,7 +99,7 @@ describe('the events of a group', () => {
     expect(opened).toMatchObject({ strategy: 'log-replay', ceiling: expect.any(Number) });
   });
 
-  it('tell that the machine has failed, and last of all that the node stops', async () => {
+  it('report that the machine has failed, and finally that the node stops', async () => {
     class FailingMachine extends CounterMachine {
       override apply(command: number, context: Parameters<CounterMachine['apply']>[1]): number {
         if (command === 666) throw new Error('cannot go on');

@@ -39,7 +39,7 @@ async function failover(seed: number): Promise<{ outage: number; terms: number }
 }
 
 describe('the leader is killed under load', () => {
-  it('writes go on within three times the longest election timeout, and the killed node catches up', async () => {
+  it('writes resume within three times the longest election timeout, and the killed node catches up', async () => {
     const outages: number[] = [];
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { outage, terms } = await failover(seed);
@@ -54,17 +54,20 @@ describe('the leader is killed under load', () => {
   }, 60_000);
 });
 
-it.each([1, 20, 50, 65, 80])('a follower has the leader hand over, with %i ms between nodes', async (ms) => {
-  const cluster = await new SimCluster<number, void, number, LedgerMachine>({
-    size: 3,
-    machine: () => new LedgerMachine(),
-    simulation: { seed: ms, network: { delay: [ms, ms] } },
-  }).ready();
-  const leader = await cluster.untilLeader();
-  const follower = cluster.running.findLast(({ id }) => id !== leader.id);
-  await cluster.sim.runFor(1_000);
-  await cluster.sim.complete(
-    follower?.group.members.transfer() ?? Promise.reject(new Error('nobody follows')),
-  );
-  expect((await cluster.untilLeader()).id).not.toBe(leader.id);
-});
+it.each([1, 20, 50, 65, 80])(
+  'a follower requests a leadership transfer, with %i ms between nodes',
+  async (ms) => {
+    const cluster = await new SimCluster<number, void, number, LedgerMachine>({
+      size: 3,
+      machine: () => new LedgerMachine(),
+      simulation: { seed: ms, network: { delay: [ms, ms] } },
+    }).ready();
+    const leader = await cluster.untilLeader();
+    const follower = cluster.running.findLast(({ id }) => id !== leader.id);
+    await cluster.sim.runFor(1_000);
+    await cluster.sim.complete(
+      follower?.group.members.transfer() ?? Promise.reject(new Error('nobody follows')),
+    );
+    expect((await cluster.untilLeader()).id).not.toBe(leader.id);
+  },
+);

@@ -13,7 +13,7 @@ class FailingMachine extends CounterMachine {
 }
 
 describe('the disk of the leader', () => {
-  it('H23 and H32: is full: it steps down, says so, and takes part again when there is room', async () => {
+  it('H23 and H32: is full: it steps down, reports that, and rejoins when there is space', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -40,7 +40,7 @@ describe('the disk of the leader', () => {
     if (error?.outcome === 'not-applied') expect(whole).toBe(false);
   });
 
-  it('H23: fails: the node stops for good and says why, and the others go on', async () => {
+  it('H23: fails: the node stops permanently with the reason, and the others continue', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -70,7 +70,7 @@ describe('the disk of the leader', () => {
     cluster.expectEqual();
   });
 
-  it('H23: fails under a write-ahead log: the same', async () => {
+  it('H23: fails under a write-ahead log, with the same result', async () => {
     const cluster = await new CounterCluster({ storage: 'wal' }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -101,7 +101,7 @@ describe('the disk of the leader', () => {
 });
 
 describe('a machine that fails', () => {
-  it('stops applying on its node alone: leadership moves, calls are told, and it goes on voting', async () => {
+  it('stops applying only on its node: leadership moves, calls fail, and the node keeps voting', async () => {
     const cluster = await new CounterCluster({ machine: () => new FailingMachine() }).ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -138,7 +138,7 @@ describe('a machine that fails', () => {
     expect((await sim.complete(left.group.execute(1))).result).toBe(680);
   });
 
-  it('H47: fails on every node: there still is a leader that commits, and what comes after is applied once it is mended', async () => {
+  it('H47: fails on every node: a leader still commits, and later entries are applied once it is fixed', async () => {
     let broken = true;
     const cluster = await new CounterCluster({
       machine: () => Object.assign(new FailingMachine(), { broken }),
@@ -177,7 +177,7 @@ describe('a machine that fails', () => {
     cluster.expectEqual();
   });
 
-  it('H30: a batch that gives too few results, or an error, stops applying, and nothing is miscounted', async () => {
+  it('H30: a batch that returns too few results, or an error, stops applying, and nothing is miscounted', async () => {
     for (const wrong of ['few', 'error'] as const) {
       const cluster = await new CounterCluster({
         machine: () => {

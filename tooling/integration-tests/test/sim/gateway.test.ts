@@ -178,7 +178,7 @@ describe.each([3, 4])('at machine version %d, a command whose cost depends on th
 });
 
 describe('when another voter is out of memory', () => {
-  it('refuses writes on every way in, and lets locks, workers and deletes go on', async () => {
+  it('refuses writes at every entry point, and lets locks, workers and deletes continue', async () => {
     const { sim, leader, member, gateway, ends } = await start();
     const collections = collectionsOf(member);
     const [map, queue] = [collections.map('map'), collections.queue('queue')];

@@ -11,7 +11,7 @@ class Other extends Machine {
 }
 
 describe('the identity of a group', () => {
-  it('comes from key, machine and validators, and from nothing else', async () => {
+  it('depends only on the key, the machine and the validators', async () => {
     const id = async (
       join: JoinExtras,
       machine = (): CounterMachine => new Machine(),

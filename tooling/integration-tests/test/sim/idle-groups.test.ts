@@ -105,7 +105,7 @@ class Idle {
   }
 }
 
-describe('twenty groups on three nodes, in which nothing happens', () => {
+describe('twenty idle groups on three nodes', () => {
   let idle: Idle;
 
   beforeAll(async () => {
@@ -115,7 +115,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     await idle.cluster.sim.runFor(5_000);
   });
 
-  it('send a few frames in each interval, however many they are, and hold no elections', async () => {
+  it('send a few frames per interval, regardless of their number, and hold no elections', async () => {
     const before = idle.terms();
     // One keepalive pulse and its reply per direction, pair of nodes and link, plus transport keepalives.
     const most = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
@@ -125,7 +125,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     expect(idle.led()).toBe(true);
   });
 
-  it('take commands and strong reads at once, on every node', async () => {
+  it('accept commands and strong reads immediately, on every node', async () => {
     const { sim } = idle.cluster;
     const before = idle.of(0)[0]?.machine.value ?? 0;
     await idle.write();
@@ -136,7 +136,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     await idle.expectEqual();
   });
 
-  it('H9: read what was written by a new leader, whatever pulses told the old one', async () => {
+  it('H9: read the writes of a new leader, whatever pulses the old one received', async () => {
     const { sim } = idle.cluster;
     await sim.runFor(5_000);
     const leads = idle.parts.get('n1')?.findIndex(({ group }) => group.status().role === 'leader') ?? -1;
@@ -158,7 +158,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     await idle.expectEqual();
   });
 
-  it('H21: elect others when a node is cut off or paused, and it deposes nobody when it comes back', async () => {
+  it('H21: elect new leaders when a node is cut off or paused, and it deposes none when it returns', async () => {
     const { sim } = idle.cluster;
     for (const how of ['cut', 'paused'] as const) {
       await sim.runFor(5_000);
@@ -177,7 +177,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     }
   });
 
-  it('elect others when a process is killed, and rest again when it is back', async () => {
+  it('elect new leaders when a process is killed, and quiesce again when it is back', async () => {
     const { sim } = idle.cluster;
     idle.cluster.kill('n3');
     await idle.untilLed(['n1', 'n2']);
@@ -189,7 +189,7 @@ describe('twenty groups on three nodes, in which nothing happens', () => {
     await idle.expectEqual();
   });
 
-  it('elect another where the leader of one group alone is gone, though its process lives', async () => {
+  it('elect a new leader if the leader of only one group is gone while its process lives', async () => {
     const { sim } = idle.cluster;
     await sim.runFor(5_000);
     const group = 7;

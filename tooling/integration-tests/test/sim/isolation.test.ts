@@ -79,7 +79,7 @@ describe('a leader that is cut off', () => {
     expect(leader.machine.applied.map(({ command }) => command)).toContain(7);
   });
 
-  it('H6: a forwarded command whose index is taken by another is told to be done where it is', async () => {
+  it('H6: a forwarded command whose index is overwritten is reported at the index where it was applied', async () => {
     let overtaken = 0;
     for (let seed = 1; seed <= 10; seed++) {
       const { cluster, leader, others } = await scene(seed);
@@ -109,7 +109,7 @@ describe('a leader that is cut off', () => {
     expect(overtaken).toBeGreaterThan(0);
   });
 
-  it('what was forwarded to it and lost is sent to the next leader', async () => {
+  it('a command that was forwarded to it and lost is resent to the next leader', async () => {
     const { cluster, leader, others } = await scene();
     const { sim } = cluster;
     const [asker] = others;
@@ -127,7 +127,7 @@ describe('a leader that is cut off', () => {
     for (const { machine } of cluster.running) expect(machine.value).toBe(5);
   });
 
-  it('H34: paused for three election timeouts, it answers the read that comes with its resumption freshly, or not', async () => {
+  it('H34: paused for three election timeouts, it answers a read on resuming with fresh data or not at all', async () => {
     for (let seed = 1; seed <= 10; seed++) {
       const { cluster, leader, others } = await scene(seed);
       const { sim } = cluster;
@@ -143,7 +143,7 @@ describe('a leader that is cut off', () => {
     }
   });
 
-  it('H3: with one link cut and a third node that stays silent there is one leader a term', async () => {
+  it('H3: with one link cut and a silent third node, there is one leader per term', async () => {
     for (let seed = 1; seed <= 5; seed++) {
       const { cluster, leader, others } = await scene(seed);
       const { sim } = cluster;

@@ -12,8 +12,8 @@ async function settled(reads?: ReadOptions): Promise<CounterCluster> {
   return cluster;
 }
 
-describe('strong reads by leases', () => {
-  it('are answered by the leader at once, which without them takes a round', async () => {
+describe('lease-based strong reads', () => {
+  it('are answered by the leader immediately, without the round that is otherwise needed', async () => {
     for (const [reads, instant] of [
       [LEASE, true],
       [undefined, false],
@@ -49,7 +49,7 @@ describe('strong reads by leases', () => {
     }
   });
 
-  it('want a ratio that leaves something of an election timeout', async () => {
+  it('require a ratio that leaves a margin within the election timeout', async () => {
     for (const maxDriftRatio of [-0.1, 1, Number.NaN]) {
       const cluster = new CounterCluster({ join: { reads: { lease: { maxDriftRatio } } } });
       const { error } = await outcomeOf(cluster.sim.complete(cluster.start()));

@@ -27,8 +27,8 @@ async function again(of: Cluster, id: string): Promise<void> {
   await of.sim.runFor(3_000);
 }
 
-describe('a directory that was put back from a copy', () => {
-  it('H48: does not help a peer that was away to lead without what was acknowledged', async () => {
+describe('a directory that was rolled back from a copy', () => {
+  it('H48: does not help a peer that was away to lead without acknowledged entries', async () => {
     const all = await cluster();
     await write(all, 'n1', 1);
     await all.converge();
@@ -58,7 +58,7 @@ describe('a directory that was put back from a copy', () => {
     }
   });
 
-  it('gets all that it lacks, and is one like any other from then on', async () => {
+  it('catches up, and is a normal member from then on', async () => {
     const all = await cluster();
     const copy = all.copy('n2');
     await again(all, 'n2');
@@ -78,7 +78,7 @@ describe('a directory that was put back from a copy', () => {
     await all.untilLeader(10_000);
   });
 
-  it('is recognised a second time, and as a copy of what it was in between', async () => {
+  it('is detected a second time, and also as a copy from in between', async () => {
     const all = await cluster();
     const copies = [all.copy('n2')];
     await again(all, 'n2');
@@ -101,7 +101,7 @@ describe('a directory that was put back from a copy', () => {
     }
   });
 
-  it('is not the only one: all were put back, to different moments, and lead again once all are there', async () => {
+  it('on all nodes, each to a different moment, elects a leader again once all are present', async () => {
     const all = await cluster();
     const copies = new Map<string, SimDisk>();
     for (const id of all.ids) {
@@ -123,7 +123,7 @@ describe('a directory that was put back from a copy', () => {
     }
   });
 
-  it('while the original was down served elsewhere: the original knows it when it comes back', async () => {
+  it('and served while the original was down: the original detects that when it returns', async () => {
     const all = await cluster();
     all.kill('n1');
     const original = all.copy('n1');
@@ -144,8 +144,8 @@ describe('a directory that was put back from a copy', () => {
   });
 });
 
-describe('a node that has newer data than its group went on with', () => {
-  it('says so, says that its directory is to be kept, and leaves it as it is', async () => {
+describe('a node with newer data than its group continued from', () => {
+  it('reports that, advises keeping its directory, and leaves it unchanged', async () => {
     const all = await cluster();
     const [n2, n3] = [all.copy('n2'), all.copy('n3')];
     await write(all, 'n1', 1, 2);

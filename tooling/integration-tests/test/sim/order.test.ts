@@ -23,7 +23,7 @@ async function registers(join = {}): Promise<SimCluster<number, void, number, Re
 }
 
 describe('the calls of one handle', () => {
-  it.each([0, 1, 2])('are answered in their order, though none is awaited (node %i)', async (which) => {
+  it.each([0, 1, 2])('are answered in order, even if none is awaited (node %i)', async (which) => {
     const cluster = await registers();
     const member = cluster.running[which];
     if (member === undefined) throw new Error('no node');
@@ -51,7 +51,7 @@ describe('the calls of one handle', () => {
     expect(ends[1]?.error).toBeNull();
   });
 
-  it('a read that is given up does not hold those behind it', async () => {
+  it('an abandoned read does not block later calls', async () => {
     const cluster = await registers();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -71,7 +71,7 @@ describe('the calls of one handle', () => {
     expect((await sim.complete(second)).error).toBeNull();
   });
 
-  it('forwarded writes keep their order when the leader has no room for some of them', async () => {
+  it('forwarded writes keep their order when the leader lacks capacity for some of them', async () => {
     const cluster = await registers({ limits: { maxPendingBytes: 2000, maxCommandBytes: 1900 } });
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -94,7 +94,7 @@ describe('the calls of one handle', () => {
     expect(own).toEqual([...own].sort((a, b) => a - b));
   });
 
-  it('H31: a command that cannot be read again is refused where it is given', async () => {
+  it('H31: a command that cannot be decoded is refused on the calling node', async () => {
     const cluster = await new SimCluster<number, void, number, RegisterMachine>({
       size: 3,
       machine: () => {
@@ -130,7 +130,7 @@ describe('the calls of one handle', () => {
 });
 
 describe('a run of commands', () => {
-  it('whose leader dies when part of it has been sent takes no effect, on every replica alike', async () => {
+  it('whose leader dies after sending part of it has no effect on any replica', async () => {
     let cut = 0;
     for (let seed = 1; seed <= 12; seed++) {
       const cluster = await new CounterCluster({
@@ -160,7 +160,7 @@ describe('a run of commands', () => {
     expect(cut, 'seeds in which the run was cut in its middle').toBeGreaterThan(0);
   });
 
-  it('H7: of a follower that is cut by a change of leader is sent again, whole, and counts once', async () => {
+  it('H7: of a follower that is interrupted by a leader change is resent whole, and applied once', async () => {
     let cut = 0;
     for (let seed = 1; seed <= 20; seed++) {
       const cluster = await new CounterCluster({
@@ -188,8 +188,8 @@ describe('a run of commands', () => {
   });
 });
 
-describe('a command whose number somebody else has used', () => {
-  it('lets no strong read before it see less than was acknowledged', async () => {
+describe('a command whose sequence number another caller has used', () => {
+  it('lets no earlier strong read miss an acknowledged write', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();

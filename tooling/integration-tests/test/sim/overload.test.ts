@@ -54,7 +54,7 @@ class Client {
   }
 }
 
-it('H20: ten times of what a cluster takes is refused and not kept, nothing is lost, and shares are fair', async () => {
+it('H20: at ten times the capacity of a cluster the excess is refused, nothing is lost, and shares are fair', async () => {
   const network = { delay: [10, 11] } as const;
   const cluster = await new CounterCluster({ join: { limits: LIMITS }, simulation: { network } }).ready();
   const { sim } = cluster;

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { CounterMachine } from '../../src/counter.ts';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
-describe('a group does what the rows of the contract say', () => {
-  it('executes on leader and followers, and goes on when the leader is killed', async () => {
+describe('a group follows the rows of the contract', () => {
+  it('executes on leader and followers, and continues when the leader is killed', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -38,7 +38,7 @@ describe('a group does what the rows of the contract say', () => {
   });
 
   it.each(['leader', 'follower'] as const)(
-    'feeds by the %s: places at once, the value later',
+    'feed on the %s returns indices immediately, and the value is applied later',
     async (who) => {
       const cluster = await new CounterCluster().ready();
       const { sim } = cluster;
@@ -56,7 +56,7 @@ describe('a group does what the rows of the contract say', () => {
     },
   );
 
-  it('a place does not say that the command is accepted: a refused one was fed too', async () => {
+  it('an index does not mean that the command is accepted: a rejected one is fed too', async () => {
     const cluster = await new CounterCluster().ready();
     const leader = await cluster.untilLeader();
     const fed = await cluster.sim.complete(leader.group.feed(0));
@@ -64,7 +64,7 @@ describe('a group does what the rows of the contract say', () => {
     expect(leader.machine.value).toBe(0);
   });
 
-  it('a refused command is a result, on every replica alike', async () => {
+  it('a rejected command is a result, the same on every replica', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     for (const { group } of cluster.running) {
@@ -80,7 +80,7 @@ describe('a group does what the rows of the contract say', () => {
     for (const { group } of cluster.running) expect(group.status().trouble).toBeNull();
   });
 
-  it('of a run that is refused in part it never says that nothing was done', async () => {
+  it('a partly rejected run is never reported as not applied', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -95,7 +95,7 @@ describe('a group does what the rows of the contract say', () => {
     expect(whole.error).toMatchObject({ code: 'REJECTED', outcome: 'not-applied' });
   });
 
-  it('answers weak and strong queries with the position that they are of', async () => {
+  it('answers weak and strong queries with the position that they reflect', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -112,7 +112,7 @@ describe('a group does what the rows of the contract say', () => {
     expect(weak).toMatchObject({ result: 8, at: done.at });
   });
 
-  it('a callback that asks at once is told the position of what it was called for', async () => {
+  it('a callback that queries immediately gets the position that it was called for', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     for (const { group } of cluster.running) {
@@ -134,7 +134,7 @@ describe('a group does what the rows of the contract say', () => {
     }
   });
 
-  it('joining twice gives the same group, and leaving it ends what waits', async () => {
+  it('joining twice returns the same group, and leaving it ends pending calls', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const [first] = cluster.running;

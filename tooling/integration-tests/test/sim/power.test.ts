@@ -6,7 +6,7 @@ import { SimCluster } from '../../src/sim-cluster.ts';
 
 describe('on write-ahead logs', () => {
   it.each(oneIn(3, [1, 2, 3]))(
-    'the power goes everywhere at once, ten times under load (seed %i)',
+    'all nodes lose power at once, ten times under load (seed %i)',
     async (seed) => {
       const cluster = await new SimCluster<number, void, number, LedgerMachine>({
         size: 3,
@@ -40,7 +40,7 @@ describe('on write-ahead logs', () => {
     },
   );
 
-  it('a disk that lies about its syncs is found out by the same test', async () => {
+  it('a disk that lies about its syncs is detected by the same test', async () => {
     const cluster = await new SimCluster<number, void, number, LedgerMachine>({
       size: 3,
       storage: 'wal',

@@ -2,9 +2,9 @@ import { oneIn } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { poisonRun } from '../../src/poison-run.ts';
 
-describe('poison, nodes that die, and an operator who has it skipped', () => {
+describe('poison commands, crashing nodes, and an operator who skips the commands', () => {
   it.each(oneIn(3, [1, 2, 3, 4, 5, 6]))(
-    'H47: what was answered holds, and all replicas are equal (seed %i)',
+    'H47: acknowledged results hold, and all replicas are equal (seed %i)',
     async (seed) => {
       const { troubles, states, roots, skipped } = await poisonRun(seed, false);
       expect(troubles).toEqual([]);
@@ -15,7 +15,7 @@ describe('poison, nodes that die, and an operator who has it skipped', () => {
   );
 
   it.each(oneIn(3, [1, 2, 3, 4, 5, 6]))(
-    'the same while nodes get what can apply it (seed %i)',
+    'the same while nodes are upgraded to code that can apply them (seed %i)',
     async (seed) => {
       const { troubles, states, roots } = await poisonRun(seed, true);
       expect(troubles).toEqual([]);

@@ -7,7 +7,7 @@ const env: { readonly SIM_SEEDS?: string; readonly SIM_FIRST?: string; readonly 
 const SEEDS = Number(env.SIM_SEEDS ?? often(8, 30));
 const FIRST = Number(env.SIM_FIRST ?? 1);
 
-describe('whatever happens, what was acknowledged lasts, once, and reads are fresh', () => {
+describe('under random faults, acknowledged writes survive and are applied once, and reads are fresh', () => {
   let acknowledged = 0;
   let reads = 0;
   let sessions = 0;
@@ -23,14 +23,14 @@ describe('whatever happens, what was acknowledged lasts, once, and reads are fre
     });
   }
 
-  it('was no idle talk', () => {
+  it('the runs covered the situations that matter', () => {
     expect(acknowledged).toBeGreaterThan(SEEDS * 100);
     expect(reads).toBeGreaterThan(SEEDS * 100);
     expect(sessions).toBeGreaterThan(0);
   });
 });
 
-describe('what a seed gives', () => {
+describe('the run of a seed', () => {
   it.each(
     oneIn(2, [
       ['wal', 3],

@@ -12,7 +12,7 @@ async function clusterOf(maxMessageBytes: number, limits = {}): Promise<KvCluste
   return await new KvCluster({ size: 3, bonds, join: { limits }, sync: () => [logReplay()] }).ready();
 }
 
-it('a command that no message can carry is refused, and not put where nothing can be committed after it', async () => {
+it('a command that fits into no message is refused, so that it cannot block the log', async () => {
   const cluster = await clusterOf(1_024 * KIB);
   const { sim } = cluster;
   const leader = await cluster.untilLeader();
@@ -28,7 +28,7 @@ it('a command that no message can carry is refused, and not put where nothing ca
   }
 });
 
-it('what a follower forwards, and what it lacks, comes in messages that its transport carries', async () => {
+it('forwarded commands and missing entries are sent in messages that fit the transport', async () => {
   const cluster = await clusterOf(64 * KIB, { maxAppendBytes: 1_024 * KIB, maxHandlePending: 10_000 });
   const { sim } = cluster;
   const leader = await cluster.untilLeader();
@@ -53,7 +53,7 @@ it('a run of more parts than a message can carry is refused', async () => {
   expect(await cluster.sim.complete(Promise.resolve(refused))).toBe('COMMAND_TOO_LARGE');
 });
 
-it('a bound that the transport cannot keep is refused when a node joins', async () => {
+it('a limit that exceeds that of the transport is refused when a node joins', async () => {
   const limits = { maxCommandBytes: 2_048 * KIB };
   await expect(clusterOf(1_024 * KIB, limits)).rejects.toMatchObject({
     code: 'BAD_OPTION',

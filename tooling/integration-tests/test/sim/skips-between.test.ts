@@ -4,8 +4,8 @@ import { POISON, PoisonCluster } from '../../src/poison-cluster.ts';
 
 const REASON = 'ticket 17: a word that the machine chokes on';
 
-describe('a marker between a command and what skips it', () => {
-  it('is agreed on by nobody, though a majority had applied the command when it came to it', async () => {
+describe('a marker between a command and its skip', () => {
+  it('is never agreed, even if a majority had applied the command before reaching it', async () => {
     const cluster = new PoisonCluster({
       storage: 'wal',
       checkpoints: { keepBytes: 0, everyMs: 3_600_000, abandonMs: 60_000 },

@@ -25,50 +25,53 @@ function reasonOf(error: Error | null): unknown {
 }
 
 describe('a command that no replica can apply', () => {
-  it.each(['memory', 'wal'] as const)('H47: is skipped on all, and they go on (%s)', async (storage) => {
-    const cluster = new PoisonCluster({ storage });
-    const { leader, at, error } = await poisoned(cluster);
-    const { sim } = cluster;
-    expect(error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
-    const reported: unknown[] = [];
-    const events = leader.group.events();
-    void (async () => {
-      for await (const event of events) if (event.type === 'skip') reported.push(event);
-    })().catch(() => {});
-    const skipped = await sim.complete(leader.group.skip(at, { reason: REASON }));
-    expect(skipped).toMatchObject({ entry: { index: at }, by: leader.id, reason: REASON });
-    expect(skipped.at.index).toBeGreaterThan(at);
-    await sim.runFor(1_000);
-    expect(reported).toEqual([expect.objectContaining({ ...skipped })]);
-    for (const { group } of cluster.running) {
-      const { skipped: all, trouble, machineFailure } = group.status();
-      expect(all).toEqual([skipped]);
-      expect(machineFailure).toEqual({ at: skipped.entry, skippable: true, skippedBy: skipped.at });
-      expect(trouble).toContain('start this node again');
-    }
-    // Repeating the request has no effect, even with a different reason.
-    expect(await sim.complete(leader.group.skip(at, { reason: 'again' }))).toEqual(skipped);
-    for (const id of cluster.ids) await cluster.again(id);
-    const next = await cluster.untilLeader();
-    await sim.complete(next.group.execute('after', { timeoutMs: 60_000 }), 90_000);
-    await cluster.converge();
-    expect(new Set(cluster.states)).toEqual(
-      new Set([
-        JSON.stringify([
-          ['after', 1],
-          ['before', 1],
+  it.each(['memory', 'wal'] as const)(
+    'H47: is skipped on all replicas, and they continue (%s)',
+    async (storage) => {
+      const cluster = new PoisonCluster({ storage });
+      const { leader, at, error } = await poisoned(cluster);
+      const { sim } = cluster;
+      expect(error).toMatchObject({ code: 'MACHINE_FAILED', outcome: 'unknown' });
+      const reported: unknown[] = [];
+      const events = leader.group.events();
+      void (async () => {
+        for await (const event of events) if (event.type === 'skip') reported.push(event);
+      })().catch(() => {});
+      const skipped = await sim.complete(leader.group.skip(at, { reason: REASON }));
+      expect(skipped).toMatchObject({ entry: { index: at }, by: leader.id, reason: REASON });
+      expect(skipped.at.index).toBeGreaterThan(at);
+      await sim.runFor(1_000);
+      expect(reported).toEqual([expect.objectContaining({ ...skipped })]);
+      for (const { group } of cluster.running) {
+        const { skipped: all, trouble, machineFailure } = group.status();
+        expect(all).toEqual([skipped]);
+        expect(machineFailure).toEqual({ at: skipped.entry, skippable: true, skippedBy: skipped.at });
+        expect(trouble).toContain('start this node again');
+      }
+      // Repeating the request has no effect, even with a different reason.
+      expect(await sim.complete(leader.group.skip(at, { reason: 'again' }))).toEqual(skipped);
+      for (const id of cluster.ids) await cluster.again(id);
+      const next = await cluster.untilLeader();
+      await sim.complete(next.group.execute('after', { timeoutMs: 60_000 }), 90_000);
+      await cluster.converge();
+      expect(new Set(cluster.states)).toEqual(
+        new Set([
+          JSON.stringify([
+            ['after', 1],
+            ['before', 1],
+          ]),
         ]),
-      ]),
-    );
-    expect(cluster.running.map(({ group }) => group.status().machineFailure)).toEqual([null, null, null]);
-    // The sender can look up the command's outcome on any node.
-    const { id } = error.details as { id: CommandId };
-    const asked = await sim.complete(outcomeOf(next.group.outcome(id)));
-    expect(asked.error).toMatchObject({ code: 'COMMAND_SKIPPED', outcome: 'not-applied' });
-    expect(asked.error?.message).toContain(REASON);
-  });
+      );
+      expect(cluster.running.map(({ group }) => group.status().machineFailure)).toEqual([null, null, null]);
+      // The sender can look up the command's outcome on any node.
+      const { id } = error.details as { id: CommandId };
+      const asked = await sim.complete(outcomeOf(next.group.outcome(id)));
+      expect(asked.error).toMatchObject({ code: 'COMMAND_SKIPPED', outcome: 'not-applied' });
+      expect(asked.error?.message).toContain(REASON);
+    },
+  );
 
-  it('is all of an atomic run', async () => {
+  it('is skipped with its whole atomic run', async () => {
     const cluster = new PoisonCluster();
     await cluster.ready();
     const { sim } = cluster;
@@ -95,7 +98,7 @@ describe('a command that no replica can apply', () => {
     });
   });
 
-  it('is not applied by a node either that could, once its log says so', async () => {
+  it('is not applied even by a node that could, once its log has the skip', async () => {
     const cluster = new PoisonCluster();
     const { leader, at } = await poisoned(cluster);
     await cluster.sim.complete(leader.group.skip(at, { reason: REASON }));
@@ -107,7 +110,7 @@ describe('a command that no replica can apply', () => {
     expect(new Set(cluster.states)).toEqual(new Set([JSON.stringify([['before', 1]])]));
   });
 
-  it('is in the past of those who come later, whichever way they catch up', async () => {
+  it('is also skipped by nodes that join later, however they catch up', async () => {
     const cluster = new PoisonCluster({
       checkpoints: { everyEntries: 20, keepBytes: 0 },
       join: { limits: { windowBytes: 4_096 } },
@@ -139,7 +142,7 @@ describe('a command that no replica can apply', () => {
 });
 
 describe('a node that has failed at a command, and was away when the others skipped it', () => {
-  it('says that it is to be started again when it has caught up by a checkpoint', async () => {
+  it('reports that it must be restarted after it has caught up by a checkpoint', async () => {
     const cluster = new PoisonCluster({
       checkpoints: { everyEntries: 20, keepBytes: 0 },
       join: { limits: { windowBytes: 4_096 }, sync: [snapshotSync()] },
@@ -168,8 +171,8 @@ describe('a node that has failed at a command, and was away when the others skip
   });
 });
 
-describe('a leader that goes while it has a command skipped', () => {
-  it('H47: leaves it to the next one, whenever that is', async () => {
+describe('a leader that fails while it skips a command', () => {
+  it('H47: leaves the skip to the next leader, whenever it fails', async () => {
     for (const afterMs of [0, 1, 2, 3, 4, 6, 8, 12, 20]) {
       const cluster = new PoisonCluster({ simulation: { seed: 40 + afterMs } });
       const { leader, at } = await poisoned(cluster);
@@ -247,7 +250,7 @@ describe('a skip is refused', () => {
     expect(leader.group.status().skipped).toEqual([]);
   });
 
-  it('if a member is not heard, which may have applied it, until it is removed', async () => {
+  it('if a member is unreachable and may have applied the command, until it is removed', async () => {
     const cluster = new PoisonCluster();
     await cluster.ready();
     const { sim } = cluster;
@@ -286,7 +289,7 @@ describe('a skip is refused', () => {
     expect(cluster.states).toEqual(['[]', '[]']);
   });
 
-  it('if a member has come back since it told, with what can apply it', async () => {
+  it('if a member has restarted since its report, with code that can apply the command', async () => {
     const cluster = new PoisonCluster();
     const { leader, at } = await poisoned(cluster);
     const { sim } = cluster;
@@ -301,11 +304,11 @@ describe('a skip is refused', () => {
   });
 });
 
-describe('a member that comes back with what can apply it, before its leader has missed it', () => {
+describe('a member that restarts with code that can apply the command, before its leader has noticed', () => {
   it.each([
     ['when it has bonded', false],
     ['much later, when disks work again', true],
-  ])('answers no strong read out of it: the skip is committed %s', async (_, hangs) => {
+  ])('answers no strong read from that state: the skip is committed %s', async (_, hangs) => {
     const cluster = new PoisonCluster({ storage: 'wal' });
     const { leader, at } = await poisoned(cluster);
     const { sim } = cluster;

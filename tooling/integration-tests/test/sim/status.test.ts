@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
 describe('the status of a group', () => {
-  it('tells the leader how far each member is, and when it was heard', async () => {
+  it('shows on the leader the progress and last contact of each member', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -31,7 +31,7 @@ describe('the status of a group', () => {
     expect(near).toMatchObject({ lag: 0, bonded: true });
   });
 
-  it('tells a follower when it heard the leader, and nothing that only the leader knows', async () => {
+  it('shows on a follower its last contact with the leader, and no leader-only fields', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();
@@ -47,7 +47,7 @@ describe('the status of a group', () => {
     }
   });
 
-  it('tells what waits at a node', async () => {
+  it('shows the pending calls of a node', async () => {
     const cluster = await new CounterCluster().ready();
     const { sim } = cluster;
     const leader = await cluster.untilLeader();

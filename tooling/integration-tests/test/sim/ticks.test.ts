@@ -97,7 +97,7 @@ describe('group time', () => {
     }
   });
 
-  it('H18: goes on while all clocks are behind it', async () => {
+  it('H18: advances while all clocks are behind it', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader, follower] = await cluster.pair();
     for (const member of cluster.running) jump(member, -6 * HOUR_MS);
@@ -109,7 +109,7 @@ describe('group time', () => {
       expect(Math.round((group.status().clock.aheadMs ?? 0) / HOUR_MS)).toBe(-6);
   });
 
-  it('H18: has passed for all when all machines have slept, under the same leader and under a new one', async () => {
+  it('H18: includes the time for which all machines slept, under the same leader and under a new one', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     await cluster.take(leader, 'a', HOUR_MS);
@@ -122,7 +122,7 @@ describe('group time', () => {
     expect(await cluster.holds(successor, 'b')).toBe(false);
   });
 
-  it('H18: follows clocks that are set one after the other while nothing happens', async () => {
+  it('H18: follows clocks that are set one after the other while the group is idle', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     await cluster.take(leader, 'a', HOUR_MS);
@@ -162,7 +162,7 @@ describe('group time', () => {
 });
 
 describe('ticks', () => {
-  it('are one for a deadline, when the clock of the leader has passed it', async () => {
+  it('are written once per deadline, when the leader’s clock has passed it', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader, follower] = await cluster.pair();
     await cluster.take(follower, 'a', 1_000);
@@ -182,7 +182,7 @@ describe('ticks', () => {
     cluster.expectEqual();
   });
 
-  it('are not committed in a group whose machine names no deadline', async () => {
+  it('are not committed in a group whose machine has no deadline', async () => {
     const leases = await new LeaseCluster().ready();
     const counter = await new CounterCluster().ready();
     for (const cluster of [leases, counter]) {
@@ -195,7 +195,7 @@ describe('ticks', () => {
     expect((await leases.untilLeader()).group.status().log.last).toBe(2);
   });
 
-  it('come before a strong read past the deadline, wherever it is asked', async () => {
+  it('come before a strong read past the deadline, on any node', async () => {
     for (const at of ['leader', 'follower'] as const) {
       const cluster = await new LeaseCluster().ready();
       const [leader, follower] = await cluster.pair();
@@ -216,7 +216,7 @@ describe('ticks', () => {
     }
   });
 
-  it('cover a read that comes while the tick for an earlier deadline is under way', async () => {
+  it('cover a read that arrives while the tick for an earlier deadline is in flight', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     await cluster.take(leader, 'a', 1_000);
@@ -233,7 +233,7 @@ describe('ticks', () => {
     expect(leader.machine.ticks).toBe(2);
   });
 
-  it('come between a read and the command after it, of one handle', async () => {
+  it('come between a read and the next command of the same handle', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     await cluster.take(leader, 'a', 100_000);
@@ -246,7 +246,7 @@ describe('ticks', () => {
     expect(at.index).toBe(written.at.index - 1);
   });
 
-  it('come before the first read of a new leader, if the deadline passed while none led', async () => {
+  it('come before the first read of a new leader, if the deadline passed without a leader', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader, follower] = await cluster.pair();
     await cluster.take(leader, 'a', 100);
@@ -258,7 +258,7 @@ describe('ticks', () => {
     expect(follower.machine.ticks).toBe(1);
   });
 
-  it('are waited for no longer than a leader leads', async () => {
+  it('are awaited only while the leader leads', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     await cluster.take(leader, 'a', 100_000);
@@ -277,7 +277,7 @@ describe('ticks', () => {
     for (const { machine } of cluster.running) expect(machine.ticks).toBe(0);
   });
 
-  it('are few for a machine that names the past for ever', async () => {
+  it('are few for a machine whose deadline stays in the past', async () => {
     const cluster = await new LeaseCluster().ready();
     const [leader] = await cluster.pair();
     for (const { machine } of cluster.running) machine.sabotage = { method: 'nextDeadline', run: () => 0 };
@@ -290,7 +290,7 @@ describe('ticks', () => {
   });
 
   it.each(['tick', 'nextDeadline'] as const)(
-    'stop applying where %s throws, and nowhere else',
+    'stop applying only on the node where %s throws',
     async (method) => {
       const cluster = await new LeaseCluster().ready();
       const [leader] = await cluster.pair();

@@ -13,7 +13,7 @@ async function say(cluster: UpgradeCluster, word: string, times: number): Promis
 }
 
 describe('a machine that is upgraded in place', () => {
-  it('goes on as it was until the last node knows the new version, and then changes everywhere at once', async () => {
+  it('keeps its old behaviour until the last node supports the new version, and then switches everywhere at once', async () => {
     const cluster = await new UpgradeCluster().ready();
     expect(await say(cluster, 'a', 3)).toEqual([1, 2, 3]);
     await cluster.upgrade('n2');
@@ -31,7 +31,7 @@ describe('a machine that is upgraded in place', () => {
     for (const { machine } of cluster.running) expect(machine.counts.get('a')).toBe(12);
   });
 
-  it('H43: has checkpoints on which old nodes and new ones agree, and goes on from them', async () => {
+  it('H43: has checkpoints on which old and new nodes agree, and resumes from them', async () => {
     const cluster = await new UpgradeCluster().ready();
     await say(cluster, 'a', 11);
     const versionOf = async (): Promise<void> => {
@@ -59,7 +59,7 @@ describe('a machine that is upgraded in place', () => {
     expect(await say(cluster, 'a', 1)).toEqual([(count ?? 0) + 2]);
   });
 
-  it('changes in groups that keep no checkpoints, too, and over changes of leader', async () => {
+  it('also switches in groups without checkpoints, and across leader changes', async () => {
     const account: Account = new Map();
     let isNew = false;
     const machine = (): OldTally => (isNew ? new NewTally(account) : new OldTally(account));
@@ -76,7 +76,7 @@ describe('a machine that is upgraded in place', () => {
     expect((await cluster.sim.complete(cluster.member('n1').group.execute('a'))).result).toBe(2);
   });
 
-  it('waits for a node that is down, and for no other word once it knows', async () => {
+  it('waits for a node that is down, and writes no further entries after the switch', async () => {
     const cluster = await new UpgradeCluster().ready();
     cluster.kill('n3');
     await cluster.upgrade('n1');
@@ -93,7 +93,7 @@ describe('a machine that is upgraded in place', () => {
     expect(cluster.member('n1').group.status().log.last).toBe(last);
   });
 
-  it('leaves an old node behind that comes later: it says why, and the others go on', async () => {
+  it('stops an old node that arrives later, with the reason, and the others continue', async () => {
     const cluster = await new UpgradeCluster().ready();
     await say(cluster, 'a', 3);
     for (const id of cluster.ids) {
@@ -121,7 +121,7 @@ describe('a machine that is upgraded in place', () => {
     expect(cluster.member('n3').machine.counts.get('a')).toBe(5);
   });
 
-  it('is not begun by an old node whose checkpoints are newer', async () => {
+  it('cannot be started by an old node whose checkpoints are newer', async () => {
     const cluster = await new UpgradeCluster().ready();
     for (const id of cluster.ids) {
       await cluster.upgrade(id);
@@ -139,9 +139,9 @@ describe('a machine that is upgraded in place', () => {
   });
 });
 
-describe('upgrades among random troubles', () => {
+describe('upgrades under random faults', () => {
   it.each([1, 2, 3, 4, 5, 6])(
-    'seed %i: old code and new make the same of every entry and every checkpoint',
+    'seed %i: old and new code agree on every entry and every checkpoint',
     async (seed) => {
       const run = await upgradeRun(seed);
       expect(run.troubles).toEqual([]);
@@ -152,7 +152,7 @@ describe('upgrades among random troubles', () => {
     },
   );
 
-  it('show new code that does at once what is new', async () => {
+  it('detect new code that enables new behaviour too early', async () => {
     const troubles: string[] = [];
     for (let seed = 1; seed <= 3; seed++) troubles.push(...(await upgradeRun(seed, true)).troubles);
     expect(troubles.join()).toMatch(/the state machine failed/);

@@ -20,8 +20,8 @@ async function led(): Promise<{ cluster: CounterCluster; leader: CounterMember; 
   return { cluster, leader, follower };
 }
 
-describe('streams of what changes in a group', () => {
-  it('begin with what is now: leaders, roles, whether the node is online', async () => {
+describe('streams of group changes', () => {
+  it('begin with the current value: leader, role, and whether the node is online', async () => {
     const { cluster, leader, follower } = await led();
     const { sim } = cluster;
     const { when } = leader.group;
@@ -51,7 +51,7 @@ describe('streams of what changes in a group', () => {
     await sim.complete(Promise.all(all.map(({ over }) => over)));
   });
 
-  it('tell positions apart: changes, advances and reverts of the log', async () => {
+  it('distinguish changes, advances and reverts of the log position', async () => {
     const { cluster, leader, follower } = await led();
     const { sim } = cluster;
     const { when } = leader.group;
@@ -80,7 +80,7 @@ describe('streams of what changes in a group', () => {
     expect(indices.some((index, i) => index < (indices[i - 1] ?? 0))).toBe(true);
   });
 
-  it('give a busy reader the newest value alone', async () => {
+  it('give a busy reader only the newest value', async () => {
     const { cluster, leader } = await led();
     const { sim } = cluster;
     const stream = leader.group.when.changes('applied')[Symbol.asyncIterator]();
@@ -92,7 +92,7 @@ describe('streams of what changes in a group', () => {
     expect((await sim.complete(stream.next())).value).toEqual(last.at);
   });
 
-  it('can be left while they wait, and wait no longer than they may', async () => {
+  it('can be closed while they wait, and respect their timeout', async () => {
     const { cluster, leader } = await led();
     const { sim } = cluster;
     const stream = leader.group.when.reverts({ timeoutMs: 50 })[Symbol.asyncIterator]();
@@ -105,7 +105,7 @@ describe('streams of what changes in a group', () => {
     expect(await aborted.next()).toEqual({ done: true, value: undefined });
   });
 
-  it('and promises end with the group, each of them', async () => {
+  it('and promises all end with the group', async () => {
     const { cluster, follower } = await led();
     const { sim } = cluster;
     const { when } = follower.group;
@@ -127,7 +127,7 @@ describe('streams of what changes in a group', () => {
     }
   });
 
-  it('know when a run has been reached: at its end', async () => {
+  it('count a run as reached at its last entry', async () => {
     const { cluster, leader, follower } = await led();
     const { sim } = cluster;
     const run = await sim.complete(leader.group.feedMany([1, 2, 3]));

@@ -9,7 +9,7 @@ import { MUTANTS } from '../../src/typed-api/mutants.ts';
 const SCRIPT = join(import.meta.dirname, '../../src/typed-api/try-mutant.ts');
 
 describe('planted bugs of the typed API', () => {
-  it('have their places in the source', () => {
+  it('match the source', () => {
     for (const mutant of MUTANTS) expect(mutated(mutant).size, mutant.id).toBeGreaterThan(0);
   });
 
