@@ -20,6 +20,7 @@ import {
 import { Shutdown } from '../waiting/shutdown.ts';
 import { CALL_OPTIONS, type CallOptions, VALUE_OPTIONS, type ValueOptions } from './keyspace-client.ts';
 import { checkFunction, readOptions, wholeNumber } from './options.ts';
+import { type RateLimit, RateLimiter } from './rate-limiter.ts';
 import { ReplicatedCell } from './replicated-cell.ts';
 import { ReplicatedMap } from './replicated-map.ts';
 import { ReplicatedOnce } from './replicated-once.ts';
@@ -203,6 +204,22 @@ export class Collections {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
       new WorkQueue(client, name, read, this.#workers);
     return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
+  }
+
+  /**
+   * Returns a rate limiter, which allows each key `limit` units in a window of `windowMs`, across all processes.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const logins = smalti.rateLimiter('logins', { limit: 5, windowMs: 60_000 });
+   * const { allowed, retryAfterMs } = await logins.consume('ada');
+   * ```
+   */
+  rateLimiter(name: Name, rate: RateLimit): RateLimiter {
+    return new RateLimiter(this.#client, name, rate);
   }
 
   /**

@@ -13,6 +13,13 @@ export type {
   Seen,
   ValueOptions,
 } from './keyspace-client.ts';
+export {
+  type ConsumeOptions,
+  type RateLimit,
+  type RateLimitDecision,
+  RateLimiter,
+  type RateLimitState,
+} from './rate-limiter.ts';
 export { type CellChange, type CellOptions, ReplicatedCell } from './replicated-cell.ts';
 export { type EntryOptions, type MapChange, ReplicatedMap } from './replicated-map.ts';
 export { ReplicatedOnce } from './replicated-once.ts';

@@ -15,6 +15,7 @@ import { bitCommands, bitQueries } from '../strings/bits.ts';
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
+import { rateLimitCommands, rateLimitQueries } from '../system/rate-limit.ts';
 import { takejobs } from '../system/take-jobs.ts';
 import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
@@ -60,6 +61,7 @@ const commands = [
   ...waiterCommands,
   ...jobCommands,
   takejobs,
+  ...rateLimitCommands,
   ...guardCommands,
   ...scriptCommands(scriptStep),
 ] as const;
@@ -78,6 +80,7 @@ const queries = [
   ...leaseQueries,
   ...waiterQueries,
   ...jobQueries,
+  ...rateLimitQueries,
   ...scriptQueries,
 ] as const;
 

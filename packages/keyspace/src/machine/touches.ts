@@ -1,8 +1,8 @@
 /**
  * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues, and `inspect` to
- * the counters of a job queue, which both of its rights include.
+ * the counters of a job queue, which both of its rights include. `limit` applies to rate limiters.
  */
-export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect';
+export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect' | 'limit';
 
 /** The names that an operation uses, each with the right that it needs. `all` stands for an operation that can use any key. */
 export type Touches = readonly (readonly [right: Right, name: string])[] | 'all';

@@ -241,6 +241,8 @@ export function expensiveArguments(
     bury: () => [{ ...job, reason: '', error: long() }],
     deadjobs: () => [{ name, ids: existing(), how: 'revive' }],
     jobs: () => [{ name, after: null, dead: MAX }],
+    limit: () => [{ name, key: long(), how: 'consume', cost: MAX, limit: MAX, windowMs: 2 ** 50 }],
+    limitstate: () => [{ name, key: long() }],
     guard: () => [{ keys: existing() }],
     eval: () => [{ mode: 'write', sha: '', source: long(), keys: existing(), args: [] }],
     effects: () => [

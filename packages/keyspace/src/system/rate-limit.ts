@@ -1,0 +1,93 @@
+import { expiryIn, expiryText } from '../entries/number-text.ts';
+import type { Content } from '../entries/types.ts';
+import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
+import { contentAt } from '../machine/database.ts';
+import { atLeast, natural, oneOf, position, text } from '../machine/fields.ts';
+import { textOf } from '../machine/item.ts';
+import { operation } from '../machine/operation.ts';
+import { error, type KvResult } from '../machine/result.ts';
+import { needs } from '../machine/touches.ts';
+import { coarseExpiry } from './coarse-expiry.ts';
+
+const MAX_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
+const MAX_KEY_BYTES = 1_024;
+
+const NAME_TOO_LONG = error(`ERR the name of a rate limiter has at most ${MAX_NAME_BYTES} bytes`);
+const KEY_TOO_LONG = error(`ERR a key of a rate limiter has at most ${MAX_KEY_BYTES} bytes`);
+
+/** The open window of one key. A key without one has `used` 0 and ends now. */
+interface Window {
+  readonly end: number;
+  readonly used: number;
+}
+
+/** Returns the key of a limiter in the system database: a hash with one expiring field for each key that has an open window. */
+function limiterKey(name: string): string {
+  return `b${name}`;
+}
+
+function windowOf(windows: Content | null, key: string, time: number): Window {
+  const item = windows?.get(key);
+  // The field's own expiry is rounded up, so the stored end decides.
+  const end = item === undefined ? time : Number(expiryIn(textOf(item), 0));
+  if (item === undefined || end <= time) return { end: time, used: 0 };
+  return { end, used: Number(expiryIn(textOf(item), 8)) };
+}
+
+function answer(isApplied: boolean, { end, used }: Window, time: number): KvResult {
+  const results = [Number(isApplied), used, end - time].map((value) => ({ kind: 'integer', value }) as const);
+  return { kind: 'results', results };
+}
+
+/**
+ * Consumes or refunds `cost` units of a key's fixed window, which opens with the first unit. A request that would exceed `limit` changes
+ * nothing. The result is three integers: 1 if the request was applied, the units used, and the milliseconds until the window ends.
+ */
+const limit = operation({
+  op: 'limit',
+  number: 210,
+  since: 4,
+  touches: needs('limit'),
+  grows: ({ how }) => how === 'consume',
+  step: false,
+  fields: {
+    name: text,
+    key: text,
+    how: oneOf(['consume', 'refund']),
+    cost: atLeast(1, natural),
+    limit: natural,
+    windowMs: atLeast(1, position),
+  },
+  run({ system, time }, { name, key, how, cost, limit, windowMs }) {
+    if (name.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
+    if (key.length > MAX_KEY_BYTES) return KEY_TOO_LONG;
+    return system.change(limiterKey(name), 'hash', (windows) => {
+      const before = windowOf(windows, key, time);
+      if (how === 'consume' ? before.used + cost > limit : before.used === 0)
+        return answer(false, before, time);
+      const used = before.used + (how === 'consume' ? cost : -cost);
+      if (used <= 0) {
+        windows.delete(key);
+        return answer(true, { end: time, used: 0 }, time);
+      }
+      const end = before.used === 0 ? Math.min(time + windowMs, Number.MAX_SAFE_INTEGER) : before.end;
+      windows.set(key, { value: expiryText(end) + expiryText(used), at: coarseExpiry(end) });
+      return answer(true, { end, used }, time);
+    });
+  },
+});
+
+/** Returns a key's window in the form of the result of `limit`. */
+const limitstate = operation({
+  op: 'limitstate',
+  number: 211,
+  since: 4,
+  touches: needs('limit'),
+  step: false,
+  fields: { name: text, key: text },
+  run: ({ system, time }, { name, key }) =>
+    answer(false, windowOf(contentAt(system, limiterKey(name), 'hash'), key, time), time),
+});
+
+export const rateLimitCommands = [limit] as const;
+export const rateLimitQueries = [limitstate] as const;
