@@ -51,6 +51,9 @@ catalogs:
     ioredis:
       specifier: 6.0.0
       version: 6.0.0
+    jose:
+      specifier: 6.3.1
+      version: 6.3.1
     lua-redis-wasm:
       specifier: 1.5.0
       version: 1.5.0
@@ -179,6 +182,9 @@ importers:
       hono:
         specifier: 4.13.19
         version: 4.13.19
+      jose:
+        specifier: 6.3.1
+        version: 6.3.1
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -657,6 +663,9 @@ importers:
       '@smalti/transport-ws':
         specifier: workspace:^
         version: link:../transport-ws
+      jose:
+        specifier: 'catalog:'
+        version: 6.3.1
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
@@ -664,6 +673,9 @@ importers:
       '@opentelemetry/api':
         specifier: 'catalog:'
         version: 1.10.0
+      '@smalti/compliance':
+        specifier: workspace:^
+        version: link:../compliance
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
@@ -2984,6 +2996,9 @@ packages:
   jju@1.4.0:
     resolution: {integrity: sha512-8wb9Yw966OSxApiCt0K3yNJL8pnNeIv+OEq2YMidz4FKP6nonSRoOXc80iXY4JaN2FC11B9qsNmDsm+ZOfMROA==}
 
+  jose@6.3.1:
+    resolution: {integrity: sha512-mk93iX+xGxYGLrE4ClUZQ7ejfBIr6BO8ZZJ0/sFHlMAA1lJJRkVTN1eOOf+OWHvX6d0yEAixxyPOE7P6oZhOEg==}
+
   js2xmlparser@4.0.2:
     resolution: {integrity: sha512-6n4D8gLlLf1n5mNLQPRfViYzu9RATblzPEtm1SthMX1Pjao0r9YI9nw7ZIfRxQMERS87mcswrg+r/OYrPRX6jA==}
 
@@ -4409,6 +4424,8 @@ snapshots:
   is-stream@2.0.1: {}
 
   jju@1.4.0: {}
+
+  jose@6.3.1: {}
 
   js2xmlparser@4.0.2:
     dependencies:

@@ -40,6 +40,7 @@ catalog:
   fast-check: 4.10.2
   hono: 4.13.19
   ioredis: 6.0.0
+  jose: 6.3.1
   lua-redis-wasm: 1.5.0
   oxc-parser: 0.159.0
   pino: 10.4.0

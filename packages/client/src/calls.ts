@@ -205,7 +205,8 @@ export class Calls {
   /** Returns false if the reply is not for a call. */
   receive({ id, answer, failure }: Reply): boolean {
     if (id === this.#opening && id !== 0) {
-      this.#begin(answer?.results[0]);
+      if (failure?.code === 'DENIED') this.#denyWaitingWrite(errorOf(failure));
+      else this.#begin(answer?.results[0]);
       return true;
     }
     const call = this.#sent.get(id);
@@ -295,6 +296,14 @@ export class Calls {
     if (secret === undefined) throw new Error('the node could not open a session');
     this.#opening = 0;
     this.#session = { secret: secret.slice(), last: 0, usedAt: this.#deps.clock.now(), writes: new Fifo() };
+  }
+
+  /** A ticket that grants no write gets no session. This fails the write that has asked for one. */
+  #denyWaitingWrite({ message }: SmaltiError): void {
+    const call = this.#ordered.waiting.at(0);
+    this.#opening = 0;
+    if (call?.spec.kind === 'write')
+      this.#fail(call, new SmaltiError('DENIED', message, { outcome: 'not-applied' }));
   }
 
   /** The session has expired or was evicted. Its writes may have been applied before, so they are never sent again. */

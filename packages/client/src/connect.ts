@@ -8,8 +8,10 @@ import { DefinedClient, MachineClient, type MachineCodecs, SmaltiClient } from '
 
 /** The options of `connectSmalti`. `timeoutMs` (default 10,000) and `signal` apply to the first connection only. */
 export interface ConnectOptions extends CallOptions {
-  /** A password of the nodes. It grants access to all data. */
+  /** A password of the nodes. It grants access to all data, so do not put it in a page. */
   readonly password?: string | undefined;
+  /** A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and renews it in place. */
+  readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
   readonly logger?: { warn(message: string, fields?: object): void } | undefined;
 }
@@ -20,6 +22,7 @@ const WHERE = 'connectSmalti';
 const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
   ...CALL_OPTIONS,
   password: true,
+  ticket: true,
   logger: true,
   machine: true,
 };
@@ -57,9 +60,13 @@ export async function connectSmalti(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine?: AnyMachine } = {},
 ): Promise<AsyncDisposable> {
-  const { password, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
+  const { password, ticket, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
   const urls = urlsOf(addresses);
   if (password !== undefined && typeof password !== 'string') throw secretError('password', 'a string');
+  if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
+    throw secretError('ticket', 'a string, or a function that returns one');
+  if (password !== undefined && ticket !== undefined)
+    throw secretError('password', 'left out if there is a ticket');
   if (logger !== undefined && typeof logger.warn !== 'function')
     throw badOption(WHERE, 'logger', logger, 'an object with the method warn');
   if (machine !== undefined && typeof machine !== 'function')
@@ -73,6 +80,7 @@ export async function connectSmalti(
   const connection = new Connection(hostPlatform(logger), {
     urls,
     password,
+    ticket,
     machine: custom?.signature,
   });
   await connection.open(call);

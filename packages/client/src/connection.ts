@@ -4,7 +4,7 @@ import { type Answered, type CallSpec, Calls, DEFAULT_TIMEOUT_MS } from './calls
 import { Link, type LinkOptions, type Vigilance } from './link.ts';
 import { Mirrors } from './mirrors.ts';
 import type { ClientPlatform } from './platform.ts';
-import type { NodeFrame, Read } from './protocol/frames.ts';
+import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
 const WHILE_CALLING: Vigilance = { pingMs: 250, patienceMs: 1_500 };
@@ -32,6 +32,7 @@ export class Connection {
       connected: () => this.#connected(),
       disconnected: () => {
         this.epoch++;
+        link.tickets.cancelRenewal();
         this.#calls.disconnected();
       },
       received: (frame) => this.#received(frame),
@@ -105,6 +106,13 @@ export class Connection {
     }
   }
 
+  /** Replaces the ticket of the open connection, and of later ones. */
+  async renew(ticket: string, options?: CallOptions): Promise<void> {
+    const payload = new Uint8Array(ticket.length);
+    await this.call({ kind: 'weak', payload, request: { renew: ticket }, operation: null }, options);
+    this.link.tickets.accepted(ticket);
+  }
+
   /** Waits for the pending writes, and ends all other calls. */
   async close(): Promise<void> {
     if (this.link.ended.aborted) return;
@@ -125,17 +133,23 @@ export class Connection {
   #connected(): void {
     this.subscriptions.connected();
     this.#calls.connected();
+    this.#planRenewal(this.link.welcome);
     this.#changed.notify();
   }
 
   #received({ replies, caughtUp, applied }: NodeFrame): void {
     for (const reply of replies) {
-      if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);
+      if (reply.welcome != null) this.#planRenewal(reply.welcome);
+      else if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);
     }
     this.subscriptions.caughtUp(caughtUp, applied);
     this.mirrors.update();
     this.#calls.pump();
     this.#changed.notify();
+  }
+
+  #planRenewal(welcome: Welcome | null): void {
+    this.link.tickets.planRenewal(welcome?.expiresInMs ?? 0, (ticket) => this.renew(ticket));
   }
 
   #vigilance(): Vigilance {

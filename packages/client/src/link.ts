@@ -9,10 +9,12 @@ import {
   type Welcome,
 } from './protocol/frames.ts';
 import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
+import { type TicketSource, Tickets } from './tickets.ts';
 
 export interface LinkOptions {
   readonly urls: readonly string[];
   readonly password?: string | undefined;
+  readonly ticket?: TicketSource | undefined;
   /** The signature of a custom machine. */
   readonly machine?: string | undefined;
 }
@@ -57,6 +59,7 @@ export class Link {
   confirmedAt = Number.NEGATIVE_INFINITY;
   /** Why the last connection ended. */
   trouble = 'no node has answered yet';
+  readonly tickets: Tickets;
   readonly #platform: ClientPlatform;
   readonly #options: LinkOptions;
   readonly #events: LinkEvents;
@@ -66,6 +69,8 @@ export class Link {
   #epoch = 0;
   #urlAt: number;
   #cluster = '';
+  /** The ticket in the last hello. */
+  #presented = '';
   /** The group time at local time 0; null while it is unknown. */
   #timeOffset: number | null = null;
   #outbox: OutgoingRequest[] = [];
@@ -86,6 +91,7 @@ export class Link {
     this.#platform = platform;
     this.#options = options;
     this.#events = events;
+    this.tickets = new Tickets(platform, options.ticket);
     this.#urlAt = Math.floor(platform.random.next() * options.urls.length);
   }
 
@@ -175,7 +181,12 @@ export class Link {
     this.#timer = this.#platform.clock.setTimer(HELLO_MS * this.#slowness, () => this.#dropSilent());
     try {
       this.#socket = this.#platform.dial(this.url, {
-        opened: current(() => this.#greet()),
+        opened: current(() =>
+          this.tickets.get(
+            current((ticket) => this.#greet(ticket)),
+            current((error) => this.drop(`the ticket could not be fetched: ${error}`)),
+          ),
+        ),
         received: current((bytes) => this.#receive(bytes)),
         closed: current(() =>
           this.drop(this.isUp ? 'the connection was lost' : 'the connection was refused'),
@@ -186,10 +197,11 @@ export class Link {
     }
   }
 
-  #greet(): void {
+  #greet(ticket: string): void {
+    this.#presented = ticket;
     const { password = '', machine = '' } = this.#options;
     const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
-    const hello = { ...versions, password, machine, cluster: this.#cluster, seen: this.seen };
+    const hello = { ...versions, password, ticket, machine, cluster: this.#cluster, seen: this.seen };
     this.#socket?.send(encodeClientFrame([{ hello }]));
   }
 
@@ -217,7 +229,8 @@ export class Link {
     const closing = frame.replies.at(-1)?.closing;
     if (!wasUp && welcome == null) {
       const error = closing == null ? new Error('the node sent no welcome') : errorOf(closing);
-      if (REFUSALS.has(closing?.code ?? '')) this.#refusal = error as SmaltiError;
+      const hasNewTicket = closing?.code === 'DENIED' && this.tickets.discard();
+      if (REFUSALS.has(closing?.code ?? '') && !hasNewTicket) this.#refusal = error as SmaltiError;
       throw error;
     }
     // A node that installs a checkpoint can move back.
@@ -236,6 +249,7 @@ export class Link {
   #begin(welcome: Welcome): void {
     this.#timer?.cancel();
     this.welcome = welcome;
+    this.tickets.accepted(this.#presented);
     this.#cluster = welcome.cluster;
     this.#failures = 0;
     this.#refusal = null;

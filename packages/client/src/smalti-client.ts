@@ -17,7 +17,7 @@ import { remoteBackend } from './remote-backend.ts';
 
 /** A process's connection to a cluster, with the typed API. It stores no data and is no member. */
 export class SmaltiClient extends Collections implements AsyncDisposable {
-  /** Resolves with the reason if the nodes refuse this client for good, for example because its password was changed. */
+  /** Resolves with the reason if the nodes refuse this client for good, for example because its ticket has expired. */
   readonly failed: Promise<SmaltiError>;
   readonly #connection: Connection;
 
@@ -26,6 +26,11 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     super(remoteBackend(connection as Connection));
     this.#connection = connection as Connection;
     this.failed = failureOf(this.#connection);
+  }
+
+  /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
+  renew(ticket: string, options: CallOptions = {}): Promise<void> {
+    return renew(this.#connection, ticket, options);
   }
 
   /** Drains locks and jobs as {@link Collections.close} describes, waits for pending writes, and disconnects. */
@@ -78,6 +83,11 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#resultOf(await this.#connection.read(read, consistency, { operation: null }, call));
   }
 
+  /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
+  renew(ticket: string, options: CallOptions = {}): Promise<void> {
+    return renew(this.#connection, ticket, options);
+  }
+
   /** Waits for the commands in flight, and disconnects. */
   close(): Promise<void> {
     return this.#connection.close();
@@ -122,6 +132,11 @@ function encode<T>(codec: Codec<T>, value: T): Uint8Array {
     const text = `the machine's codec rejected the call: ${(cause as Error).message}`;
     throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
   }
+}
+
+async function renew(connection: Connection, ticket: string, options: CallOptions): Promise<void> {
+  if (typeof ticket !== 'string') throw new SmaltiError('BAD_OPTION', 'renew: the ticket must be a string');
+  await connection.renew(ticket, readOptions('renew', options, CALL_OPTIONS));
 }
 
 function failureOf({ link }: Connection): Promise<SmaltiError> {

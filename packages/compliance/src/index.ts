@@ -29,5 +29,6 @@ export {
   registerCases,
   type SuiteCase,
 } from './suite/suite-case.ts';
+export { type TicketValidatorHarness, ticketValidatorSuite } from './ticket-validator/suite.ts';
 export type { TransportAbility, TransportFactory, TransportHarness } from './transport/harness.ts';
 export { transportSuite } from './transport/suite.ts';

@@ -215,6 +215,7 @@ export type {
   StateSyncProvider,
   StateSyncSession,
 } from './sync/state-sync.ts';
+export type { TicketClaims, TicketGrants, TicketValidator } from './tickets/ticket-validator.ts';
 export {
   Acceptor,
   type AcceptorParts,

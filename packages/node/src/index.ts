@@ -46,3 +46,4 @@ export type {
   OpenTelemetrySpan,
   OpenTelemetryTracer,
 } from './telemetry/index.ts';
+export { type IssueTicketOptions, issueTicket } from './tickets/index.ts';

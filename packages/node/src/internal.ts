@@ -28,4 +28,5 @@ export * from './settings/settings-source.ts';
 export * from './settings/take.ts';
 export * from './settings/usage-error.ts';
 export * from './telemetry/index.ts';
+export * from './tickets/index.ts';
 export * from './version.ts';

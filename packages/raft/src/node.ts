@@ -208,6 +208,8 @@ class Node implements SmaltiNode {
       autoInit,
       voters,
       ephemeral,
+      ticket: join.ticket,
+      checkJoiner: join.checkJoiner,
       preference,
       policy,
       ordered: join.ordered ?? null,

@@ -79,6 +79,9 @@ export {
   type SnapshotItem,
   type SnapshotStateMachine,
   type StateMachine,
+  type TicketClaims,
+  type TicketGrants,
+  type TicketValidator,
   textCodec,
 } from '@smalti/core';
 export {
@@ -90,6 +93,7 @@ export {
   type ReadonlyMachineMap,
 } from '@smalti/machine';
 export type { MemberOptions as SmaltiOptions, NodeMachine, Plugins } from '@smalti/node';
+export { type IssueTicketOptions, issueTicket } from '@smalti/node';
 export { connectSmalti } from './connect-smalti.ts';
 export type { DefinedMember, MachineMember } from './machine-member.ts';
 export { type CollectionsPlatform, openCollections } from './open-collections.ts';

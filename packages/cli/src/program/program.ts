@@ -42,6 +42,7 @@ import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-com
 import { addBenchCommand, addClientCommands, repeatable } from './client-commands.ts';
 import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
+import { addTicketCommand, ticketOf } from './ticket-command.ts';
 
 /** The implementations of the commands, called with validated settings. Each returns the exit code. */
 export interface Actions {
@@ -194,6 +195,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
+  addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options))}\n`));
   program
     .command('doctor <path>')
     .description(

@@ -109,6 +109,9 @@ export namespace smalti {
                 /** Request hello. */
                 hello?: (smalti.client.v1.Hello.$Properties|null);
 
+                /** Request renew. */
+                renew?: (string|null);
+
                 /** Request openSession. */
                 openSession?: (boolean|null);
 
@@ -143,7 +146,7 @@ export namespace smalti {
                 goodbye?: (boolean|null);
 
                 /** Request body. */
-                body?: ("write"|"read"|"hello"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+                body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
 
                 /**
                  * Creates a new Request instance using the specified properties.
@@ -189,6 +192,9 @@ export namespace smalti {
                     /** Request hello */
                     hello?: (smalti.client.v1.Hello.$Properties|null);
 
+                    /** Request renew */
+                    renew?: (string|null);
+
                     /** Request openSession */
                     openSession?: (boolean|null);
 
@@ -223,7 +229,7 @@ export namespace smalti {
                     goodbye?: (boolean|null);
 
                     /** Request body */
-                    body?: ("write"|"read"|"hello"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+                    body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -235,6 +241,7 @@ export namespace smalti {
                   write?: smalti.client.v1.Write.$Shape|null;
                   read?: smalti.client.v1.Read.$Shape|null;
                   hello?: smalti.client.v1.Hello.$Shape|null;
+                  renew?: string|null;
                   openSession?: boolean|null;
                   resumeSession?: Uint8Array|null;
                   nextPages?: number|null;
@@ -248,7 +255,7 @@ export namespace smalti {
                   goodbye?: boolean|null;
                   $unknowns?: Uint8Array[];
                 } & (
-                  ({ body?: undefined; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean })
+                  ({ body?: undefined; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "renew"; write?: null; read?: null; hello?: null; renew: string; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; renew?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean })
                 );
             }
 
@@ -279,6 +286,9 @@ export namespace smalti {
 
                 /** Hello password. */
                 password: string;
+
+                /** Hello ticket. */
+                ticket: string;
 
                 /** Hello cluster. */
                 cluster: string;
@@ -329,6 +339,9 @@ export namespace smalti {
 
                     /** Hello password */
                     password?: (string|null);
+
+                    /** Hello ticket */
+                    ticket?: (string|null);
 
                     /** Hello cluster */
                     cluster?: (string|null);
@@ -862,6 +875,9 @@ export namespace smalti {
                 /** Welcome maxCommandBytes. */
                 maxCommandBytes: number;
 
+                /** Welcome expiresInMs. */
+                expiresInMs: number;
+
                 /**
                  * Creates a new Welcome instance using the specified properties.
                  * @param [properties] Properties to set
@@ -902,6 +918,9 @@ export namespace smalti {
 
                     /** Welcome maxCommandBytes */
                     maxCommandBytes?: (number|null);
+
+                    /** Welcome expiresInMs */
+                    expiresInMs?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

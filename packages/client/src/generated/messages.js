@@ -144,6 +144,7 @@ export const smalti = $root.smalti = (() => {
                 Request.prototype.write = null;
                 Request.prototype.read = null;
                 Request.prototype.hello = null;
+                Request.prototype.renew = null;
                 Request.prototype.openSession = null;
                 Request.prototype.resumeSession = null;
                 Request.prototype.nextPages = null;
@@ -159,7 +160,7 @@ export const smalti = $root.smalti = (() => {
                 let $oneOfFields;
 
                 $Object.defineProperty(Request.prototype, "body", {
-                    get: $util.oneOfGetter($oneOfFields = ["write", "read", "hello", "openSession", "resumeSession", "nextPages", "holds", "reach", "observe", "follow", "credit", "cancel", "ping", "goodbye"]),
+                    get: $util.oneOfGetter($oneOfFields = ["write", "read", "hello", "renew", "openSession", "resumeSession", "nextPages", "holds", "reach", "observe", "follow", "credit", "cancel", "ping", "goodbye"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -182,6 +183,8 @@ export const smalti = $root.smalti = (() => {
                         $root.smalti.client.v1.Read.encode(message.read, writer.uint32(26).fork(), _depth + 1).ldelim();
                     if (message.hello != null && $Object.hasOwnProperty.call(message, "hello"))
                         $root.smalti.client.v1.Hello.encode(message.hello, writer.uint32(34).fork(), _depth + 1).ldelim();
+                    if (message.renew != null && $Object.hasOwnProperty.call(message, "renew"))
+                        writer.uint32(42).string(message.renew);
                     if (message.openSession != null && $Object.hasOwnProperty.call(message, "openSession"))
                         writer.uint32(48).bool(message.openSession);
                     if (message.resumeSession != null && $Object.hasOwnProperty.call(message, "resumeSession"))
@@ -265,6 +268,13 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.hello = $root.smalti.client.v1.Hello.decode(reader, reader.size(), $undefined, _depth + 1, message.hello);
                                 message.body = "hello";
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 2)
+                                    break;
+                                message.renew = reader.stringVerify();
+                                message.body = "renew";
                                 continue;
                             }
                         case 6: {
@@ -376,6 +386,7 @@ export const smalti = $root.smalti = (() => {
                 Hello.prototype.minVersion = 0;
                 Hello.prototype.maxVersion = 0;
                 Hello.prototype.password = "";
+                Hello.prototype.ticket = "";
                 Hello.prototype.cluster = "";
                 Hello.prototype.seen = 0;
                 Hello.prototype.machine = "";
@@ -397,6 +408,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(16).uint32(message.maxVersion);
                     if (message.password != null && $Object.hasOwnProperty.call(message, "password") && message.password !== "")
                         writer.uint32(26).string(message.password);
+                    if (message.ticket != null && $Object.hasOwnProperty.call(message, "ticket") && message.ticket !== "")
+                        writer.uint32(34).string(message.ticket);
                     if (message.cluster != null && $Object.hasOwnProperty.call(message, "cluster") && message.cluster !== "")
                         writer.uint32(42).string(message.cluster);
                     if (message.seen != null && $Object.hasOwnProperty.call(message, "seen") && (typeof message.seen === "object" ? message.seen.low || message.seen.high : message.seen !== 0))
@@ -461,6 +474,15 @@ export const smalti = $root.smalti = (() => {
                                     message.password = value;
                                 else
                                     delete message.password;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.ticket = value;
+                                else
+                                    delete message.ticket;
                                 continue;
                             }
                         case 5: {
@@ -1246,6 +1268,7 @@ export const smalti = $root.smalti = (() => {
                 Welcome.prototype.version = 0;
                 Welcome.prototype.cluster = "";
                 Welcome.prototype.maxCommandBytes = 0;
+                Welcome.prototype.expiresInMs = 0;
 
                 Welcome.create = function(properties) {
                     return new Welcome(properties);
@@ -1264,6 +1287,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(18).string(message.cluster);
                     if (message.maxCommandBytes != null && $Object.hasOwnProperty.call(message, "maxCommandBytes") && message.maxCommandBytes !== 0)
                         writer.uint32(24).uint32(message.maxCommandBytes);
+                    if (message.expiresInMs != null && $Object.hasOwnProperty.call(message, "expiresInMs") && !$Object.is(message.expiresInMs, 0))
+                        writer.uint32(33).double(message.expiresInMs);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1322,6 +1347,15 @@ export const smalti = $root.smalti = (() => {
                                     message.maxCommandBytes = value;
                                 else
                                     delete message.maxCommandBytes;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 1)
+                                    break;
+                                if (!$Object.is(value = reader.double(), 0))
+                                    message.expiresInMs = value;
+                                else
+                                    delete message.expiresInMs;
                                 continue;
                             }
                         }

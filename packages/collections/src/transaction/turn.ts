@@ -143,12 +143,16 @@ export class Turn {
       permits: 1,
       note: '',
     });
-    const { until } = await this.#contention.waiters.acquire(claim, this.deadline).catch((error) => {
+    const granted = await this.#contention.waiters.acquire(claim, this.deadline).catch((error) => {
+      // A ticket that may only read the key cannot take its lock, and retries without it.
+      if (error instanceof SmaltiError && error.code === 'DENIED') return null;
       // The outcome of the write itself is known: it was not sent.
       if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();
       throw error;
     });
     this.#conflicts = 0;
+    if (granted === null) return;
+    const { until } = granted;
     if (place !== this.#place) void claim.release();
     else place.line.shared.lock = { claim, sliceEnd: this.#client.clock.now() + LOCK_SLICE_MS, until };
   }

@@ -116,8 +116,10 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   },
   DENIED: {
     about: 'calls',
-    meaning: 'A node has refused the password of a client, or serves only local clients.',
-    advice: 'Pass one of the passwords of the nodes to `connectSmalti`.',
+    meaning:
+      'A node has refused the password or the ticket of a client, or the ticket does not grant the call, or the node serves only local clients.',
+    advice:
+      'Pass a password of the nodes to `connectSmalti`, or a valid ticket with the grant that the message names.',
   },
   LOCK_LOST: {
     about: 'calls',

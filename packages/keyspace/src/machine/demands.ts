@@ -74,13 +74,19 @@ export function priorityOf(command: KvCommand): Priority {
     : 'normal';
 }
 
-/** Returns the names that a command or query uses, including the steps and conditions of a transaction. */
+/**
+ * Returns the names that a command or query uses, including the steps and conditions of a transaction. An operation whose row yields no name
+ * counts as `all`, so that tickets deny it. The exception is `exists` without keys, which serves as a read barrier.
+ */
 export function touchesOf(operation: KvCommand | KvQuery): Touches {
+  if (operation.op === 'transaction') {
+    const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
+    return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
+  }
   // A ticket's patterns name the keys of database 0.
-  if (operation.op !== 'transaction')
-    return operation.db ? 'all' : operationOf(operation.op).touches(operation);
-  const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
-  return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
+  if (operation.db) return 'all';
+  const touches = operationOf(operation.op).touches(operation);
+  return touches.length > 0 || operation.op === 'exists' ? touches : 'all';
 }
 
 /** A condition is a read. One with a token names a raw key of the system database. */

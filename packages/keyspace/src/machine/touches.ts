@@ -1,3 +1,5 @@
+import { TRANSACTION_LOCK_PREFIX } from '../system/lock-keys.ts';
+
 /**
  * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues, and `inspect` to
  * the counters of a job queue, which both of its rights include. `limit` applies to rate limiters.
@@ -39,4 +41,13 @@ export function storesAt(operation: (Keyed | ManyKeyed) & { readonly to: string 
 /** The operation needs `right` on the lock or queue in its field `name`. */
 export function needs(right: Right): (operation: { readonly name: string }) => Touches {
   return ({ name }) => [[right, name]];
+}
+
+/** The operation uses the lock in its field `name`. The lock of a contended transaction needs `onKey` on the transaction's key instead. */
+export function usesLock(onKey: 'read' | 'write'): (operation: { readonly name: string }) => Touches {
+  return ({ name }) => {
+    if (!name.startsWith(TRANSACTION_LOCK_PREFIX)) return [['lock', name]];
+    const [key = ''] = name.slice(TRANSACTION_LOCK_PREFIX.length).split('\0', 1);
+    return [[onKey, key]];
+  };
 }

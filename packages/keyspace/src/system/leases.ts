@@ -4,7 +4,7 @@ import { addIntegers } from '../machine/integer.ts';
 import { expiryOf, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import { error, type KvResult, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
-import { needs } from '../machine/touches.ts';
+import { usesLock } from '../machine/touches.ts';
 import { leaseKey, MAX_LOCK_NAME_BYTES } from './lock-keys.ts';
 import { newToken, TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
 
@@ -21,7 +21,7 @@ export const acquire = operation({
   op: 'acquire',
   number: 110,
   since: 3,
-  touches: needs('lock'),
+  touches: usesLock('write'),
   priority: ({ when }) => (when === 'held' ? 'renewal' : 'normal'),
   // This is not marked `grows`, so it works while memory is full: a holder that could not renew its lock would lose its work.
   step: false,
@@ -54,7 +54,7 @@ export const release = operation({
   op: 'release',
   number: 111,
   since: 3,
-  touches: needs('lock'),
+  touches: usesLock('write'),
   priority: () => 'completion',
   step: false,
   fields: { name: text, holder: text },
@@ -68,7 +68,7 @@ const holders = operation({
   op: 'holders',
   number: 60,
   since: 3,
-  touches: needs('lock'),
+  touches: usesLock('write'),
   fields: { name: text },
   run(database, { name }) {
     return database.system.read(leaseKey(name), 'hash', (found) => {

@@ -5,7 +5,7 @@ import { atLeast, natural, optional, position, text } from '../machine/fields.ts
 import { expiryOf, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import { OK } from '../machine/result.ts';
-import { needs } from '../machine/touches.ts';
+import { usesLock } from '../machine/touches.ts';
 import { acquire, release } from './leases.ts';
 import { leaseKey, waiterRefreshMs, waitersKey } from './lock-keys.ts';
 
@@ -27,7 +27,7 @@ const lock = operation({
   op: 'lock',
   number: 116,
   since: 4,
-  touches: needs('lock'),
+  touches: usesLock('write'),
   step: false,
   fields: {
     name: text,
@@ -62,7 +62,7 @@ const abandon = operation({
   op: 'abandon',
   number: 117,
   since: 4,
-  touches: needs('lock'),
+  touches: usesLock('write'),
   priority: () => 'completion',
   step: false,
   fields: { name: text, holder: text, process: text },
@@ -78,7 +78,7 @@ const lockturn = operation({
   op: 'lockturn',
   number: 62,
   since: 4,
-  touches: needs('lock'),
+  touches: usesLock('read'),
   step: false,
   fields: { name: text, permits: natural, process: optional(text), since: optional(position) },
   run({ system, time }, { name, permits, process, since }) {

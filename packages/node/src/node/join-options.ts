@@ -3,11 +3,13 @@ import {
   CHECKPOINT_VERSION,
   type CheckpointFormat,
   type SnapshotStore,
+  type TicketValidator,
 } from '@smalti/core';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { autopilot, type JoinOptions, type Order } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AllSettings } from '../settings/index.ts';
+import { Ticket } from '../tickets/index.ts';
 import { NO_ADDRESS } from './portless.ts';
 import { BUILT_IN_SIGNATURE, strategies } from './strategies.ts';
 
@@ -58,5 +60,24 @@ export function joinOptions(
     limits,
     ...(store === null ? {} : { checkpoints: { ...settings.checkpoints, store, format: FORMAT } }),
     ordered,
+  };
+}
+
+/** Returns the options with which a node presents its own ticket, and checks those of joining processes. */
+export function joinTicketOptions(
+  { joinTicket, requireJoinTicket }: AllSettings,
+  validator: TicketValidator | null,
+  wallNow: () => number,
+): Pick<JoinOptions<unknown, unknown, unknown>, 'ticket' | 'checkJoiner'> {
+  const checkJoiner = async (id: string, ticket: string): Promise<void> => {
+    if (ticket === '')
+      throw new Error(
+        'the group requires a ticket to join: set SMALTI_JOIN_TICKET, or the option joinTicket',
+      );
+    (await Ticket.validate(validator, ticket, wallNow())).require('join', id);
+  };
+  return {
+    ...(joinTicket === undefined ? {} : { ticket: joinTicket.trim() }),
+    ...(requireJoinTicket ? { checkJoiner } : {}),
   };
 }

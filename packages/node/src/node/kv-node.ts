@@ -35,7 +35,7 @@ import { broadcastEvents } from './broadcast-events.ts';
 import { checkDirectory, makeDirectory } from './data-directory.ts';
 import { DirectoryStores } from './directory-stores.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
-import { joinOptions } from './join-options.ts';
+import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { LastOpen } from './last-open.ts';
 import { NodeServers } from './node-servers.ts';
 import { OnlineTracker } from './online-tracker.ts';
@@ -339,6 +339,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       const group = await room(() =>
         node.join({
           ...joinOptions(named, keys, this.machine, checkpoints, ordered, this.plugins),
+          ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
           leadAloneAtOnce,
           ...(preparer === null ? {} : { preparer }),
         }),

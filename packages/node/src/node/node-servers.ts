@@ -1,6 +1,7 @@
-import { type Logger, SmaltiError } from '@smalti/core';
+import { type Logger, SmaltiError, type TicketValidator } from '@smalti/core';
 import {
   Access,
+  decodeText,
   isLoopback,
   type KvTraffic,
   type NodeService,
@@ -14,6 +15,8 @@ import {
   settingName,
   UsageError,
 } from '../settings/index.ts';
+import { checked } from '../settings/take.ts';
+import { JwtValidator } from '../tickets/index.ts';
 import { LiveFiles } from './live-files.ts';
 import type { LoadProtocols, ProtocolServer, ServedSettings } from './protocols.ts';
 
@@ -26,6 +29,8 @@ export class NodeServers {
   http: string | null = null;
   /** The TLS configuration, which the port for peers uses too. */
   tls: NodeTls | null = null;
+  /** Verifies the tickets of clients and of joining processes; null if the node accepts none. */
+  tickets: TicketValidator | null = null;
   /** A warning, with advice, if other machines can use a port without a password; otherwise null. */
   exposed: string | null = null;
   readonly #files: LiveFiles;
@@ -90,6 +95,13 @@ export class NodeServers {
     load: LoadProtocols,
   ): Promise<void> {
     const access = await accessOf(settings, this.#files);
+    this.tickets = await ticketValidatorOf(settings, this.#files, logger);
+    access.tickets = this.tickets;
+    if (this.tickets !== null && !access.needsPassword && (settings.resp ?? settings.http) !== null) {
+      const rule =
+        'is missing: a node that accepts tickets needs a password, or a client without a ticket could do anything';
+      throw new UsageError(settingName(settings, 'passwordFile'), undefined, rule);
+    }
     this.tls = await tlsOf(settings, this.#files, logger);
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
@@ -135,6 +147,45 @@ async function accessOf(settings: ServedSettings, files: LiveFiles): Promise<Acc
     });
   }
   return access;
+}
+
+async function ticketValidatorOf(
+  settings: ServedSettings,
+  files: LiveFiles,
+  logger: Logger,
+): Promise<TicketValidator | null> {
+  const { ticketKey, ticketKeyFile: file, ticketAudience, plugins } = settings;
+  if (plugins?.ticketValidator !== undefined) return withFailureLog(plugins.ticketValidator, logger);
+  const validator = new JwtValidator(ticketAudience);
+  if (file !== undefined) {
+    const flag = settingName(settings, 'ticketKeyFile');
+    await files.add([{ flag, file }], ([bytes = NOTHING]) => {
+      checked(flag, file, () => validator.accept(decodeText(bytes)));
+    });
+    return validator;
+  }
+  if (ticketKey === undefined) return null;
+  return checked(settingName(settings, 'ticketKey'), undefined, () => validator.accept(ticketKey));
+}
+
+/** Logs the first of a series of failures that are not denials. Clients retry, so logging each one would flood the log. */
+function withFailureLog(validator: TicketValidator, logger: Logger): TicketValidator {
+  let isFailing = false;
+  return {
+    descriptor: validator.descriptor,
+    async validate(ticket, now) {
+      try {
+        const claims = await validator.validate(ticket, now);
+        isFailing = false;
+        return claims;
+      } catch (error) {
+        if (error instanceof SmaltiError && error.code === 'DENIED') throw error;
+        if (!isFailing) logger.warn('the ticket validator failed', { error });
+        isFailing = true;
+        throw error;
+      }
+    },
+  };
 }
 
 async function tlsOf(settings: ServedSettings, files: LiveFiles, logger: Logger): Promise<NodeTls | null> {

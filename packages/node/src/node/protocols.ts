@@ -1,11 +1,11 @@
 import type { Logger } from '@smalti/core';
 import type { ScriptEngine } from '@smalti/keyspace';
 import type { Access, KvService, NodeService, NodeTls, ServerCounts } from '../service/index.ts';
-import type { MemberSettings } from '../settings/index.ts';
+import type { AllSettings } from '../settings/index.ts';
 
 /** The settings that protocol servers read: addresses, credentials and limits. */
 export type ServedSettings = Pick<
-  MemberSettings,
+  AllSettings,
   | 'origin'
   | 'resp'
   | 'http'
@@ -14,6 +14,10 @@ export type ServedSettings = Pick<
   | 'passwordFile'
   | 'protectedMode'
   | 'allowedOrigins'
+  | 'ticketKey'
+  | 'ticketKeyFile'
+  | 'ticketAudience'
+  | 'plugins'
   | 'tls'
   | 'limits'
   | 'servers'

@@ -10,6 +10,7 @@ import {
   type PeerId,
   type PluginDescriptor,
   type SnapshotStore,
+  type TicketValidator,
   type Transport,
 } from '@smalti/core';
 import type { AnyStateSync, Platform } from '@smalti/raft';
@@ -84,6 +85,8 @@ export const PLUGIN_KINDS = {
   strategies: { contract: 'state-sync', check: checkStrategies },
   /** Finds the other nodes, as the option `discover` does through DNS. Default: none. */
   discovery: { contract: 'discovery', check: checkDiscovery },
+  /** Verifies tickets, as the option `ticketKey` does for JSON Web Tokens. Default: none. */
+  ticketValidator: { contract: 'ticket-validator', check: checkTicketValidator },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
@@ -165,4 +168,14 @@ function checkDiscovery(value: unknown): Discovery | (() => Discovery) {
   }
   checkDescriptor(descriptorOf(discovery), 'discovery');
   return discovery as Discovery;
+}
+
+function checkTicketValidator(value: unknown): TicketValidator {
+  if (typeof Reflect.get(Object(value), 'validate') !== 'function') {
+    throw new RangeError(
+      'must be a ticket validator, with a descriptor and a validate method; for JSON Web Tokens, use the option ticketKey',
+    );
+  }
+  checkDescriptor(descriptorOf(value), 'ticket-validator');
+  return value as TicketValidator;
 }

@@ -1,4 +1,5 @@
 import { BlockList, isIP } from 'node:net';
+import type { TicketValidator } from '@smalti/core';
 import { areSameSecret, digestOfSecret, type SecretDigest } from './secrets.ts';
 
 const LOOPBACK = new BlockList();
@@ -11,10 +12,12 @@ export function isLoopback(address: string): boolean {
   return family !== 0 && LOOPBACK.check(address, family === 4 ? 'ipv4' : 'ipv6');
 }
 
-/** Decides which clients may use a node: those that know a password or, if none is set, all of them (only local ones in protected mode). */
+/** Decides which clients may use a node: those with a password or a ticket or, if no password is set, all of them (only local ones in protected mode). */
 export class Access {
   /** If set and there is no password, only clients on this machine are served. */
   readonly protectedMode: boolean;
+  /** Verifies tickets; null if the node accepts none. */
+  tickets: TicketValidator | null = null;
   #digests: readonly SecretDigest[] = [];
 
   constructor(passwords: readonly string[] = [], protectedMode = false) {

@@ -91,6 +91,7 @@ export function commonSettings(source: SettingsSource) {
   }
   checkTiming(settings.timing, source);
   checkDiscovery(source);
+  checkTickets(source);
   return settings;
 }
 
@@ -120,6 +121,23 @@ function checkDiscovery(source: SettingsSource): void {
   if (bootstrap) throw source.error('bootstrap', undefined, rule);
   if (Object.keys(peers).length > 0) throw source.error('peers', undefined, rule);
   if (peerAddresses.length > 0) throw source.error('peerAddresses', undefined, rule);
+}
+
+function checkTickets(source: SettingsSource): void {
+  const { ticketKey, ticketKeyFile, ticketAudience, requireJoinTicket, plugins } = source.values();
+  const keyed = ticketKeyFile !== undefined ? 'ticketKeyFile' : ticketKey !== undefined ? 'ticketKey' : null;
+  const hasPlugin = plugins.ticketValidator !== undefined;
+  const needsKey = `needs ${settingName(source, 'ticketKeyFile')}`;
+  if (keyed !== null && hasPlugin)
+    throw source.error(
+      keyed,
+      undefined,
+      'cannot be given with plugins.ticketValidator; give only one of them',
+    );
+  if (keyed === null && ticketAudience !== undefined)
+    throw source.error('ticketAudience', undefined, needsKey);
+  if (keyed === null && !hasPlugin && requireJoinTicket)
+    throw source.error('requireJoinTicket', undefined, `${needsKey} or plugins.ticketValidator`);
 }
 
 function tokenOf(source: SettingsSource): string | null {

@@ -128,6 +128,15 @@ export interface JoinOptions<Command, Query, Result> {
    * and removes it soon after it falls silent. Default false.
    */
   readonly ephemeral?: boolean;
+  /** The credential that this node sends with its request to join, for the leader's `checkJoiner`. */
+  readonly ticket?: string;
+  /**
+   * While this node leads, it adds members at the request of a non-member only if this resolves. The requester receives the message of a
+   * rejection, and keeps asking. Members are never checked again, and may add any node. Default: no check.
+   *
+   * @param ticket the requester's option `ticket`, or an empty string.
+   */
+  readonly checkJoiner?: (id: PeerId, ticket: string) => Promise<void>;
   /** The role that this node prefers, which is recorded in the configuration. An observer cannot bootstrap. Default `normal`. */
   readonly preference?: Preference;
   /**

@@ -77,6 +77,8 @@ export type ChangeRefusalReason =
   | 'observer'
   /** Two running nodes have that id. Specify one as `ID@INCARNATION`, or use `--force` (`force: true`) to remove both. */
   | 'ambiguous'
+  /** The leader requires a ticket to join, and that of the node is missing or invalid, or does not grant its id. */
+  | 'ticket'
   /** The group would exceed the maximum number of members. */
   | 'too-many'
   /** A voter is leaving, and no caught-up learner can take its vote. Start a replacement first, or lower `voters`. */

@@ -55,6 +55,8 @@ export interface RuntimeOptions {
   /** The target number of voters for a group that has none, or null. */
   readonly voters: number | null;
   readonly ephemeral: boolean;
+  readonly ticket?: string | undefined;
+  readonly checkJoiner?: ((id: PeerId, ticket: string) => Promise<void>) | undefined;
   readonly preference: Preference;
   /** The leader's automatic membership policy, or null. */
   readonly policy: MembershipPolicy | null;

@@ -1,6 +1,7 @@
 import {
   type Configuration,
   type Index,
+  keyOf,
   type MemberKey,
   memberId,
   membersOf,
@@ -15,6 +16,7 @@ import { waitFor } from '../api/wait-for.ts';
 import { type ChangeRefusal, isNamed, type MemberChange } from '../engine/membership.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
+import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { ChangePlanner, PlannedRequest } from './change-planner.ts';
 import { bodyOfChange, changeOfBody } from './member-codec.ts';
 
@@ -89,20 +91,25 @@ const MAX_BEGUN = 1_024;
  * repeated periodically until the leader confirms or finally refuses it.
  */
 export class MemberRequests {
-  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
+  readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake'>;
   readonly #places: MemberPlaces;
   readonly #planner: Pick<ChangePlanner, 'serve' | 'successor'>;
+  readonly #tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>;
+  /** The requests whose tickets are being checked, by sender. */
+  readonly #checking = new Map<MemberKey, RequestBody>();
   readonly #retry: Retry;
   readonly #asked = new Map<number, Asked>();
   #begun: Begun[] = [];
   #ids = 0;
 
   constructor(
-    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>,
+    context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake'>,
     everyMs: number,
     places: MemberPlaces,
     planner: Pick<ChangePlanner, 'serve' | 'successor'>,
+    tickets: Pick<RuntimeOptions, 'ticket' | 'checkJoiner'>,
   ) {
+    this.#tickets = tickets;
     this.#context = context;
     this.#places = places;
     this.#planner = planner;
@@ -161,7 +168,33 @@ export class MemberRequests {
       this.#reply(from, SEARCH, 'not-a-member', `the group has no member ${memberId(from)}`, 0 as Index);
       return;
     }
-    this.#serve(from, body.id, this.#requestOf(body));
+    const request = this.#requestOf(body);
+    if (this.#needsTicket(from, request)) void this.#serveIfAdmitted(from, body, request);
+    else this.#serve(from, body.id, request);
+  }
+
+  /** A member needs no ticket, so an expired one never affects it. */
+  #needsTicket(from: MemberKey, request: MemberRequest): boolean {
+    const { leads, configuration } = this.#context.consensus;
+    if (this.#tickets.checkJoiner === undefined || !leads || addedBy(request).length === 0) return false;
+    return !membersOf(configuration).some((member) => keyOf(member) === from);
+  }
+
+  async #serveIfAdmitted(from: MemberKey, body: RequestBody, request: MemberRequest): Promise<void> {
+    // The sender's next attempt has a new id and replaces this one, so a check that hangs blocks nothing.
+    if (this.#checking.get(from)?.id === body.id) return;
+    this.#checking.set(from, body);
+    let refusal: string | null = null;
+    try {
+      for (const id of addedBy(request)) await this.#tickets.checkJoiner?.(id, body.ticket ?? '');
+    } catch (error) {
+      refusal = error instanceof Error ? error.message : String(error);
+    }
+    if (this.#checking.get(from) !== body) return;
+    this.#checking.delete(from);
+    if (refusal === null) this.#serve(from, body.id, request);
+    else this.#reply(from, body.id, 'ticket', refusal, 0 as Index);
+    this.#context.wake();
   }
 
   #requestOf(body: RequestBody): MemberRequest {
@@ -214,6 +247,7 @@ export class MemberRequests {
 
   /** Drops a peer's requests when it reconnects, because it either restarts its ids or repeats them. */
   rebonded(peer: MemberKey): void {
+    this.#checking.delete(peer);
     this.#begun = this.#begun.filter((begun) => begun.from !== peer);
     // The new peer may be the leader that local requests have been waiting for.
     if (this.#context.consensus.leader !== null) return;
@@ -222,6 +256,7 @@ export class MemberRequests {
 
   close(make: () => SmaltiError): void {
     this.#retry.close();
+    this.#checking.clear();
     for (const asked of [...this.#asked.values()]) asked.settle(make(), 0 as Index);
   }
 
@@ -250,9 +285,10 @@ export class MemberRequests {
         this.#serve(null, id, request);
       return;
     }
+    const ticket = addedBy(request).length > 0 ? { ticket: this.#tickets.ticket } : {};
     for (const to of this.#whomToAsk(asked)) {
       const sent = this.#places.isOlder(to) ? forOlderRelease(request, this.#context.self) : request;
-      if (sent !== null) this.#context.send(to, bodyOfRequest(id, sent));
+      if (sent !== null) this.#context.send(to, { ...bodyOfRequest(id, sent), ...ticket });
       else if (to === this.#context.consensus.leader) {
         const text = `the leader, ${memberId(to)}, runs release 0.2.0 or older: upgrade it first`;
         this.#answer(id, 'older-member', text, 0 as Index);
@@ -349,6 +385,12 @@ export class MemberRequests {
 /** Returns true if `node` is this key or its id. */
 function isCalled(key: MemberKey, node: string | null): boolean {
   return key === node || memberId(key) === node;
+}
+
+/** Returns the ids of the nodes that a request adds. */
+function addedBy(request: MemberRequest): PeerId[] {
+  if (request.type !== 'change') return [];
+  return request.changes.flatMap((change) => (change.type === 'add' ? [change.member.id] : []));
 }
 
 function removes(request: MemberRequest, key: MemberKey): boolean {

@@ -89,7 +89,7 @@ export class Membership {
     };
     this.#presences = presences;
     this.#planner = new ChangePlanner(options, context, presences, facts, everyMs);
-    this.#requests = new MemberRequests(context, everyMs, places, this.#planner);
+    this.#requests = new MemberRequests(context, everyMs, places, this.#planner, options);
     this.departure = new Departure(options, context, this.#requests, { ...parts, facts });
     this.readiness = new Readiness(options, context, this.#requests, () => parts.safe());
     this.members = new GroupMembers(

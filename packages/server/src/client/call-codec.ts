@@ -3,9 +3,9 @@ import { BARRIER, type FeedSubject } from '@smalti/collections/backend';
 import { type Codec, RejectCommand, SmaltiError } from '@smalti/core';
 import {
   type KvCommand,
-  type KvCondition,
   type KvQuery,
   type KvResult,
+  type KvTransaction,
   kvCommands,
   kvQueries,
   kvResults,
@@ -60,11 +60,11 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
   );
 }
 
-export function decodeConditions(bytes: Uint8Array): readonly KvCondition[] {
+/** Returns a transaction that has the conditions, and does nothing. */
+export function decodeConditions(bytes: Uint8Array): KvTransaction {
   return decoded('list of conditions', () => {
     const given = { op: 'transaction', conditions: decodePlain(bytes), steps: [BARRIER] } as KvCommand;
-    const command = normalized(kvCommands, given);
-    return command.op === 'transaction' ? command.conditions : [];
+    return normalized(kvCommands, given) as KvTransaction;
   });
 }
 

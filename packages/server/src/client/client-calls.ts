@@ -13,6 +13,7 @@ import { type Gateway, gatewayOf, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, GroupHandle } from '@smalti/raft';
 import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
+import type { ClientRights } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
 
 const SECRET_BYTES = 32;
@@ -24,6 +25,7 @@ const VERSION_WAIT_MS = 2_000;
 const MAX_READS_IN_FLIGHT = 256;
 /** A client has three lanes of calls. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
+const READ_ONLY = 'the ticket grants no writes, locks or jobs';
 /** The errors of `Group.outcome` that are verdicts of the session table, and so the same on every node. */
 const VERDICTS: ReadonlySet<string> = new Set([
   'REJECTED',
@@ -50,6 +52,7 @@ export class ClientCalls {
   waitingBytes = 0;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
+  readonly #rights: ClientRights;
   readonly #views: ClientViews;
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
@@ -65,9 +68,10 @@ export class ClientCalls {
   #poll: Timer | null = null;
   #isStopped = false;
 
-  constructor(context: ClientContext, outbox: Outbox, views: ClientViews) {
+  constructor(context: ClientContext, outbox: Outbox, rights: ClientRights, views: ClientViews) {
     this.#context = context;
     this.#outbox = outbox;
+    this.#rights = rights;
     this.#views = views;
     this.#gateway = gatewayOf<unknown>(context.service);
     this.#handle = context.group.handle();
@@ -81,6 +85,10 @@ export class ClientCalls {
   openSession(id: number): void {
     const { group, clock, random, sessions } = this.#context;
     if (this.#opening !== null) throw protocolError('a session is already being opened');
+    if (!this.#rights.mayWrite) {
+      this.#outbox.fail(id, new SmaltiError('DENIED', READ_ONLY));
+      return;
+    }
     const secret = random.bytes(SECRET_BYTES);
     const open = async (): Promise<void> => {
       this.#session = await group.openSession({ id: this.#sessionOf(secret) });
@@ -89,7 +97,7 @@ export class ClientCalls {
       this.#outbox.send({ id, answer: { results: [secret] } });
     };
     this.#isOpeningDelayed = true;
-    this.#opening = clock.setTimer(sessions.take(clock.now()), () => {
+    this.#opening = clock.setTimer(sessions.take(clock.now(), this.#rights.principal), () => {
       this.#isOpeningDelayed = false;
       open().catch((error: unknown) => this.#outbox.end(callErrorOf(error)));
     });
@@ -108,7 +116,7 @@ export class ClientCalls {
     this.#opened = null;
     this.#session = null;
     this.#context.group.closeSession?.(session);
-    this.#context.sessions.refund();
+    this.#context.sessions.refund(this.#rights.principal);
   }
 
   write(id: number, write: Write): void {
@@ -151,15 +159,15 @@ export class ClientCalls {
     this.#isStopped = true;
     this.#poll?.cancel();
     this.#opening?.cancel();
-    if (this.#isOpeningDelayed) this.#context.sessions.refund();
+    if (this.#isOpeningDelayed) this.#context.sessions.refund(this.#rights.principal);
     this.#isOpeningDelayed = false;
     void this.#handle.close();
   }
 
-  /** A client presents a secret and never an id, because ids appear in logs and errors. */
+  /** A client presents a secret and never an id, because ids appear in logs and errors. The secret is useless with another holder's ticket. */
   #sessionOf(secret: Uint8Array): ClientSessionId {
     const hash = createHash('sha256').update(
-      `smalti client session\0${this.#context.group.status().cluster}\0`,
+      `smalti client session\0${this.#context.group.status().cluster}\0${this.#rights.principal}\0`,
     );
     return toClientSessionId(hash.update(secret).digest('hex').slice(0, 32));
   }
@@ -175,12 +183,17 @@ export class ClientCalls {
   #submit(id: number, as: CommandId, write: Write, arrivedAt: number): boolean {
     const { service, clock } = this.#context;
     const gateway = this.#gateway;
+    // A fill is a log entry, which a read-only ticket must not cause. The client gives up the session that it got with an earlier ticket.
+    if (!this.#rights.mayWrite) {
+      this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
+      return true;
+    }
     if (this.#handle.hasRoom?.(write.command.length) === false) return false;
     if (write.fill)
       return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has given the write up'));
     let command: unknown;
     try {
-      command = decodeCommand(service, write.command);
+      command = this.#rights.authorized('commands', decodeCommand(service, write.command));
     } catch (error) {
       return this.#fill(id, as, callErrorOf(error));
     }
@@ -242,6 +255,12 @@ export class ClientCalls {
       throw protocolError('only a lease renewal may have no sequence number');
     if (this.#inFlight.renewals >= MAX_CALLS_PER_LANE)
       throw protocolError(`more than ${MAX_CALLS_PER_LANE} lease renewals are in flight`);
+    try {
+      this.#rights.authorized('commands', command);
+    } catch (error) {
+      this.#fail(id, error);
+      return;
+    }
     this.#inFlight.renewals++;
     void renewals
       .execute(command)
@@ -261,7 +280,7 @@ export class ClientCalls {
     const consistency: Consistency = read.weak ? 'weak' : maxAgeMs == null ? 'strong' : { maxAgeMs };
     let query: unknown;
     try {
-      query = decodeQuery(service, read.query);
+      query = this.#rights.authorized('queries', decodeQuery(service, read.query));
     } catch (error) {
       this.#fail(id, error);
       return true;

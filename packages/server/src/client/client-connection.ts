@@ -13,6 +13,7 @@ import { usesKeyspace } from '@smalti/node/internal';
 import { callErrorOf } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
+import { ClientRights } from './client-rights.ts';
 import { ClientViews } from './client-views.ts';
 
 /** A node that is behind a new client has this long to catch up. */
@@ -41,6 +42,7 @@ export interface ClientPort {
 export class ClientConnection implements Outbox {
   readonly #context: ClientContext;
   readonly #port: ClientPort;
+  readonly #rights: ClientRights;
   readonly #views: ClientViews;
   readonly #calls: ClientCalls;
   #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
@@ -48,14 +50,16 @@ export class ClientConnection implements Outbox {
   #replies: OutgoingReply[] = [];
   #replyBytes = 0;
   #isDue = false;
+  #isRenewing = false;
   /** The node's position is not revealed before the client has been authenticated. */
   #isAuthenticated = false;
 
   constructor(context: ClientContext, port: ClientPort) {
     this.#context = context;
     this.#port = port;
-    this.#views = new ClientViews(context, this);
-    this.#calls = new ClientCalls(context, this, this.#views);
+    this.#rights = new ClientRights(context, this);
+    this.#views = new ClientViews(context, this, this.#rights);
+    this.#calls = new ClientCalls(context, this, this.#rights, this.#views);
   }
 
   /** True once the client has been authenticated, until the connection ends. */
@@ -73,6 +77,7 @@ export class ClientConnection implements Outbox {
   }
 
   receive(frame: Uint8Array): void {
+    this.#rights.checkExpiry();
     if (this.#hasEnded) return;
     try {
       decodeClientFrame(frame, (request) => {
@@ -131,6 +136,7 @@ export class ClientConnection implements Outbox {
   }
 
   #release(): void {
+    this.#rights.close();
     this.#calls.stop();
     this.#views.close();
   }
@@ -152,43 +158,60 @@ export class ClientConnection implements Outbox {
     else if (request.observe != null) views.observe(id, request.observe);
     else if (request.follow != null) views.follow(id, request.follow);
     else if (request.credit != null) views.grant(id, request.credit);
+    else if (request.renew != null) void this.#renew(id, request.renew);
     else if (request.cancel != null) views.cancel(id);
     else throw protocolError('its kind is unknown');
   }
 
   #greet(hello: Hello): void {
-    const { group, maxCommandBytes } = this.#context;
     if (hello.minVersion > PROTOCOL_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
       const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, and this node ${PROTOCOL_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
-    this.#authenticate(hello);
-    this.#isAuthenticated = true;
     this.#state = 'greeting';
-    const cluster = this.#checkCluster(hello);
-    group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).then(
-      () => {
-        if (this.#hasEnded) return;
-        this.#state = 'open';
-        this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes } });
-      },
-      () => this.end(new SmaltiError('OFFLINE', `the node has not applied log index ${hello.seen}`)),
-    );
+    this.#admit(hello).catch((error: unknown) => this.end(callErrorOf(error)));
   }
 
-  #authenticate({ password }: Hello): void {
-    const { access } = this.#context;
-    if (access.keepsOut(this.#port.remoteAddress)) {
-      const text = 'this node runs in protected mode without a password, so it serves only local clients';
-      throw new SmaltiError('DENIED', text);
+  async #admit(hello: Hello): Promise<void> {
+    await this.#rights.authenticate(hello, this.#port.remoteAddress);
+    if (this.#hasEnded) return;
+    this.#isAuthenticated = true;
+    this.#checkCluster(hello);
+    await this.#context.group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).catch(() => {
+      throw new SmaltiError('OFFLINE', `the node has not applied log index ${hello.seen}`);
+    });
+    if (this.#hasEnded) return;
+    this.#state = 'open';
+    this.#welcome();
+  }
+
+  #welcome(): void {
+    const { group, maxCommandBytes } = this.#context;
+    const { cluster } = group.status();
+    const { expiresInMs } = this.#rights;
+    this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes, expiresInMs } });
+  }
+
+  /** A failed renewal leaves the old ticket in force. */
+  async #renew(id: number, ticket: string): Promise<void> {
+    if (this.#isRenewing) {
+      this.fail(id, new SmaltiError('OVERLOADED', 'another ticket is being validated', { retryable: true }));
+      return;
     }
-    if (!access.needsPassword || access.isPassword(Buffer.from(password).toString('latin1'))) return;
-    const why = password === '' ? 'is missing' : 'is wrong';
-    throw new SmaltiError('DENIED', `the password ${why}: pass the option password to connectSmalti`);
+    this.#isRenewing = true;
+    try {
+      await this.#rights.renew(ticket);
+      this.#views.reauthorize();
+      this.#welcome();
+      this.send({ id, answer: {} });
+    } catch (error) {
+      this.fail(id, callErrorOf(error));
+    }
+    this.#isRenewing = false;
   }
 
-  /** Returns the cluster id, if the client expects this cluster and its machine. */
-  #checkCluster(hello: Hello): string {
+  /** Throws unless the client expects this cluster and its machine. */
+  #checkCluster(hello: Hello): void {
     const { service, group } = this.#context;
     const { cluster } = group.status();
     if (cluster === null) throw new SmaltiError('OFFLINE', 'the node belongs to no cluster yet');
@@ -197,13 +220,14 @@ export class ClientConnection implements Outbox {
       throw new SmaltiError('WRONG_CLUSTER', text);
     }
     const { signature } = service.machine;
-    if (hello.machine === signature || (hello.machine === '' && usesKeyspace(service))) return cluster;
+    if (hello.machine === signature || (hello.machine === '' && usesKeyspace(service))) return;
     const text = `the node runs the state machine ${signature}, and the client expects ${hello.machine || 'the keyspace'}: pass the same option machine to both`;
     throw new SmaltiError('VERSION_MISMATCH', text);
   }
 
   #flush(): void {
     const { service, group } = this.#context;
+    this.#rights.checkExpiry();
     this.#isDue = false;
     if (this.#state === 'closed') return;
     this.#calls.pump();

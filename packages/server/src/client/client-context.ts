@@ -2,6 +2,7 @@ import type { OutgoingReply } from '@smalti/client/internal';
 import type { Clock, Random, SmaltiError } from '@smalti/core';
 import type { Access, NodeService, TypedCalls } from '@smalti/node/internal';
 import type { Group } from '@smalti/raft';
+import type { SessionBudget } from './session-budget.ts';
 
 /** The parts of a node that all its client connections share. */
 export interface ClientContext {
@@ -10,7 +11,7 @@ export interface ClientContext {
   /** Sends the lease renewals of all clients. */
   readonly renewals: TypedCalls<unknown, unknown, unknown>;
   readonly access: Access;
-  readonly clock: Pick<Clock, 'now' | 'setTimer'>;
+  readonly clock: Pick<Clock, 'now' | 'wallNow' | 'setTimer'>;
   /** The source of session secrets. */
   readonly random: Pick<Random, 'bytes'>;
   readonly maxCommandBytes: number;
@@ -28,24 +29,4 @@ export interface Outbox {
   wake(): void;
   /** Ends the connection. The client resends its unanswered calls on another one. */
   end(reason: SmaltiError): void;
-}
-
-const SESSION_BURST = 10_000;
-const SESSION_INTERVAL_MS = 10;
-
-/** A token bucket for new client sessions. The session table is bounded, so a flood of them would evict the sessions in use. */
-export class SessionBudget {
-  /** The time at which the bucket is full again. */
-  #fullAt = Number.NEGATIVE_INFINITY;
-
-  /** Takes a token, and returns the milliseconds until it may be used. */
-  take(now: number): number {
-    this.#fullAt = Math.max(this.#fullAt, now) + SESSION_INTERVAL_MS;
-    return Math.max(0, this.#fullAt - now - SESSION_BURST * SESSION_INTERVAL_MS);
-  }
-
-  /** Returns the token of a session that was closed. */
-  refund(): void {
-    this.#fullAt -= SESSION_INTERVAL_MS;
-  }
 }

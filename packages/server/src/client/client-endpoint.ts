@@ -2,11 +2,12 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
-import { type Clock, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import { type Access, gatewayOf, type NodeService, processHeap, TypedCalls } from '@smalti/node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { ClientConnection } from './client-connection.ts';
-import { type ClientContext, SessionBudget } from './client-context.ts';
+import type { ClientContext } from './client-context.ts';
+import { SessionBudget } from './session-budget.ts';
 
 const HELLO_TIMEOUT_MS = 10_000;
 /** An idle client pings every 20 seconds, and a page in a background tab once a minute. */
@@ -16,7 +17,8 @@ const CLOSE_TIMEOUT_MS = 5_000;
 /** The waiting calls and unsent replies of all clients may take this share of the heap limit. */
 const HEAP_SHARE = 1 / 8;
 
-const clock: Pick<Clock, 'now' | 'setTimer'> = {
+const clock: ClientContext['clock'] = {
+  wallNow: () => Date.now(),
   now: () => performance.now(),
   setTimer(delayMs, fire) {
     if (delayMs === 0) {

@@ -21,6 +21,7 @@ import {
   encodeKvResult,
 } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
+import type { ClientRights } from './client-rights.ts';
 
 /** Bounds the work of one part of a large result, whose pages may be nearly empty. */
 const MAX_PAGES_PER_PART = 16;
@@ -28,6 +29,8 @@ const NO_VALUES: KvResult = { kind: 'values', values: [] };
 
 /** A request that lasts until it is cancelled or its connection ends. */
 interface Subscription {
+  /** The queries that a ticket must allow for as long as the subscription lasts. */
+  readonly reads: readonly KvQuery[];
   /** Sends the pending replies. Returns true for a feed that has sent all its changes. */
   poll?(): boolean;
   grant?(credit: number): void;
@@ -68,11 +71,13 @@ export class ClientViews {
   hasMore = false;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
+  readonly #rights: ClientRights;
   readonly #all = new Map<number, Subscription>();
 
-  constructor(context: ClientContext, outbox: Outbox) {
+  constructor(context: ClientContext, outbox: Outbox, rights: ClientRights) {
     this.#context = context;
     this.#outbox = outbox;
+    this.#rights = rights;
   }
 
   /** Answers a query together with its conditions, or with its first pages. */
@@ -84,7 +89,7 @@ export class ClientViews {
       const pages = new Pages(paged ? machine.read(query) : machine.query(query), index);
       const { part, bytes } = pages.next();
       if (!paged) part.more = false;
-      if (part.more) this.#add(id, { pages, close: pages.close });
+      if (part.more) this.#add(id, { reads: [query], pages, close: pages.close });
       else pages.close();
       if (conditions && part.results.length === 0) part.results.push(kvResults.encode(NO_VALUES));
       this.#outbox.send({ id, answer: { ...part, term, conditions: taken } }, bytes);
@@ -104,7 +109,8 @@ export class ClientViews {
   holds(id: number, bytes: Uint8Array): void {
     this.#guard(id, () => {
       const machine = this.#machine;
-      const verdicts = Uint8Array.from(decodeConditions(bytes), (each) => Number(machine.holds(each)));
+      const { conditions } = this.#rights.authorized('queries', decodeConditions(bytes));
+      const verdicts = Uint8Array.from(conditions, (each) => Number(machine.holds(each)));
       this.#outbox.send({ id, answer: { results: [verdicts], index: this.#applied() } }, verdicts.length);
     });
   }
@@ -112,7 +118,7 @@ export class ClientViews {
   reach(id: number, index: number): void {
     this.#guard(id, () => {
       const cancelled = new AbortController();
-      this.#add(id, { close: () => cancelled.abort() });
+      this.#add(id, { reads: [], close: () => cancelled.abort() });
       // The wait fails only if it is cancelled, or if the group ends, which ends the connection.
       this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
         () => this.#outbox.send({ id, answer: { index } }),
@@ -134,6 +140,7 @@ export class ClientViews {
       };
       const unfollows = keys.map((key) => machine.systemChanges.follow(key, wake));
       this.#add(id, {
+        reads: [query],
         poll: () => {
           if (!isDue || this.#outbox.isCongested) return false;
           isDue = false;
@@ -172,6 +179,11 @@ export class ClientViews {
       });
     }
     return caughtUp;
+  }
+
+  /** Ends the subscriptions that a renewed ticket does not allow. */
+  reauthorize(): void {
+    for (const [id, subscription] of this.#all) this.#guard(id, () => this.#authorize(subscription));
   }
 
   close(): void {
@@ -239,6 +251,7 @@ export class ClientViews {
       return false;
     };
     return {
+      reads: [{ op: 'exists', keys: [subject.key] }, subject.content],
       poll,
       grant(more) {
         credit += more;
@@ -254,7 +267,12 @@ export class ClientViews {
     this.cancel(id);
     this.#all.set(id, subscription);
     if (this.#all.size > MAX_SUBSCRIPTIONS) throw tooManySubscriptions();
+    this.#authorize(subscription);
     this.#outbox.wake();
+  }
+
+  #authorize({ reads }: Subscription): void {
+    for (const query of reads) this.#rights.authorized('queries', query);
   }
 
   /** Runs a step of a request. If it throws, only that request fails, unless the group has ended. */

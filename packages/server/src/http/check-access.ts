@@ -1,17 +1,20 @@
-import type { Access } from '@smalti/node/internal';
-import type { MiddlewareHandler } from 'hono';
+import type { SmaltiError } from '@smalti/core';
+import { type Access, Ticket } from '@smalti/node/internal';
+import type { Context, MiddlewareHandler } from 'hono';
 import { isToken } from './admin-token.ts';
 import { HttpError } from './http-error.ts';
+import { KEY_PATH, keyOf } from './kv-routes.ts';
 import type { HttpEnv } from './raw-path.ts';
 
 /** The health checks of orchestrators and load balancers need no password, and expose no data. */
 const HEALTH: ReadonlySet<string> = new Set(['/healthz', '/readyz']);
 /** The only user is `default`. Some clients send an empty name. */
 const USERS: ReadonlySet<string> = new Set(['default', '']);
+const BEARER = /^Bearer /i;
 
 /**
  * Authenticates every request except health checks. The admin token is accepted as a password, because its holder can read all
- * data through a backup anyway.
+ * data through a backup anyway. A ticket is accepted only for the keys that it grants.
  */
 export function checkAccess(access: Access, adminToken: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -23,8 +26,19 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
     const given = passwordIn(authorization);
     if (given !== null && (access.isPassword(given) || isToken(given, adminToken))) return await next();
     if (!access.needsPassword) throw keptOut();
+    let why = given === null ? 'is missing' : 'is wrong';
+    if (given !== null && access.tickets !== null && BEARER.test(authorization)) {
+      const ticket = await Ticket.validate(access.tickets, given, Date.now()).catch(
+        (error: SmaltiError) => error,
+      );
+      if (ticket instanceof Ticket) {
+        authorize(context, ticket);
+        return await next();
+      }
+      if (ticket.code !== 'DENIED') throw ticket;
+      why += `, or ${ticket.message.replace(/:.*/s, '')}`;
+    }
     context.header('www-authenticate', challengeTo(authorization));
-    const why = given === null ? 'is missing' : 'is wrong';
     throw new HttpError(
       401,
       'UNAUTHORIZED',
@@ -35,12 +49,23 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
   };
 }
 
+/** @throws SmaltiError `DENIED` unless the request is for one key, on which the ticket grants its method. */
+function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
+  const { method, path } = context.req;
+  // With the id of another client's session, the holder could read that client's replies.
+  if (!path.startsWith(KEY_PATH) || context.req.header('smalti-session') !== undefined) {
+    const text = `a ticket allows only requests for ${KEY_PATH}{key} without a client session: send a password instead`;
+    throw new HttpError(403, 'DENIED', text, 'not-applied');
+  }
+  ticket.require(method === 'GET' || method === 'HEAD' ? 'read' : 'write', keyOf(context));
+}
+
 /**
  * Returns a single challenge, because Chromium shows no password prompt for a header with two. After a wrong bearer token the
  * dashboard shows its own error, so the browser must not prompt.
  */
 function challengeTo(authorization: string): string {
-  return /^Bearer /i.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';
+  return BEARER.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';
 }
 
 /** Returns the password of a `Bearer` or `Basic` authorization header, as a latin1 string. */

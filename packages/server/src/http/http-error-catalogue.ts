@@ -42,7 +42,7 @@ export const HTTP_ERROR_CATALOGUE: Readonly<Record<HttpErrorCode, HttpErrorWords
     advice: 'Retry, or try another node.',
   },
   UNAUTHORIZED: {
-    meaning: 'The password or admin token is missing or wrong.',
+    meaning: 'The password, ticket or admin token is missing or wrong.',
     advice:
       'Send it as `authorization: Bearer …`. The `smalti` command takes `--password-file` and `--token-file`.',
   },

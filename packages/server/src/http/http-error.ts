@@ -56,6 +56,7 @@ const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['COMMAND_TOO_LARGE', 413],
   ['BAD_OPTION', 400],
   ['ENCODING', 400],
+  ['DENIED', 403],
   ['SESSION_UNKNOWN', 404],
   ['OUT_OF_ORDER', 409],
   ['REPLY_GONE', 410],

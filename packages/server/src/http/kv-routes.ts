@@ -13,7 +13,7 @@ import { decodeKey, type HttpEnv, rawPath } from './raw-path.ts';
 import { readBody } from './read-body.ts';
 import { wholeNumber } from './whole-number.ts';
 
-const PREFIX = '/kv/';
+export const KEY_PATH = '/kv/';
 /** A longer value is sent in pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
 const MAX_AGE_MS = 86_400_000;
@@ -22,12 +22,12 @@ const MAX_AGE_MS = 86_400_000;
 export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
 
-  app.use(`${PREFIX}*`, (context, next) => {
+  app.use(`${KEY_PATH}*`, (context, next) => {
     // The pattern also matches the path without its trailing slash.
-    return context.req.path.startsWith(PREFIX) ? next() : Promise.reject(noSuchPath());
+    return context.req.path.startsWith(KEY_PATH) ? next() : Promise.reject(noSuchPath());
   });
 
-  app.get(`${PREFIX}*`, async (context) => {
+  app.get(`${KEY_PATH}*`, async (context) => {
     const key = keyOf(context);
     const { signal } = context.req.raw;
     const consistency = consistencyOf(context);
@@ -49,7 +49,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     return context.body(Buffer.from(result.value, 'latin1'));
   });
 
-  app.put(`${PREFIX}*`, async (context) => {
+  app.put(`${KEY_PATH}*`, async (context) => {
     const key = keyOf(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
     // RFC 9110, section 14.5: otherwise a part would replace the whole value.
@@ -63,14 +63,14 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
     return context.body(null, 204);
   });
 
-  app.delete(`${PREFIX}*`, async (context) => {
+  app.delete(`${KEY_PATH}*`, async (context) => {
     const key = keyOf(context);
     const result = await write(context, service, key, { op: 'del', keys: [key] });
     if (result.kind === 'integer' && result.value === 0) throw notFound();
     return context.body(null, 204);
   });
 
-  app.all(`${PREFIX}*`, (context) => {
+  app.all(`${KEY_PATH}*`, (context) => {
     context.header('allow', 'GET, HEAD, PUT, DELETE');
     throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a key supports GET, PUT and DELETE');
   });
@@ -147,8 +147,8 @@ function mark(context: Context<HttpEnv>, at: Cursor): void {
   context.header('smalti-term', String(at.term));
 }
 
-function keyOf(context: Context<HttpEnv>): string {
-  return decodeKey(context.req.path.slice(PREFIX.length));
+export function keyOf(context: Context<HttpEnv>): string {
+  return decodeKey(context.req.path.slice(KEY_PATH.length));
 }
 
 /**

@@ -1430,6 +1430,9 @@ export namespace smalti {
                 /** MemberRequest checkReserve. */
                 checkReserve: boolean;
 
+                /** MemberRequest ticket. */
+                ticket: string;
+
                 /**
                  * Creates a new MemberRequest instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1494,6 +1497,9 @@ export namespace smalti {
 
                     /** MemberRequest checkReserve */
                     checkReserve?: (boolean|null);
+
+                    /** MemberRequest ticket */
+                    ticket?: (string|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

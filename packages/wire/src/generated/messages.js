@@ -2065,6 +2065,7 @@ export const smalti = $root.smalti = (() => {
                 MemberRequest.prototype.remove = false;
                 MemberRequest.prototype.targetVoters = 0;
                 MemberRequest.prototype.checkReserve = false;
+                MemberRequest.prototype.ticket = "";
 
                 MemberRequest.create = function(properties) {
                     return new MemberRequest(properties);
@@ -2100,6 +2101,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(80).uint32(message.targetVoters);
                     if (message.checkReserve != null && $Object.hasOwnProperty.call(message, "checkReserve") && message.checkReserve !== false)
                         writer.uint32(88).bool(message.checkReserve);
+                    if (message.ticket != null && $Object.hasOwnProperty.call(message, "ticket") && message.ticket !== "")
+                        writer.uint32(98).string(message.ticket);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -2229,6 +2232,15 @@ export const smalti = $root.smalti = (() => {
                                     message.checkReserve = value;
                                 else
                                     delete message.checkReserve;
+                                continue;
+                            }
+                        case 12: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.ticket = value;
+                                else
+                                    delete message.ticket;
                                 continue;
                             }
                         }

@@ -235,6 +235,7 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         remove: raw.remove || undefined,
         targetVoters: raw.targetVoters || undefined,
         checkReserve: raw.checkReserve || undefined,
+        ticket: raw.ticket || undefined,
       };
     }
     case 'memberReply': {
@@ -561,6 +562,8 @@ export interface MemberRequest {
   readonly targetVoters?: number | undefined;
   /** Since version 3: the sender, a learner, asks whether it could replace a voter now. Nothing is changed. */
   readonly checkReserve?: boolean | undefined;
+  /** The sender's ticket, for a leader that requires one of a node that asks to be added. */
+  readonly ticket?: string | undefined;
 }
 
 export interface MemberChange {

@@ -34,6 +34,7 @@ export function clientOn(member: BenchMember): RemoteBackend {
     random,
     clock: {
       now: clock.now,
+      wallNow: clock.wallNow,
       setTimer(delayMs, fire) {
         if (delayMs > 0) return clock.setTimer(delayMs, fire);
         // A test that awaits a call does not run the simulation's timers.

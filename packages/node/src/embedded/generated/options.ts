@@ -36,6 +36,10 @@ export interface MemberOptions extends ServerOptions {
   readonly group?: string;
   /** One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes). Default: normal. */
   readonly preference?: Preference;
+  /** Add a process to the group only if its ticket grants join on its id. The leader checks this, so set it on all nodes. */
+  readonly requireJoinTicket?: boolean;
+  /** The ticket with which this node asks to join a group that requires one. A member does not need it again. */
+  readonly joinTicket?: string | undefined;
   /** Refuse writes that need memory once this process uses this many bytes. Default: derived from the heap and the container, which also cap it. */
   readonly maxMemoryBytes?: number;
   /** The heartbeat interval and the election timeouts. */
@@ -46,7 +50,7 @@ export interface MemberOptions extends ServerOptions {
   readonly checkpoints?: Section<'checkpoints'>;
   /** A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`. Default: the built-in keyspace. */
   readonly machine?: MachineFactory;
-  /** Replaces the stores or the transport, and adds sync strategies or discovery. */
+  /** Replaces the stores or the transport, and adds sync strategies, discovery or a ticket validator. */
   readonly plugins?: Plugins;
   /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;
@@ -72,6 +76,12 @@ export interface ServerOptions {
   readonly protectedMode?: boolean;
   /** Let pages from these origins use connectSmalti, such as https://app.example.com. Separate several with commas. */
   readonly allowedOrigins?: string | readonly string[];
+  /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. Several are all accepted. */
+  readonly ticketKey?: string | readonly string[] | undefined;
+  /** A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes. */
+  readonly ticketKeyFile?: string;
+  /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
+  readonly ticketAudience?: string;
   /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused. */
   readonly adminToken?: string | undefined;
   /** Enables TLS on all ports, including the one for peers. */

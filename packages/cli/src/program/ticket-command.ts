@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import {
+  checked,
+  checkGrants,
+  checks,
+  DEFAULT_TICKET_TTL_MS,
+  decodeText,
+  type Flags,
+  GRANTS,
+  SETTINGS,
+  signingKeyIn,
+  signTicket,
+  take,
+  ticketTtl,
+  UsageError,
+} from '@smalti/node/internal';
+import type { Command } from 'commander';
+
+const KEY_VARIABLE = SETTINGS.ticketKey.variable;
+
+/** Adds `smalti ticket`, which needs no node. */
+export function addTicketCommand(program: Command, run: (flags: Flags) => Promise<void>): void {
+  const command = program
+    .command('ticket')
+    .description(
+      'Print a ticket: a credential that expires, and allows only what it grants. A name may end with *, and a grant may be repeated.',
+    )
+    .option(
+      '--ticket-key-file <file>',
+      `file with a secret of the nodes, or a private key in PEM or JWK format (default: ${KEY_VARIABLE})`,
+    )
+    .option('--subject <name>', 'the holder of the ticket, such as a user id')
+    .option('--ttl <ms>', 'how long the ticket is valid, such as 1h or 30d (default: 15m)')
+    .option('--ticket-audience <name>', 'the audience, if the nodes have one');
+  const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
+  for (const [name, { kind, help }] of Object.entries(GRANTS)) {
+    if (kind === 'switch') command.option(`--${name}`, `may ${help}`);
+    else command.option(`--${name} <name>`, `may ${help}`, collect);
+  }
+  command.action(run);
+}
+
+/** Returns the ticket that the flags describe. @throws UsageError. */
+export function ticketOf(flags: Flags): Promise<string> {
+  const given = Object.entries(flags).filter(([name]) => Object.hasOwn(GRANTS, name));
+  if (flags.subject === undefined)
+    throw new UsageError('--subject', undefined, 'is missing: name the holder, as in --subject ada');
+  if (given.length === 0)
+    throw new UsageError('the ticket', undefined, 'grants nothing: add a grant, such as --read prices');
+  const claims = {
+    subject: checked('--subject', flags.subject, checks.text),
+    grants: checked('the grants', Object.fromEntries(given), (value) => checkGrants(value, 'refuse')),
+    expiresAt: Date.now() + take(flags, 'ttl', ticketTtl, DEFAULT_TICKET_TTL_MS),
+  };
+  const audience = take<string | undefined>(flags, 'ticket-audience', checks.text, undefined);
+  return signTicket(keyOf(take(flags, 'ticket-key-file', checks.path, null)), claims, audience);
+}
+
+function keyOf(file: string | null): ReturnType<typeof signingKeyIn> {
+  if (file !== null) return checked('--ticket-key-file', file, () => signingKeyIn(textOf(file)));
+  const text = process.env[KEY_VARIABLE];
+  if (text) return checked(KEY_VARIABLE, undefined, () => signingKeyIn(text));
+  throw new UsageError('--ticket-key-file', undefined, `is missing: give the file, or set ${KEY_VARIABLE}`);
+}
+
+function textOf(file: string): string {
+  try {
+    return decodeText(readFileSync(file));
+  } catch (error) {
+    throw new RangeError(`cannot be read (${(error as NodeJS.ErrnoException).code})`);
+  }
+}

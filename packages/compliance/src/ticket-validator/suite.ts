@@ -1,0 +1,119 @@
+import { checkDescriptor, SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
+import { check, same } from '../suite/expect.ts';
+import type { SuiteCase } from '../suite/suite-case.ts';
+
+/** A ticket validator, and the issuer of its tickets. */
+export interface TicketValidatorHarness {
+  readonly validator: TicketValidator;
+  /** Returns a ticket with these claims, which the validator trusts. The expiry is a whole second. */
+  issue(claims: TicketClaims): Promise<string>;
+  /** Returns a well-formed ticket with these claims, from an issuer that the validator does not trust. */
+  forge(claims: TicketClaims): Promise<string>;
+  dispose?(): Promise<void>;
+}
+
+const HOUR_MS = 3_600_000;
+const MALFORMED = [
+  '',
+  ' ',
+  '.',
+  '..',
+  'a.b.c',
+  '{}',
+  'null',
+  '__proto__',
+  '\0',
+  'ü\ud800',
+  'A'.repeat(8_192),
+];
+
+function claimsOf(subject: string, now: number): TicketClaims {
+  const grants = { read: ['prices', `${subject}:*`], write: ['grüße'], queries: true };
+  return { subject, expiresAt: Math.floor(now / 1_000) * 1_000 + HOUR_MS, grants };
+}
+
+async function accepts(validator: TicketValidator, ticket: string, now: number, wanted: TicketClaims) {
+  const { subject, expiresAt, grants } = await validator.validate(ticket, now);
+  same([subject, expiresAt], [wanted.subject, wanted.expiresAt], 'the subject and the expiry');
+  same(Object.entries(grants).sort(), Object.entries(wanted.grants).sort(), 'the grants');
+}
+
+async function denies(validator: TicketValidator, ticket: string, now: number, what: string): Promise<void> {
+  const [result] = await Promise.allSettled([validator.validate(ticket, now)]);
+  const error: unknown = result.status === 'rejected' ? result.reason : 'claims';
+  const isDenied = error instanceof SmaltiError && error.code === 'DENIED';
+  check(isDenied, `${what} should reject with DENIED, but the outcome was ${String(error)}`);
+  check(ticket.length < 16 || !String(error).includes(ticket), `the error for ${what} contains the ticket`);
+}
+
+type Run = (harness: TicketValidatorHarness, now: number) => Promise<void>;
+
+const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
+  [
+    'descriptor',
+    'declares the ticket-validator contract',
+    async ({ validator }) => checkDescriptor(validator.descriptor, 'ticket-validator'),
+  ],
+  [
+    'returns-claims',
+    'returns the claims of each ticket, also to repeated and overlapping calls',
+    async (harness, now) => {
+      const validations = ['ada', 'bob'].map(async (subject) => {
+        const claims = claimsOf(subject, now);
+        const ticket = await harness.issue(claims);
+        await Promise.all([1, 2].map(() => accepts(harness.validator, ticket, now, claims)));
+      });
+      await Promise.all(validations);
+    },
+  ],
+  [
+    'expires',
+    'denies a ticket from its expiry on, by the time that it is given',
+    async (harness, now) => {
+      const claims = claimsOf('ada', now);
+      const ticket = await harness.issue(claims);
+      await accepts(harness.validator, ticket, claims.expiresAt - 1, claims);
+      await denies(harness.validator, ticket, claims.expiresAt, 'an expired ticket');
+    },
+  ],
+  [
+    'denies-forgery',
+    'denies a ticket from another issuer',
+    async (harness, now) =>
+      denies(harness.validator, await harness.forge(claimsOf('ada', now)), now, 'a forged ticket'),
+  ],
+  [
+    'denies-changes',
+    'denies a ticket that was changed or truncated',
+    async (harness, now) => {
+      const ticket = await harness.issue(claimsOf('ada', now));
+      // The last characters of base64 can hold padding, which decoders ignore.
+      for (let at = 0; at < ticket.length - 3; at += Math.ceil(ticket.length / 64)) {
+        const changed = ticket.slice(0, at) + (ticket[at] === '0' ? '1' : '0') + ticket.slice(at + 1);
+        await denies(harness.validator, changed, now, `a ticket with another character at ${at}`);
+        await denies(harness.validator, ticket.slice(0, at), now, `a ticket truncated to ${at} characters`);
+      }
+    },
+  ],
+  [
+    'denies-malformed',
+    'denies a string that is not a ticket',
+    async ({ validator }, now) => {
+      for (const text of MALFORMED) await denies(validator, text, now, JSON.stringify(text.slice(0, 20)));
+    },
+  ],
+];
+
+/** Returns the ticket validator suite. Each case creates its own harness. */
+export function ticketValidatorSuite(create: () => Promise<TicketValidatorHarness>): readonly SuiteCase[] {
+  return CASES.map(([id, title, run]) => ({
+    id: `ticket-validator/${id}`,
+    title,
+    requires: [],
+    missing: [],
+    run: async () => {
+      const harness = await create();
+      await run(harness, Date.now()).finally(() => harness.dispose?.());
+    },
+  }));
+}

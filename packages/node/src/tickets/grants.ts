@@ -1,0 +1,65 @@
+import type { TicketGrants } from '@smalti/core';
+
+/** Every grant is one row. The validation of tickets and the flags of `smalti ticket` are derived from the rows. */
+export const GRANTS = {
+  read: { kind: 'patterns', help: 'read and watch these collections' },
+  write: { kind: 'patterns', help: 'read and change these collections' },
+  lock: { kind: 'patterns', help: 'use these locks and elections' },
+  put: { kind: 'patterns', help: 'add jobs to these queues' },
+  work: { kind: 'patterns', help: 'take and finish the jobs of these queues' },
+  join: { kind: 'patterns', help: 'join the group under these node ids' },
+  queries: { kind: 'switch', help: 'send queries to a custom machine' },
+  commands: { kind: 'switch', help: 'send commands to a custom machine' },
+  all: { kind: 'switch', help: 'make any call, including scripts and operations that name no key' },
+} as const satisfies Record<keyof TicketGrants, { kind: 'patterns' | 'switch'; help: string }>;
+
+/** The grants that list patterns. */
+export type PatternGrant = {
+  [Name in keyof typeof GRANTS]: (typeof GRANTS)[Name]['kind'] extends 'patterns' ? Name : never;
+}[keyof typeof GRANTS];
+
+/**
+ * Validates the grants of a ticket.
+ *
+ * @param unknown a node ignores grants that it does not know, because a newer release may have issued them.
+ * @throws RangeError with the rule.
+ */
+export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): TicketGrants {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new RangeError("must be an object, such as { read: ['prices'] }");
+  for (const [name, given] of Object.entries(value)) {
+    if (!Object.hasOwn(GRANTS, name)) {
+      if (unknown === 'ignore') continue;
+      throw new RangeError(`must be among ${Object.keys(GRANTS).join(', ')}, but include ${name}`);
+    }
+    if (given === undefined) continue;
+    if (GRANTS[name as keyof TicketGrants].kind === 'switch') {
+      if (typeof given !== 'boolean') throw new RangeError(`must have true or false as ${name}`);
+    } else if (!Array.isArray(given) || !given.every(isPattern)) {
+      throw new RangeError(`must have a list of names as ${name}, with * only at the end of a name`);
+    }
+  }
+  return value;
+}
+
+function isPattern(pattern: unknown): boolean {
+  return typeof pattern === 'string' && !pattern.slice(0, -1).includes('*');
+}
+
+/** Matches names in their stored form, which is UTF-8 with one character for each byte. */
+export class Patterns {
+  readonly #names = new Set<string>();
+  readonly #prefixes: string[] = [];
+
+  constructor(patterns: readonly string[]) {
+    for (const pattern of patterns) {
+      const stored = Buffer.from(pattern).toString('latin1');
+      if (stored.endsWith('*')) this.#prefixes.push(stored.slice(0, -1));
+      else this.#names.add(stored);
+    }
+  }
+
+  match(name: string): boolean {
+    return this.#names.has(name) || this.#prefixes.some((prefix) => name.startsWith(prefix));
+  }
+}

@@ -1,0 +1,107 @@
+import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
+import { type KvCommand, type KvQuery, type Right, touchesOf } from '@smalti/keyspace';
+import { checkGrants, type PatternGrant, Patterns } from './grants.ts';
+
+/** A ticket fits in a client's hello, and in the headers of an HTTP request. */
+export const MAX_TICKET_LENGTH = 8_192;
+
+/** The grants that include each right. A right without a row is denied. */
+const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[] } = {
+  read: ['read', 'write'],
+  write: ['write'],
+  lock: ['lock'],
+  put: ['put'],
+  work: ['work'],
+  inspect: ['put', 'work'],
+  join: ['join'],
+};
+/** The grants whose holder sends commands. */
+const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work'];
+
+/** A validated ticket. Every entry point that accepts tickets authorizes its calls here. */
+export class Ticket {
+  /** Identifies the holder by issuer and subject. */
+  readonly principal: string;
+  /** The wall-clock time from which the ticket is invalid. */
+  readonly expiresAt: number;
+  /** False if the ticket allows no command. Its holder then gets no client session, and adds nothing to the log. */
+  readonly mayWrite: boolean;
+  readonly #grants: TicketClaims['grants'];
+  readonly #patterns = new Map<string, Patterns>();
+
+  /** @throws RangeError if the grants are invalid. */
+  constructor({ issuer = '', subject, expiresAt, grants }: TicketClaims) {
+    this.principal = JSON.stringify([issuer, subject]);
+    this.expiresAt = expiresAt;
+    this.#grants = checkGrants(grants, 'ignore');
+    this.mayWrite =
+      grants.all === true || grants.commands === true || WRITING.some((name) => grants[name]?.length);
+  }
+
+  /**
+   * Validates the text of a ticket, and checks the validator's result.
+   *
+   * @param validator is null on a node that accepts no tickets.
+   * @throws SmaltiError `DENIED`, or `OFFLINE` if the validator has failed.
+   */
+  static async validate(validator: TicketValidator | null, text: string, now: number): Promise<Ticket> {
+    if (validator === null) throw denied('this node accepts no tickets: start it with --ticket-key-file');
+    if (text.length > MAX_TICKET_LENGTH)
+      throw denied(`the ticket has ${text.length} characters, and the limit is ${MAX_TICKET_LENGTH}`);
+    let claims: TicketClaims;
+    try {
+      claims = await validator.validate(text, now);
+    } catch (cause) {
+      if (cause instanceof SmaltiError && cause.code === 'DENIED') throw cause;
+      // The cause may name internal hosts, so the holder does not receive its message.
+      throw new SmaltiError('OFFLINE', 'the ticket validator failed: see the log of the node', { cause });
+    }
+    if (typeof claims?.subject !== 'string' || claims.subject === '')
+      throw denied('the ticket has no subject');
+    if (!Number.isFinite(claims.expiresAt)) throw denied('the ticket has no expiry');
+    if (claims.expiresAt <= now) throw ticketExpired();
+    try {
+      return new Ticket(claims);
+    } catch (error) {
+      throw denied(`the grants of the ticket ${(error as Error).message}`);
+    }
+  }
+
+  /** Checks every name that a command or query of the keyspace uses. @throws SmaltiError `DENIED` */
+  authorize(operation: KvCommand | KvQuery): void {
+    if (this.#grants.all === true) return;
+    const touches = touchesOf(operation);
+    if (touches === 'all')
+      throw denied(`the ticket does not allow this ${operation.op}, which is not limited to named keys`);
+    for (const [right, name] of touches) this.require(right, name);
+  }
+
+  /** Checks a call to a custom machine. @throws SmaltiError `DENIED` */
+  authorizeCustom(kind: 'commands' | 'queries'): void {
+    if (this.#grants.all !== true && this.#grants[kind] !== true)
+      throw denied(`the ticket does not grant ${kind}`);
+  }
+
+  /** Checks one right on a name in its stored form. @throws SmaltiError `DENIED` */
+  require(right: Right | 'join', name: string): void {
+    if ((this.#grants.all === true && right !== 'join') || this.#patternsOf(right).match(name)) return;
+    const shown = JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString());
+    throw denied(`the ticket does not grant ${GRANTED_BY[right]?.join(' or ') ?? right} on ${shown}`);
+  }
+
+  #patternsOf(right: Right | 'join'): Patterns {
+    const patterns =
+      this.#patterns.get(right) ??
+      new Patterns((GRANTED_BY[right] ?? []).flatMap((grant) => this.#grants[grant] ?? []));
+    this.#patterns.set(right, patterns);
+    return patterns;
+  }
+}
+
+export function denied(message: string): SmaltiError {
+  return new SmaltiError('DENIED', message, { outcome: 'not-applied' });
+}
+
+export function ticketExpired(): SmaltiError {
+  return denied('the ticket has expired: get a new one');
+}

@@ -1,0 +1,96 @@
+import type { Hello } from '@smalti/client/internal';
+import { SmaltiError, type Timer } from '@smalti/core';
+import type { KvCommand, KvQuery } from '@smalti/keyspace';
+import { Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
+import type { ClientContext, Outbox } from './client-context.ts';
+
+/** The expiry is checked at least this often, because the wall clock can jump while a timer runs. */
+const MAX_EXPIRY_CHECK_MS = 60_000;
+
+/** Authenticates one connection, authorizes its calls, and ends it when its ticket expires. */
+export class ClientRights {
+  readonly #context: ClientContext;
+  readonly #outbox: Outbox;
+  /** Null for a client that may do anything. */
+  #ticket: Ticket | null = null;
+  #expiry: Timer | null = null;
+  #isClosed = false;
+
+  constructor(context: ClientContext, outbox: Outbox) {
+    this.#context = context;
+    this.#outbox = outbox;
+  }
+
+  /** Identifies the holder of the ticket; empty without one. */
+  get principal(): string {
+    return this.#ticket?.principal ?? '';
+  }
+
+  get mayWrite(): boolean {
+    return this.#ticket?.mayWrite ?? true;
+  }
+
+  /** The time until the ticket expires; 0 without one. */
+  get expiresInMs(): number {
+    return this.#ticket === null ? 0 : this.#ticket.expiresAt - this.#context.clock.wallNow();
+  }
+
+  /** @throws SmaltiError `DENIED`, or `OFFLINE` if the validator has failed. */
+  async authenticate({ password, ticket }: Hello, remoteAddress: string | undefined): Promise<void> {
+    const { access } = this.#context;
+    if (ticket !== '') return this.#use(await this.#validate(ticket));
+    if (access.keepsOut(remoteAddress)) {
+      const text = 'this node runs in protected mode without a password, so it serves only local clients';
+      throw new SmaltiError('DENIED', text);
+    }
+    if (!access.needsPassword || access.isPassword(Buffer.from(password).toString('latin1'))) return;
+    const why = password === '' ? 'is missing' : 'is wrong';
+    const options = access.tickets === null ? 'password' : 'password or ticket';
+    throw new SmaltiError('DENIED', `the password ${why}: pass the option ${options} to connectSmalti`);
+  }
+
+  /** Replaces the ticket. The session depends on the principal, so that must not change. @throws SmaltiError like {@link authenticate}. */
+  async renew(text: string): Promise<void> {
+    if (this.#ticket === null) throw new SmaltiError('DENIED', 'this client did not connect with a ticket');
+    const ticket = await this.#validate(text);
+    if (ticket.principal !== this.principal)
+      throw new SmaltiError('DENIED', 'the new ticket has another subject or issuer: connect again with it');
+    this.#use(ticket);
+  }
+
+  /** Checks a decoded command or query, and returns it. @throws SmaltiError `DENIED` */
+  authorized<Call>(kind: 'commands' | 'queries', call: Call): Call {
+    if (this.#ticket === null) return call;
+    if (usesKeyspace(this.#context.service)) this.#ticket.authorize(call as KvCommand | KvQuery);
+    else this.#ticket.authorizeCustom(kind);
+    return call;
+  }
+
+  /** Ends the connection if its ticket has expired. Timers can be late, so this precedes each frame in either direction. */
+  checkExpiry(): void {
+    if (this.#ticket !== null && !this.#isClosed && this.expiresInMs <= 0) this.#outbox.end(ticketExpired());
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#expiry?.cancel();
+  }
+
+  #validate(text: string): Promise<Ticket> {
+    const { access, clock } = this.#context;
+    return Ticket.validate(access.tickets, text, clock.wallNow());
+  }
+
+  #use(ticket: Ticket): void {
+    this.#ticket = ticket;
+    this.#watchExpiry();
+  }
+
+  #watchExpiry(): void {
+    this.#expiry?.cancel();
+    this.checkExpiry();
+    if (this.#isClosed) return;
+    const delayMs = Math.min(Math.max(1, this.expiresInMs), MAX_EXPIRY_CHECK_MS);
+    this.#expiry = this.#context.clock.setTimer(delayMs, () => this.#watchExpiry());
+  }
+}
