@@ -8,6 +8,7 @@ import {
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
+import { cacheSize } from '../scripts/cache.ts';
 import { MISPLACED, type ScriptEffects, type ScriptRequest } from '../scripts/operations.ts';
 import type { ScriptTarget } from '../scripts/script-run.ts';
 import { extendLeases } from '../system/leases.ts';
@@ -99,6 +100,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** The bytes that commands have drawn from their allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
     return spentBytes(this.#database);
+  }
+
+  /** The number of cached scripts, and the bytes that they count for. */
+  get scriptCache(): { readonly count: number; readonly bytes: number } {
+    return cacheSize(this.#database);
   }
 
   /** The number of keys that have an expiry. */

@@ -68,6 +68,13 @@ export function cacheScript(
   return fits;
 }
 
+/** Returns the number of scripts, and the bytes that they count for. */
+export function cacheSize({ system }: Database): { readonly count: number; readonly bytes: number } {
+  const cache = contentAt(system, CACHE_KEY, 'hash');
+  if (cache === null) return { count: 0, bytes: 0 };
+  return { count: cache.size - cache.rank(SOURCE), bytes: bytesIn(cache) };
+}
+
 /** Removes all scripts. */
 export function flushScripts({ system }: Database): void {
   system.remove(CACHE_KEY);
@@ -82,6 +89,6 @@ function remove(cache: Draft, sha: string): void {
   cache.set(BYTES_FIELD, String(bytesIn(cache) - scriptBytes(text.slice(PINNED.length))));
 }
 
-function bytesIn(cache: Draft): number {
+function bytesIn(cache: Pick<Draft, 'get'>): number {
   return Number(textOf(cache.get(BYTES_FIELD) ?? ''));
 }

@@ -1,9 +1,12 @@
+import type { Socket } from 'node:net';
 import type { KvCommand } from '@smalti/keyspace';
 import type { Access, Gateway, KvHandle, KvService } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import { CommandRun } from './command-run.ts';
+import type { CommandStats } from './command-stats.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { Protocol } from './reply.ts';
+import type { SlowLog } from './slow-log.ts';
 import type { Answered } from './steps.ts';
 import { Transaction } from './transaction.ts';
 import { WeakReads } from './weak-reads.ts';
@@ -15,6 +18,16 @@ export class ConnectionState {
   readonly id: number;
   /** The address of the client. */
   readonly client: string;
+  /** The client's address and port. */
+  readonly address: string;
+  readonly link: ClientLink;
+  /** The times at which the client connected and sent its last request, on the monotonic clock. */
+  readonly connectedAt = performance.now();
+  activeAt = this.connectedAt;
+  lastCommand = 'NULL';
+  /** The values from `CLIENT SETINFO`, or empty. */
+  libraryName = '';
+  libraryVersion = '';
   readonly service: KvService;
   readonly server: ServerFacts;
   protocol: Protocol = 2;
@@ -34,9 +47,17 @@ export class ConnectionState {
   #retained = false;
   #ended = false;
 
-  constructor(id: number, client: string, service: KvService, server: ServerFacts) {
+  constructor(
+    id: number,
+    socket: Pick<Socket, 'remoteAddress' | 'remotePort'>,
+    link: ClientLink,
+    service: KvService,
+    server: ServerFacts,
+  ) {
     this.id = id;
-    this.client = client;
+    this.client = socket.remoteAddress ?? '';
+    this.address = joinAddress(this.client, socket.remotePort);
+    this.link = link;
     this.service = service;
     this.server = server;
     this.authenticated = !server.access.needsPassword;
@@ -79,6 +100,7 @@ export class ConnectionState {
   /** Restores the state of a new connection. */
   reset(): void {
     this.endTransaction();
+    this.server.monitors.delete(this);
     this.protocol = 2;
     this.db = 0;
     this.name = '';
@@ -98,6 +120,7 @@ export class ConnectionState {
   /** Cleans up after the connection has closed. Commands in flight continue. */
   end(): void {
     this.#ended = true;
+    this.server.monitors.delete(this);
     this.transaction.release();
     if (this.#retained) return;
     // A failure to close does not matter once the group is gone.
@@ -106,15 +129,57 @@ export class ConnectionState {
   }
 }
 
+/** Returns `host:port`, with an IPv6 address in brackets. An IPv4 client of a dual-stack port gets its IPv4 address. */
+export function joinAddress(given = '', port = 0): string {
+  const host = given.replace(/^::ffff:(?=\d+\.)/, '');
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+}
+
+/** The part of a connection that commands can inspect and control, including those of other clients. */
+export interface ClientLink {
+  /** The address and port that the client has connected to. */
+  readonly localAddress: string;
+  /** True while the client waits in a blocking command. */
+  readonly blocked: boolean;
+  /** The bytes of unparsed requests, of data that waits in the socket, and of all memory held. */
+  readonly inputBytes: number;
+  readonly outputBytes: number;
+  readonly held: number;
+  /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
+  unblock(error: string | null): void;
+  /** Sends a message that answers no request, behind the pending replies. A client that falls too far behind is disconnected. */
+  push(message: string): void;
+  /** Closes the connection at once, or after its pending replies. */
+  kill(afterReplies: boolean): void;
+}
+
+/** The totals of all connections. */
+export interface Traffic {
+  readonly accepted: number;
+  readonly refused: number;
+  readonly commands: number;
+  readonly bytesRead: number;
+  readonly bytesWritten: number;
+}
+
 /** The server's statistics, limits and services that all connections share. */
 export interface ServerFacts {
   readonly startedAt: number;
   readonly connections: number;
+  /** The open connections, by their ids. */
+  readonly clients: ReadonlyMap<number, ConnectionState>;
+  /** The clients that have called `MONITOR`. */
+  readonly monitors: Set<ConnectionState>;
   /** The number of clients that wait in a blocking command. */
   readonly blockedClients: number;
   readonly maxConnections: number;
-  readonly totalConnections: number;
-  readonly totalCommands: number;
+  /** A random id of this run of the server. */
+  readonly runId: string;
+  /** The statistics since the start or the last {@link resetStats}. */
+  readonly traffic: Traffic;
+  readonly stats: CommandStats;
+  readonly slowLog: SlowLog;
+  resetStats(): void;
   readonly maxReplyBytes: number;
   /** The maximum size of a command that the group accepts. */
   readonly maxCommandBytes: number;

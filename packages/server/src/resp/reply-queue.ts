@@ -1,13 +1,17 @@
-import type { Call } from './commands/command.ts';
+import type { ClientCall, RespCommand } from './commands/command.ts';
 import { endsWhenRefused } from './commands/ends-when-refused.ts';
 import type { ConnectionState } from './connection-state.ts';
-import { isFailure, type Reply, type StreamedReply } from './reply.ts';
+import { isFailure, nullArray, type Reply, type StreamedReply } from './reply.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
 /** From this many waiting bytes on, reads stream their replies, so that a pipeline cannot make one turn of the event loop encode much more. */
 const MAX_BACKLOG_BYTES = 512 * 1024;
 /** The nominal size of a waiting streamed reply, which bounds the number of snapshots that a connection holds. */
 const STREAM_BYTES = 64 * 1024;
+/** A longer reply is not counted as an error, because inspecting it would copy the values that it shares with the state. */
+const MAX_INSPECTED_BYTES = 1_024;
+/** The memory that a queued message takes besides its bytes. */
+const MESSAGE_OVERHEAD_BYTES = 128;
 
 /** The connection that owns a reply queue. */
 export interface ReplyQueueOwner {
@@ -27,6 +31,7 @@ export class ReplyQueue {
   #bytes = 0;
   #held = 0;
   #unanswered = 0;
+  #pushedBytes = 0;
   /** The streamed replies that have not ended. */
   readonly #streams = new Set<StreamedReply>();
   #closed = false;
@@ -50,9 +55,14 @@ export class ReplyQueue {
     return this.#unanswered;
   }
 
-  /** The memory of unanswered requests. Queued replies are not counted, because they mostly share their values with the state. */
+  /** The memory of unanswered requests and of messages. Queued replies are not counted, because they mostly share their values with the state. */
   get held(): number {
-    return this.#held + (this.nextStream?.memory ?? 0);
+    return this.#held + this.#pushedBytes + (this.nextStream?.memory ?? 0);
+  }
+
+  /** The memory of the messages that wait to be sent. */
+  get pushedBytes(): number {
+    return this.#pushedBytes;
   }
 
   /** The next reply to send, if it is streamed. */
@@ -75,8 +85,24 @@ export class ReplyQueue {
     this.#waiting?.stop(gone);
   }
 
+  /** Makes the blocked request reply now, with `error` in place of the reply for a timeout unless it is null. */
+  unblock(error: string | null): void {
+    if (this.#waiting !== null) this.#waiting.place.timeoutError = error;
+    this.stop(false);
+  }
+
+  /** Appends a message that answers no request. */
+  push(message: string): void {
+    const place = new Place(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
+    place.pushed = true;
+    place.text = message;
+    this.#pushedBytes += place.held;
+    this.#places.push(place);
+    this.#owner.replied();
+  }
+
   /** Appends a slot for the reply to a request. */
-  add(words: readonly string[]): Call {
+  add(words: readonly string[]): ClientCall {
     let bytes = 0;
     for (const each of words) bytes += each.length;
     const held = bytes + WORD_OVERHEAD * words.length;
@@ -116,6 +142,7 @@ export class ReplyQueue {
       if (place === undefined || place.text === null || place.stream !== null) break;
       text += place.text;
       this.#bytes -= place.bytes;
+      if (place.pushed) this.#pushedBytes -= place.held;
       this.#head++;
     }
     if (this.#head === this.#places.length) {
@@ -154,7 +181,15 @@ export class ReplyQueue {
   }
 }
 
-class Place implements Call {
+class Place implements ClientCall {
+  command: RespCommand | null = null;
+  accepted = false;
+  /** The start of the request on the monotonic clock; null once it blocks, because waiting is not slowness. */
+  #startedAt: number | null;
+  /** Replaces the reply for a timeout, after `CLIENT UNBLOCK`. */
+  timeoutError: string | null = null;
+  /** True for a message that answers no request. */
+  pushed = false;
   words: readonly string[];
   /** The reply, once it was given. */
   text: string | null = null;
@@ -167,6 +202,7 @@ class Place implements Call {
 
   constructor(queue: ReplyQueue, words: readonly string[], bytes: number, held: number) {
     this.#queue = queue;
+    this.#startedAt = queue.owner.state.activeAt;
     this.words = words;
     this.bytes = bytes;
     this.held = held;
@@ -185,11 +221,14 @@ class Place implements Call {
   }
 
   hold(stop: (gone: boolean) => void): void {
-    if (this.text === null) this.#queue.hold(this, stop);
+    if (this.text !== null) return;
+    this.#startedAt = null;
+    this.#queue.hold(this, stop);
   }
 
   reply(reply: Reply): void {
-    const text = typeof reply === 'string' ? reply : '';
+    const timedOut = this.timeoutError !== null && reply === nullArray(this.connection.protocol);
+    const text = (timedOut ? this.timeoutError : null) ?? (typeof reply === 'string' ? reply : '');
     const stream = typeof reply === 'string' ? null : reply;
     if (this.text !== null) {
       stream?.release();
@@ -197,6 +236,7 @@ class Place implements Call {
     }
     // Check the command first, because inspecting a long reply flattens its string.
     if (this.#decides() && isFailure(text)) this.hangUp();
+    this.#record(text);
     this.text = text;
     this.stream = stream;
     this.#count(stream === null ? text.length : Math.max(this.bytes, STREAM_BYTES));
@@ -210,6 +250,23 @@ class Place implements Call {
    */
   #decides(): boolean {
     return this.connection.authenticated && endsWhenRefused(this.words, this.connection.transaction.open);
+  }
+
+  /** Adds the answered request to the statistics and the slow log. */
+  #record(text: string): void {
+    const { command, connection } = this;
+    const { stats, slowLog } = connection.server;
+    const failed = text.length <= MAX_INSPECTED_BYTES && isFailure(text);
+    if (failed) stats.errorReplied(text);
+    if (command === null) return;
+    if (!this.accepted) {
+      stats.rejected(command.name);
+      return;
+    }
+    const now = performance.now();
+    const ms = now - (this.#startedAt ?? now);
+    stats.called(command.name, ms, failed, now);
+    slowLog.record(command.name, this.words, ms, connection);
   }
 
   #count(bytes: number): void {

@@ -2,9 +2,9 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { LOADING } from './commands/calls.ts';
-import type { Call } from './commands/command.ts';
+import type { ClientCall } from './commands/command.ts';
 import { refuseCommand, runCommand } from './commands/table.ts';
-import type { ConnectionState } from './connection-state.ts';
+import { type ClientLink, type ConnectionState, joinAddress } from './connection-state.ts';
 import type { RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { ReplyQueue, type ReplyQueueOwner } from './reply-queue.ts';
@@ -18,15 +18,19 @@ const WRITE_BYTES = 256 * 1024;
 const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
+/** A client is disconnected when this many bytes of messages wait for it. */
+export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 /**
  * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too many are in flight
  * or the socket's write buffer is full.
  */
-export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder {
+export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ClientLink {
   readonly state: ConnectionState;
   /** The number of requests started. */
   commands = 0;
+  bytesRead = 0;
+  bytesWritten = 0;
   readonly #socket: Socket;
   readonly #limits: RespLimits;
   readonly #flusher: TurnFlusher;
@@ -44,7 +48,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
   #leaving = false;
   #answered = false;
   /** A request that waits for the log to open. Later requests wait behind it. */
-  #early: Call | null = null;
+  #early: ClientCall | null = null;
   #opening = false;
   /** True if no more requests are read. The connection closes once all replies are sent. */
   #closing = false;
@@ -54,7 +58,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
 
   constructor(
     socket: Socket,
-    state: ConnectionState,
+    createState: (link: ClientLink) => ConnectionState,
     limits: RespLimits,
     flusher: TurnFlusher,
     memory: ClientMemory,
@@ -62,7 +66,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
   ) {
     this.#logger = logger;
     this.#memory = memory;
-    this.state = state;
+    this.state = createState(this);
     this.#socket = socket;
     this.#limits = limits;
     this.#flusher = flusher;
@@ -71,6 +75,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     socket.setKeepAlive(true, 60_000);
     socket.on('data', (chunk: Buffer) => {
       if (this.#closing) return;
+      this.bytesRead += chunk.length;
       this.state.run.heard();
       this.#parser.push(chunk);
       this.#read();
@@ -100,7 +105,18 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     return this.state.client;
   }
 
-  /** True while the client waits in a blocking command. */
+  get localAddress(): string {
+    return joinAddress(this.#socket.localAddress, this.#socket.localPort);
+  }
+
+  get inputBytes(): number {
+    return this.#parser.held;
+  }
+
+  get outputBytes(): number {
+    return this.#socket.writableLength;
+  }
+
   get blocked(): boolean {
     return this.#replies.waits;
   }
@@ -128,6 +144,29 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
 
   hangUp(): void {
     this.#closing = true;
+  }
+
+  unblock(error: string | null): void {
+    this.#replies.unblock(error);
+  }
+
+  push(message: string): void {
+    if (this.#closing || this.#socket.destroyed) return;
+    this.#replies.push(message);
+    if (this.#replies.pushedBytes <= MAX_PUSHED_BYTES) {
+      this.#weigh(this.held);
+      return;
+    }
+    this.#logger.warn('closed a Redis connection: the client does not keep up with its messages', {
+      client: this.client,
+      limit: MAX_PUSHED_BYTES,
+    });
+    this.destroy();
+  }
+
+  kill(afterReplies: boolean): void {
+    if (afterReplies) this.hangUp();
+    else this.destroy();
   }
 
   destroy(): void {
@@ -159,6 +198,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
 
   #write(text: string): void {
     this.#answered = this.#leaving;
+    this.bytesWritten += text.length;
     this.#full = !this.#socket.write(text, 'latin1');
   }
 
@@ -235,16 +275,17 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder 
     this.#memory.changed(by);
   }
 
-  #next(): Call | null {
+  #next(): ClientCall | null {
     this.#parser.limits = this.state.authenticated ? this.#limits : STRANGER_LIMITS;
     const words = this.#parser.next();
     if (words === null) return null;
     this.commands++;
+    this.state.activeAt = performance.now();
     return this.#replies.add(words);
   }
 
   /** Defers a request that has had no effect yet. It is retried once the log is open, or the wait has timed out. */
-  #awaitGroup(call: Call): void {
+  #awaitGroup(call: ClientCall): void {
     this.#early = call;
     this.#opening = true;
     void this.state.service.opened().then(() => {

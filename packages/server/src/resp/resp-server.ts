@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import {
@@ -14,11 +15,13 @@ import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { turnAway } from '../sockets/turn-away.ts';
 import { ClientMemory } from './client-memory.ts';
-import { ConnectionState, type ServerFacts } from './connection-state.ts';
+import { CommandStats } from './command-stats.ts';
+import { ConnectionState, type ServerFacts, type Traffic } from './connection-state.ts';
 import { HttpWarning } from './http-warning.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { RespConnection } from './resp-connection.ts';
+import { SlowLog } from './slow-log.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 import { WriteBatcher } from './write-batcher.ts';
 
@@ -36,9 +39,16 @@ const NEEDS_TLS = failure(
   'ERR this port accepts only TLS connections: use a rediss:// URL, or redis-cli --tls',
 );
 
+const SUMMED = ['commands', 'bytesRead', 'bytesWritten'] as const;
+
 /** The Redis server of a node, for RESP2 and RESP3. */
 export class RespServer implements ServerFacts {
   readonly startedAt = performance.now();
+  readonly runId = randomBytes(20).toString('hex');
+  readonly clients = new Map<number, ConnectionState>();
+  readonly monitors = new Set<ConnectionState>();
+  readonly stats = new CommandStats();
+  readonly slowLog = new SlowLog();
   readonly httpWarning: HttpWarning;
   readonly access: Access;
   readonly gateway: Gateway;
@@ -57,8 +67,9 @@ export class RespServer implements ServerFacts {
   #refused = 0;
   /** The id of the newest served connection, as `CLIENT ID` returns it. */
   #lastId = 0;
-  /** The number of commands from closed connections. */
-  #commands = 0;
+  /** The totals of the closed connections. */
+  readonly #ofClosed = { commands: 0, bytesRead: 0, bytesWritten: 0 };
+  #trafficAtReset: Traffic | null = null;
 
   constructor(
     service: KvService,
@@ -107,19 +118,47 @@ export class RespServer implements ServerFacts {
     return this.gateway.version;
   }
 
-  get totalConnections(): number {
-    return this.#totalConnections;
-  }
-
   get totalCommands(): number {
-    let total = this.#commands;
-    for (const each of this.#connections) total += each.commands;
-    return total;
+    return this.#total('commands');
   }
 
+  get traffic(): Traffic {
+    const [now, before] = [this.#allTraffic, this.#trafficAtReset];
+    const since = (name: keyof Traffic): number => now[name] - (before?.[name] ?? 0);
+    return {
+      accepted: since('accepted'),
+      refused: since('refused'),
+      commands: since('commands'),
+      bytesRead: since('bytesRead'),
+      bytesWritten: since('bytesWritten'),
+    };
+  }
+
+  /** The counts for the node's metrics, which `CONFIG RESETSTAT` does not reset. */
   get counts(): ServerCounts {
-    const { connections, totalConnections: accepted, totalCommands: requests } = this;
-    return { connections, accepted, refused: this.#refused, requests };
+    const { accepted, refused, commands: requests } = this.#allTraffic;
+    return { connections: this.connections, accepted, refused, requests };
+  }
+
+  resetStats(): void {
+    this.#trafficAtReset = this.#allTraffic;
+    this.stats.reset();
+  }
+
+  get #allTraffic(): Traffic {
+    return {
+      accepted: this.#totalConnections,
+      refused: this.#refused,
+      commands: this.#total('commands'),
+      bytesRead: this.#total('bytesRead'),
+      bytesWritten: this.#total('bytesWritten'),
+    };
+  }
+
+  #total(name: (typeof SUMMED)[number]): number {
+    let total = this.#ofClosed[name];
+    for (const each of this.#connections) total += each[name];
+    return total;
   }
 
   /** The local address on which the server listens. */
@@ -182,22 +221,24 @@ export class RespServer implements ServerFacts {
       turnAway(socket, PROTECTED, false);
       return;
     }
-    const state = new ConnectionState(++this.#lastId, socket.remoteAddress ?? '', this.#service, this);
     const connection = new RespConnection(
       socket,
-      state,
+      (link) => new ConnectionState(++this.#lastId, socket, link, this.#service, this),
       this.#limits,
       this.#flusher,
       this.#memory,
       this.#logger,
     );
+    const { state } = connection;
     this.#connections.add(connection);
+    this.clients.set(state.id, state);
     // The connection was still in its TLS handshake when the server began to stop.
     if (this.#closed !== null) connection.leave();
     socket.once('close', () => {
       this.#connections.delete(connection);
+      this.clients.delete(state.id);
       state.end();
-      this.#commands += connection.commands;
+      for (const name of SUMMED) this.#ofClosed[name] += connection[name];
     });
   }
 }

@@ -1,7 +1,8 @@
 import type { KvStep, ScriptHost } from '@smalti/keyspace';
 import { rendererOf } from '../resp/commands/calls.ts';
-import type { Call, Render, RespCommand } from '../resp/commands/command.ts';
+import { type Call, fitsArity, type Render, type RespCommand } from '../resp/commands/command.ts';
 import { TABLE } from '../resp/commands/table.ts';
+import { unsupportedCommand } from '../resp/commands/unsupported.ts';
 import type { ConnectionState } from '../resp/connection-state.ts';
 import { DEFAULT_RESP_LIMITS } from '../resp/limits.ts';
 import { failure, type Protocol, type Reply } from '../resp/reply.ts';
@@ -55,9 +56,10 @@ export class ScriptClient {
     if (name === undefined)
       return failure('ERR Please specify at least one argument for this redis lib call');
     const command = TABLE.get(name.toLowerCase());
-    if (command === undefined) return failure('ERR Unknown Redis command called from script');
+    if (command === undefined)
+      return failure(unsupportedCommand(name) ?? 'ERR Unknown Redis command called from script');
     const { arity, flags } = command;
-    if (arity < 0 ? words.length < -arity : words.length !== arity)
+    if (!fitsArity(arity, words))
       return failure('ERR Wrong number of args calling Redis command from script');
     if (!isAllowed(command)) return NOT_ALLOWED;
     if (this.#readOnly && (flags.includes('write') || flags.includes('may_replicate')))

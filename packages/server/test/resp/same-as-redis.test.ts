@@ -17,7 +17,7 @@ import {
   sortedSetCalls,
   stringCalls,
 } from './calls-of-redis.ts';
-import { bitCalls, databaseCalls, sortCalls, streamCalls } from './calls-of-version-4.ts';
+import { bitCalls, databaseCalls, inspectionCalls, sortCalls, streamCalls } from './calls-of-version-4.ts';
 import { drawnCalls } from './drawn-calls.ts';
 
 let redis: RedisServer | null;
@@ -88,6 +88,7 @@ describe('the same is answered as by Redis', () => {
   it('about sorted sets', (context) => compare(context, sortedSetCalls));
   it('about databases', (context) => compare(context, databaseCalls));
   it('about bits', (context) => compare(context, [...bitCalls, ...drawnCalls(1, 1_500, ['bits'])]));
+  it('about the server and its clients', (context) => compare(context, inspectionCalls));
   it('about sorting', (context) => compare(context, sortCalls));
   it('about streams', (context) => compare(context, streamCalls));
   it.for([1, 2, 3])('to random stream commands: seed %i', (seed, context) =>

@@ -123,7 +123,7 @@ describe('the Redis port with TLS', () => {
     const port = await server.listen('127.0.0.1:0');
     const [silent, half] = [plainClient(port), plainClient(port)];
     half.send('\x16\x03\x01');
-    await vi.waitFor(() => expect(server.totalConnections).toBe(2));
+    await vi.waitFor(() => expect(server.counts.accepted).toBe(2));
     await server.close(50);
     await Promise.all([silent.rest(), half.rest()]);
   });

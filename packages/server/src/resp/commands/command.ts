@@ -39,6 +39,14 @@ export interface Call {
   readonly script?: ScriptHost;
 }
 
+/** A request that a client sent, as opposed to one that a transaction or a script makes. */
+export interface ClientCall extends Call {
+  /** The command, once it is known. */
+  command: RespCommand | null;
+  /** False if the request was refused before its command ran. */
+  accepted: boolean;
+}
+
 /** A command of the Redis protocol. */
 export interface RespCommand {
   /** In lower case. */
@@ -63,6 +71,11 @@ export interface RespCommand {
 /** Returns the argument at an index. The arity check guarantees that it exists. */
 export function word(call: Call, at: number): string {
   return call.words[at] ?? '';
+}
+
+/** Returns true if a request has the number of words that `arity` demands. */
+export function fitsArity(arity: number, words: readonly string[]): boolean {
+  return arity < 0 ? words.length >= -arity : words.length === arity;
 }
 
 /** Returns Redis's message for a wrong number of arguments. `name` has the form `get` or `client|setname`. */

@@ -1,5 +1,6 @@
-import { array, bulk, failure, integer, map, nil, OK, type Protocol, simple } from '../reply.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
+import { array, bulk, failure, integer, map, OK, type Protocol, simple } from '../reply.ts';
+import { BAD_NAME, isName, USER } from './client.ts';
+import { type Call, type RespCommand, word, wrongArity } from './command.ts';
 import { REDIS_VERSION } from './info.ts';
 import { SYNTAX } from './set-options.ts';
 
@@ -12,8 +13,6 @@ const HELLO_NEEDS_AUTH = failure(
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> ' +
     'option can be used to authenticate the client and select the RESP protocol version at the same time',
 );
-/** The only user. */
-const USER = 'default';
 
 const plain = { keys: [0, 0, 0], group: 'connection' } as const;
 
@@ -105,16 +104,6 @@ export const connectionCommands: readonly RespCommand[] = [
       return simple('RESET');
     },
   },
-  {
-    ...plain,
-    name: 'client',
-    arity: -2,
-    flags: ['noscript', 'loading', 'stale'],
-    summary: 'Sets or returns properties of the connection.',
-    differs:
-      'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO` and `NO-EVICT`. `CLIENT REPLY` is refused, and closes the connection.',
-    run: client,
-  },
 ];
 
 function setReadonly({ connection }: Call, on: boolean): string {
@@ -181,48 +170,4 @@ function hello(call: Call): string {
     ],
     protocol,
   );
-}
-
-const BAD_NAME = 'ERR Client names cannot contain spaces, newlines or special characters.';
-
-function isName(text: string): boolean {
-  return /^[!-~]*$/.test(text) && text.length <= 1_024;
-}
-
-/** The arity of each subcommand. */
-const CLIENT_WORDS: ReadonlyMap<string, number> = new Map(
-  Object.entries({ setname: 3, getname: 2, id: 2, setinfo: 4, 'no-evict': 3 }),
-);
-
-function client(call: Call): string {
-  const { connection } = call;
-  const subcommand = word(call, 1).toLowerCase();
-  const expected = CLIENT_WORDS.get(subcommand);
-  if (expected === undefined) return failure(unknownSubcommand(call));
-  if (call.words.length !== expected) return failure(wrongArity(`client|${subcommand}`));
-  switch (subcommand) {
-    case 'setname':
-      if (!isName(word(call, 2))) return failure(BAD_NAME);
-      connection.name = word(call, 2);
-      return OK;
-    case 'getname':
-      return connection.name === '' ? nil(connection.protocol) : bulk(connection.name);
-    case 'id':
-      return integer(connection.id);
-    case 'no-evict':
-      // The flag has no effect here, so both values are accepted.
-      return /^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX;
-    default:
-      return setInfo(word(call, 2), word(call, 3));
-  }
-}
-
-/** Validates the library name or version, and discards it. */
-function setInfo(attribute: string, value: string): string {
-  const name = attribute.toLowerCase();
-  if (name !== 'lib-name' && name !== 'lib-ver') {
-    return failure(`ERR Unrecognized option '${attribute.slice(0, 128)}'`);
-  }
-  if (!isName(value)) return failure(`ERR ${name} cannot contain spaces, newlines or special characters.`);
-  return OK;
 }

@@ -3,8 +3,8 @@
  * refusal their commands would run with a different meaning. The server therefore sends the error and closes the connection.
  *
  * Other commands also change the connection, but refusing them is harmless, because later commands keep their meaning: `AUTH` and
- * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (the server never
- * pushes data), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
+ * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (no data is
+ * pushed then), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
  */
 const DECIDING: ReadonlySet<string> = new Set([
   // Writes meant for another database would go to this one.

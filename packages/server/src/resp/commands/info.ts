@@ -1,3 +1,5 @@
+import { totalmem } from 'node:os';
+import { timeOf } from '@smalti/node/internal';
 import type { ConnectionState } from '../connection-state.ts';
 
 /** The Redis version that this server reports. Clients use it to decide which commands to send. */
@@ -15,8 +17,12 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     arch_bits: 64,
     node_version: process.versions.node,
     process_id: process.pid,
+    run_id: server.runId,
     tcp_port: portOf(service.node.resp),
+    server_time_usec: timeOf(service) * 1_000,
     uptime_in_seconds: Math.floor((performance.now() - server.startedAt) / 1_000),
+    uptime_in_days: Math.floor((performance.now() - server.startedAt) / 86_400_000),
+    executable: process.execPath,
   }),
   Clients: ({ server }) => ({
     connected_clients: server.connections,
@@ -26,12 +32,36 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   Memory: ({ service }) => {
     const { heapUsed, external, rss } = process.memoryUsage();
     const { used, limit } = service.memory?.use ?? { used: heapUsed + external, limit: 0 };
-    return { used_memory: used, used_memory_rss: rss, maxmemory: limit, maxmemory_policy: 'noeviction' };
+    const scripts = service.machine.scriptCache;
+    return {
+      ...inBytes('used_memory', used),
+      ...inBytes('used_memory_rss', rss),
+      ...inBytes('used_memory_peak', Math.max(used, process.resourceUsage().maxRSS * 1_024)),
+      used_memory_dataset: Math.round(service.machine.memory),
+      ...inBytes('total_system_memory', totalmem()),
+      ...inBytes('used_memory_scripts', scripts.bytes),
+      number_of_cached_scripts: scripts.count,
+      ...inBytes('maxmemory', limit),
+      maxmemory_policy: 'noeviction',
+      mem_fragmentation_ratio: (rss / Math.max(1, used)).toFixed(2),
+    };
   },
-  Persistence: ({ service }) => ({ loading: service.group === null ? 1 : 0, aof_enabled: 1 }),
-  Stats: ({ server }) => ({
-    total_connections_received: server.totalConnections,
-    total_commands_processed: server.totalCommands,
+  Persistence: ({ service }) => ({
+    loading: service.group === null ? 1 : 0,
+    async_loading: 0,
+    rdb_bgsave_in_progress: 0,
+    aof_enabled: 1,
+    aof_rewrite_in_progress: 0,
+  }),
+  Stats: ({ server: { traffic, stats } }) => ({
+    total_connections_received: traffic.accepted,
+    total_commands_processed: traffic.commands,
+    instantaneous_ops_per_sec: stats.rate(performance.now()),
+    total_net_input_bytes: traffic.bytesRead,
+    total_net_output_bytes: traffic.bytesWritten,
+    rejected_connections: traffic.refused,
+    evicted_keys: 0,
+    total_error_replies: stats.errorReplies,
   }),
   // Every node accepts writes and serves linearizable reads, so each is a master to its clients.
   Replication: ({ service }) => {
@@ -39,6 +69,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     return {
       role: 'master',
       connected_slaves: 0,
+      master_repl_offset: status?.applied.index ?? 0,
       ...(status === undefined
         ? {}
         : {
@@ -50,6 +81,23 @@ const SECTIONS: Readonly<Record<string, Section>> = {
           }),
     };
   },
+  CPU: () => {
+    const { system, user } = process.cpuUsage();
+    return { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) };
+  },
+  Modules: () => ({}),
+  Commandstats: ({ server }) =>
+    Object.fromEntries(
+      [...server.stats.commands].map(([name, { calls, ms, rejected, failed }]) => [
+        `cmdstat_${name}`,
+        `calls=${calls},usec=${Math.round(ms * 1_000)},usec_per_call=${((ms * 1_000) / Math.max(1, calls)).toFixed(2)},` +
+          `rejected_calls=${rejected},failed_calls=${failed}`,
+      ]),
+    ),
+  Errorstats: ({ server }) =>
+    Object.fromEntries(
+      [...server.stats.errors].map(([code, count]) => [`errorstat_${code}`, `count=${count}`]),
+    ),
   Cluster: () => ({ cluster_enabled: 0 }),
   Keyspace: ({ service }) =>
     Object.fromEntries(
@@ -60,17 +108,25 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     ),
 };
 
-/** Returns the text of `INFO`, with all sections if `names` is empty. */
+/** Returns the text of `INFO`, with the default sections if `names` is empty. As in Redis, `commandstats` is not among those. */
 export function infoText(connection: ConnectionState, names: readonly string[]): string {
   const wanted = new Set(names.map((name) => name.toLowerCase()));
-  const all = names.length === 0 || ['all', 'default', 'everything'].some((name) => wanted.has(name));
+  const all = wanted.has('all') || wanted.has('everything');
+  const defaults = names.length === 0 || wanted.has('default');
   const parts: string[] = [];
   for (const [title, section] of Object.entries(SECTIONS)) {
-    if (!all && !wanted.has(title.toLowerCase())) continue;
+    if (!all && !(defaults && title !== 'Commandstats') && !wanted.has(title.toLowerCase())) continue;
     const lines = Object.entries(section(connection)).map(([name, value]) => `${name}:${value}\r\n`);
     parts.push(`# ${title}\r\n${lines.join('')}`);
   }
   return parts.join('\r\n');
+}
+
+/** Returns a field of bytes, and its `_human` form. */
+function inBytes(name: string, bytes: number): Record<string, string | number> {
+  const power = Math.min(5, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  const human = power === 0 ? `${bytes}B` : `${(bytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;
+  return { [name]: bytes, [`${name}_human`]: human };
 }
 
 function portOf(address: string): string {

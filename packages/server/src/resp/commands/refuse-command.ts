@@ -1,6 +1,6 @@
 import { failure } from '../reply.ts';
 import { LOADING } from './calls.ts';
-import { type Call, type RespCommand, wrongArity } from './command.ts';
+import { type Call, fitsArity, type RespCommand, wrongArity } from './command.ts';
 
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
@@ -10,8 +10,7 @@ export function refusalOf(
   { words, connection }: Call,
   { name, arity, flags, since }: RespCommand,
 ): string | null {
-  const fits = arity < 0 ? words.length >= -arity : words.length === arity;
-  if (!fits) return failure(wrongArity(name));
+  if (!fitsArity(arity, words)) return failure(wrongArity(name));
   if (!connection.authenticated && !flags.includes('no_auth')) return NO_AUTH;
   return since === undefined ? null : refuseVersion({ connection }, name.toUpperCase(), since);
 }

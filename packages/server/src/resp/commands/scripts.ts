@@ -1,26 +1,15 @@
 import { createHash } from 'node:crypto';
 import { parseInteger } from '@smalti/keyspace';
-import { array, failure, integer, simple } from '../reply.ts';
+import { array, failure, integer } from '../reply.ts';
 import { toResp2 } from '../resp-tokens.ts';
 import { submit } from './calls.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
+import { type Call, type RespCommand, word } from './command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { ask } from './reads.ts';
+import { subcommands } from './subcommands.ts';
 
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
-
-const HELP = [
-  'SCRIPT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
-  'EXISTS <sha1> [<sha1> ...]',
-  '    Return for each hash whether its script is in the cache.',
-  'FLUSH [ASYNC|SYNC]',
-  '    Remove all scripts from the cache.',
-  'KILL',
-  '    Return NOTBUSY: a script that runs for too long is stopped without it.',
-  'LOAD <script>',
-  '    Add a script to the cache without running it.',
-];
 
 const common = { keys: [0, 0, 0], group: 'scripting', since: 4 } as const;
 const running = { ...common, arity: -3, differs: 'See [scripts](#lua-scripts).' } as const;
@@ -63,7 +52,25 @@ export const scriptCommands: readonly RespCommand[] = [
     flags: ['noscript'],
     summary: 'Manages the script cache.',
     differs: 'Supports `LOAD`, `EXISTS`, `FLUSH` and `KILL`. The cache is replicated, and survives restarts.',
-    run: manage,
+    run: subcommands({
+      load: { arity: 3, help: '<script>: Add a script to the cache without running it.', run: load },
+      exists: {
+        arity: -3,
+        help: '<sha1> ...: Return for each hash whether its script is in the cache.',
+        run: exists,
+      },
+      flush: { arity: -2, help: '[ASYNC|SYNC]: Remove all scripts from the cache.', run: flush },
+      kill: {
+        arity: 2,
+        help: 'Return NOTBUSY: a script that runs for too long is stopped without it.',
+        run: () => failure('NOTBUSY No scripts in execution right now.'),
+      },
+      debug: {
+        arity: -2,
+        help: 'Not supported.',
+        run: () => failure('ERR SCRIPT DEBUG is not supported: debug the script on a redis-server'),
+      },
+    }),
   },
 ];
 
@@ -89,36 +96,24 @@ function send(call: Call, request: Extract<Parameters<typeof submit>[1], { op: '
   });
 }
 
-function manage(call: Call): string | null {
-  const subcommand = word(call, 1).toLowerCase();
-  const args = call.words.slice(2);
-  const badArity = failure(wrongArity(`script|${subcommand}`));
-  switch (subcommand) {
-    case 'load': {
-      const [source] = args;
-      if (source === undefined || args.length > 1) return badArity;
-      return send(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
-    }
-    case 'exists':
-      if (args.length === 0) return badArity;
-      return ask(call, { op: 'scriptexists', shas: args.map((sha) => sha.toLowerCase()) }, (result, plain) =>
-        result.kind === 'values'
-          ? array(result.values.map((found) => integer(found === null ? 0 : 1)))
-          : plain(result),
-      );
-    case 'flush':
-      if (args.length > 1 || !/^a?sync$/i.test(args[0] ?? 'sync'))
-        return failure('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
-      return submit(call, { op: 'scriptflush' });
-    case 'kill':
-      return args.length > 0 ? badArity : failure('NOTBUSY No scripts in execution right now.');
-    case 'debug':
-      return failure('ERR SCRIPT DEBUG is not supported: debug the script on a redis-server');
-    case 'help':
-      return array(HELP.map(simple));
-    default:
-      return failure(unknownSubcommand(call));
-  }
+function load(call: Call): string | null {
+  const source = word(call, 2);
+  return send(call, { op: 'eval', mode: 'load', sha: shaOf(source), source, keys: [], args: [] });
+}
+
+function exists(call: Call): string | null {
+  const shas = call.words.slice(2).map((sha) => sha.toLowerCase());
+  return ask(call, { op: 'scriptexists', shas }, (result, plain) =>
+    result.kind === 'values'
+      ? array(result.values.map((found) => integer(found === null ? 0 : 1)))
+      : plain(result),
+  );
+}
+
+function flush(call: Call): string | null {
+  if (call.words.length > 3 || !/^a?sync$/i.test(call.words[2] ?? 'sync'))
+    return failure('ERR SCRIPT FLUSH only support SYNC|ASYNC option');
+  return submit(call, { op: 'scriptflush' });
 }
 
 function shaOf(source: string): string {

@@ -1,9 +1,9 @@
 import { timeOf } from '@smalti/node/internal';
-import type { ConnectionState } from '../connection-state.ts';
 import { array, bulk, failure, integer, map, nil, type Protocol, set, simple, verbatim } from '../reply.ts';
-import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
-import { matchesGlob } from './glob.ts';
+import { type Call, fitsArity, type RespCommand, word } from './command.ts';
+import { hasKeys, keysOf } from './command-keys.ts';
 import { infoText } from './info.ts';
+import { subcommands } from './subcommands.ts';
 
 type Table = ReadonlyMap<string, RespCommand>;
 
@@ -17,17 +17,8 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: -1,
       flags: ['loading', 'stale'],
       summary: 'Describes the supported commands.',
-      differs: 'Supports `COUNT`, `LIST`, `INFO` and `DOCS`.',
-      run: (call) => command(call, table()),
-    },
-    {
-      ...plain,
-      name: 'config',
-      arity: -2,
-      flags: ['admin', 'noscript', 'loading', 'stale'],
-      summary: 'Returns the settings that Redis clients commonly read.',
-      differs: 'Supports only `GET`.',
-      run: config,
+      differs: 'Supports `COUNT`, `LIST`, `INFO`, `DOCS` and `GETKEYS`.',
+      run: commandSubcommands(table),
     },
     {
       ...plain,
@@ -35,7 +26,26 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: -1,
       flags: ['loading', 'stale'],
       summary: 'Returns information and statistics about this node.',
+      differs: 'See [inspecting a node](#inspecting-a-node).',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
+    },
+    {
+      ...plain,
+      name: 'role',
+      arity: 1,
+      flags: ['noscript', 'loading', 'stale', 'fast'],
+      summary: 'Returns the replication role.',
+      differs: 'Every node is a `master`, because every node accepts writes.',
+      run: ({ connection }) =>
+        array([bulk('master'), integer(connection.service.group?.status().applied.index ?? 0), array([])]),
+    },
+    {
+      ...plain,
+      name: 'cluster',
+      arity: -2,
+      flags: ['noscript', 'loading', 'stale'],
+      summary: 'Returns the error by which clients detect that there are no hash slots.',
+      run: () => failure('ERR This instance has cluster support disabled'),
     },
     {
       ...plain,
@@ -52,36 +62,53 @@ function time(now: number): string {
   return array([bulk(String(Math.floor(now / 1_000))), bulk(String((now % 1_000) * 1_000))]);
 }
 
-function command(call: Call, table: Table): string {
-  const { protocol } = call.connection;
-  const named = call.words.slice(2);
-  const subcommand = word(call, 1).toLowerCase();
-  if (call.words.length === 1) {
-    return array([...table.values()].map((each) => describe(each, protocol)));
-  }
-  switch (subcommand) {
-    case 'count':
-      if (named.length > 0) return failure(wrongArity('command|count'));
-      return integer(table.size);
-    case 'list':
-      if (named.length > 0) return failure(wrongArity('command|list'));
-      return set([...table.keys()].map(bulk), protocol);
-    case 'info': {
-      const names = named.length === 0 ? [...table.keys()] : named;
-      return array(names.map((name) => describe(table.get(name.toLowerCase()), protocol)));
-    }
-    case 'docs': {
-      const names = named.length === 0 ? [...table.keys()] : new Set(named.map((name) => name.toLowerCase()));
-      const pairs: [string, string][] = [];
-      for (const name of names) {
-        const found = table.get(name);
-        if (found !== undefined) pairs.push([bulk(name), documentation(found, protocol)]);
-      }
-      return map(pairs, protocol);
-    }
-    default:
-      return failure(unknownSubcommand(call));
-  }
+function commandSubcommands(table: () => Table): (call: Call) => string | null {
+  const namesIn = ({ words }: Call): readonly string[] =>
+    words.length === 2 ? [...table().keys()] : words.slice(2).map((name) => name.toLowerCase());
+  const describeAll = ({ connection }: Call, names: readonly string[]): string =>
+    array(names.map((name) => describe(table().get(name), connection.protocol)));
+  const run = subcommands({
+    count: { arity: 2, help: 'Return the number of commands.', run: () => integer(table().size) },
+    list: {
+      arity: 2,
+      help: 'Return the names of all commands.',
+      run: (call) => set(namesIn(call).map(bulk), call.connection.protocol),
+    },
+    info: {
+      arity: -2,
+      help: '[<name> ...]: Return the arity, flags and key positions of commands.',
+      run: (call) => describeAll(call, namesIn(call)),
+    },
+    docs: {
+      arity: -2,
+      help: '[<name> ...]: Return the summaries of commands.',
+      run(call) {
+        const { protocol } = call.connection;
+        const found = [...new Set(namesIn(call))].flatMap((name) => table().get(name) ?? []);
+        return map(
+          found.map((each) => [bulk(each.name), documentation(each, protocol)]),
+          protocol,
+        );
+      },
+    },
+    getkeys: {
+      arity: -3,
+      help: '<command> [<arg> ...]: Return the keys in a request.',
+      run: (call) => getKeys(table().get(word(call, 2).toLowerCase()), call.words.slice(2)),
+    },
+  });
+  return (call) => (call.words.length === 1 ? describeAll(call, [...table().keys()]) : run(call));
+}
+
+function getKeys(command: RespCommand | undefined, words: readonly string[]): string {
+  if (command === undefined) return failure('ERR Invalid command specified');
+  if (!hasKeys(command)) return failure('ERR The command has no key arguments');
+  if (!fitsArity(command.arity, words))
+    return failure('ERR Invalid number of arguments specified for command');
+  const keys = keysOf(command, words);
+  if (keys === null && !command.flags.includes('no_mandatory_keys'))
+    return failure('ERR Invalid arguments specified for command');
+  return array(keys?.map(bulk) ?? []);
 }
 
 /** Encodes an entry of `COMMAND INFO`: name, arity, flags, key positions, and four lists that are empty here. */
@@ -110,32 +137,4 @@ function documentation(each: RespCommand, protocol: Protocol): string {
     ],
     protocol,
   );
-}
-
-function config(call: Call): string {
-  if (word(call, 1).toLowerCase() !== 'get') return failure(unknownSubcommand(call));
-  if (call.words.length < 3) return failure(wrongArity('config|get'));
-  const patterns = call.words.slice(2).map((pattern) => pattern.toLowerCase());
-  const pairs: [string, string][] = [];
-  for (const [name, value] of Object.entries(settings(call.connection))) {
-    if (patterns.some((pattern) => matchesGlob(pattern, name))) pairs.push([bulk(name), bulk(value)]);
-  }
-  return map(pairs, call.connection.protocol);
-}
-
-/** Returns the Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
-function settings({ service, server }: ConnectionState): Record<string, string> {
-  return {
-    appendfsync: 'always',
-    appendonly: 'yes',
-    bind: service.node.resp.slice(0, service.node.resp.lastIndexOf(':')),
-    databases: '16',
-    maxclients: String(server.maxConnections),
-    maxmemory: String(service.memory?.use.limit ?? 0),
-    'maxmemory-policy': 'noeviction',
-    'notify-keyspace-events': '',
-    port: service.node.resp.slice(service.node.resp.lastIndexOf(':') + 1),
-    save: '',
-    timeout: '0',
-  };
 }

@@ -2,8 +2,10 @@ import { failure } from '../reply.ts';
 import { bitCommands } from './bits.ts';
 import { blockingCommands } from './blocking.ts';
 import { chanceCommands } from './by-chance.ts';
+import { clientCommand } from './client.ts';
 import { combinedScoreCommands } from './combined-scores.ts';
-import { type Call, type RespCommand, word } from './command.ts';
+import { type Call, type ClientCall, type RespCommand, word } from './command.ts';
+import { configCommand } from './config.ts';
 import { connectionCommands } from './connection.ts';
 import { databaseCommands } from './databases.ts';
 import { expiryCommands } from './expiry.ts';
@@ -11,6 +13,7 @@ import { hashCommands } from './hashes.ts';
 import { refuseHttp } from './http-lines.ts';
 import { keyspaceCommands } from './keyspace.ts';
 import { listCommands } from './lists.ts';
+import { feedMonitors, monitorCommands } from './monitor.ts';
 import { NO_AUTH, refusalOf } from './refuse-command.ts';
 import { scanCommands } from './scans.ts';
 import { scriptCommands } from './scripts.ts';
@@ -24,6 +27,7 @@ import { streamReadCommands } from './stream-reads.ts';
 import { streamCommands } from './streams.ts';
 import { stringCommands } from './strings.ts';
 import { queue, spoil, transactionCommands } from './transactions.ts';
+import { unsupportedCommand } from './unsupported.ts';
 
 /** Commands by their names, in lower case. */
 export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
@@ -48,24 +52,33 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...transactionCommands,
     ...scriptCommands,
     ...connectionCommands,
+    clientCommand,
     ...serverCommands(() => TABLE),
+    configCommand,
+    ...monitorCommands,
     ...sessionCommands(() => TABLE),
   ].map((each) => [each.name, each]),
 );
 
 /** Starts a request. Returns its reply or error if that is known immediately, and otherwise null. */
-export function runCommand(call: Call): string | null {
+export function runCommand(call: ClientCall): string | null {
   const name = word(call, 0).toLowerCase();
   const command = TABLE.get(name);
   if (command === undefined) {
     const http = refuseHttp(call, name);
     if (http !== null) return http;
     // Redis also returns NOAUTH here for its own commands, and many unknown commands are among those.
-    return call.connection.authenticated ? refused(call, name, failure(unknownCommand(call.words))) : NO_AUTH;
+    if (!call.connection.authenticated) return NO_AUTH;
+    return refused(call, name, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
   }
+  const { connection } = call;
+  call.command = command;
+  connection.lastCommand = command.name;
   const refusal = refusalOf(call, command);
   if (refusal !== null) return refused(call, name, refusal);
-  const queued = call.connection.transaction.open && command.inTransaction !== 'now';
+  call.accepted = true;
+  if (connection.server.monitors.size > 0) feedMonitors(call, command);
+  const queued = connection.transaction.open && command.inTransaction !== 'now';
   return queued ? queue(call, command) : command.run(call);
 }
 

@@ -1,0 +1,206 @@
+import type { ConnectionState } from '../connection-state.ts';
+import { bulk, failure, integer, nil, OK, verbatim } from '../reply.ts';
+import { type Arguments, parsing, reject, toInteger } from './arguments.ts';
+import { type Call, type RespCommand, word } from './command.ts';
+import { SYNTAX } from './set-options.ts';
+import { subcommands } from './subcommands.ts';
+
+/** The only user. */
+export const USER = 'default';
+export const BAD_NAME = 'ERR Client names cannot contain spaces, newlines or special characters.';
+
+const CLIENT_TYPES = ['normal', 'pubsub', 'master', 'replica', 'slave'];
+const UNBLOCKED = failure('UNBLOCKED client unblocked via CLIENT UNBLOCK');
+
+type Filter = (client: ConnectionState) => boolean;
+
+/** Eviction does not exist here, so the flags that exempt a client from it have no effect. */
+const evictionFlag = {
+  arity: 3,
+  help: '(ON|OFF): Has no effect, because nothing is evicted.',
+  run: (call: Call) => (/^(?:on|off)$/i.test(word(call, 2)) ? OK : SYNTAX),
+};
+
+export const clientCommand: RespCommand = {
+  name: 'client',
+  arity: -2,
+  flags: ['noscript', 'loading', 'stale'],
+  keys: [0, 0, 0],
+  group: 'connection',
+  summary: "Names the connection, or lists, unblocks and closes this node's connections.",
+  differs:
+    'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO`, `INFO`, `LIST`, `KILL`, `UNBLOCK`, `NO-EVICT` and `NO-TOUCH`. ' +
+    '`CLIENT REPLY` is refused, and closes the connection.',
+  run: subcommands({
+    setname: { arity: 3, help: '<name>: Name this connection.', run: setName },
+    getname: {
+      arity: 2,
+      help: 'Return the name of this connection.',
+      run: ({ connection: { name, protocol } }) => (name === '' ? nil(protocol) : bulk(name)),
+    },
+    id: { arity: 2, help: 'Return the ID of this connection.', run: (call) => integer(call.connection.id) },
+    setinfo: { arity: 4, help: '(LIB-NAME|LIB-VER) <value>: Describe the client library.', run: setInfo },
+    info: {
+      arity: 2,
+      help: 'Describe this connection.',
+      run: ({ connection }) => verbatim(describe(connection), connection.protocol),
+    },
+    list: {
+      arity: -2,
+      help: "[TYPE <type> | ID <id> ...]: Describe this node's connections.",
+      run: parsing(list),
+    },
+    kill: {
+      arity: -3,
+      help: '<ip:port> | (ID|ADDR|LADDR|TYPE|USER|SKIPME) <value> ...: Close the matching connections of this node.',
+      run: parsing(kill),
+    },
+    unblock: {
+      arity: -3,
+      help: '<id> [TIMEOUT|ERROR]: End the blocking command of a connection.',
+      run: parsing(unblock),
+    },
+    'no-evict': evictionFlag,
+    'no-touch': evictionFlag,
+  }),
+};
+
+export function isName(text: string): boolean {
+  return /^[!-~]*$/.test(text) && text.length <= 1_024;
+}
+
+function setName(call: Call): string {
+  if (!isName(word(call, 2))) return failure(BAD_NAME);
+  call.connection.name = word(call, 2);
+  return OK;
+}
+
+function setInfo(call: Call): string {
+  const [name, value] = [word(call, 2).toLowerCase(), word(call, 3)];
+  if (name !== 'lib-name' && name !== 'lib-ver')
+    return failure(`ERR Unrecognized option '${word(call, 2).slice(0, 128)}'`);
+  if (!isName(value)) return failure(`ERR ${name} cannot contain spaces, newlines or special characters.`);
+  call.connection[name === 'lib-name' ? 'libraryName' : 'libraryVersion'] = value;
+  return OK;
+}
+
+/** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are there, as 0. */
+function describe(client: ConnectionState): string {
+  const { link, transaction } = client;
+  const secondsSince = (time: number): number => Math.floor((performance.now() - time) / 1_000);
+  const fields = {
+    id: client.id,
+    addr: client.address,
+    laddr: link.localAddress,
+    fd: -1,
+    name: client.name,
+    age: secondsSince(client.connectedAt),
+    idle: secondsSince(client.activeAt),
+    flags: flagsOf(client),
+    db: client.db,
+    sub: 0,
+    psub: 0,
+    ssub: 0,
+    multi: transaction.open ? transaction.commands.length : -1,
+    qbuf: link.inputBytes,
+    'qbuf-free': 0,
+    'argv-mem': 0,
+    'multi-mem': transaction.held,
+    rbs: 0,
+    rbp: 0,
+    obl: 0,
+    oll: 0,
+    omem: link.outputBytes,
+    'tot-mem': link.held,
+    events: 'r',
+    cmd: client.lastCommand,
+    user: USER,
+    redir: -1,
+    resp: client.protocol,
+    'lib-name': client.libraryName,
+    'lib-ver': client.libraryVersion,
+  };
+  const pairs = Object.entries(fields).map(([name, value]) => `${name}=${value}`);
+  return `${pairs.join(' ')}\n`;
+}
+
+function flagsOf(client: ConnectionState): string {
+  const flags = {
+    O: client.server.monitors.has(client),
+    x: client.transaction.open,
+    b: client.link.blocked,
+    r: client.readonly,
+  };
+  const set = Object.entries(flags).map(([flag, isSet]) => (isSet ? flag : ''));
+  return set.join('') || 'N';
+}
+
+function ofType(given: string): Filter {
+  const type = given.toLowerCase();
+  if (!CLIENT_TYPES.includes(type)) reject(`ERR Unknown client type '${given.slice(0, 128)}'`);
+  return () => type === 'normal';
+}
+
+function list({ connection }: Call, args: Arguments): string {
+  const { clients } = connection.server;
+  args.next();
+  let found = [...clients.values()];
+  if (args.left === 2 && args.option('type')) found = found.filter(ofType(args.next()));
+  else if (args.option('id', 1))
+    found = args.rest().flatMap((id) => clients.get(Number(toInteger(id, 'ERR Invalid client ID'))) ?? []);
+  else if (args.left > 0) reject();
+  return verbatim(found.map(describe).join(''), connection.protocol);
+}
+
+function kill(call: Call, args: Arguments): string {
+  const { connection } = call;
+  args.next();
+  // The form with only an address replies differently, and can close the caller's own connection.
+  const onlyAddress = args.left === 1 ? args.next() : null;
+  const filters: Filter[] = onlyAddress === null ? [] : [({ address }) => address === onlyAddress];
+  let skipsCaller = onlyAddress === null;
+  while (args.left > 0) {
+    const [name, value] = [args.next().toLowerCase(), args.next()];
+    if (name !== 'skipme') filters.push(killFilter(name, value));
+    else if (/^(?:yes|no)$/i.test(value)) skipsCaller = value.toLowerCase() === 'yes';
+    else reject();
+  }
+  if (skipsCaller) filters.push((client) => client !== connection);
+  const found = [...connection.server.clients.values()].filter((client) =>
+    filters.every((fits) => fits(client)),
+  );
+  for (const client of found) client.link.kill(client === connection);
+  if (onlyAddress === null) return integer(found.length);
+  return found.length > 0 ? OK : failure('ERR No such client');
+}
+
+function killFilter(name: string, value: string): Filter {
+  switch (name) {
+    case 'id': {
+      const problem = 'ERR client-id should be greater than 0';
+      const id = Number(toInteger(value, problem));
+      return id > 0 ? (client) => client.id === id : reject(problem);
+    }
+    case 'addr':
+      return ({ address }) => address === value;
+    case 'laddr':
+      return ({ link }) => link.localAddress === value;
+    case 'type':
+      return ofType(value);
+    case 'user':
+      return value === USER ? () => true : reject(`ERR No such user '${value.slice(0, 128)}'`);
+    default:
+      return reject();
+  }
+}
+
+function unblock({ connection, words }: Call, args: Arguments): string {
+  const [, id = '', reason = 'timeout', ...more] = args.rest();
+  if (more.length > 0)
+    reject(`ERR unknown subcommand or wrong number of arguments for '${words[1]}'. Try CLIENT HELP.`);
+  if (!/^(?:timeout|error)$/i.test(reason)) reject('ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR');
+  const link = connection.server.clients.get(Number(toInteger(id)))?.link;
+  if (link?.blocked !== true) return integer(0);
+  link.unblock(reason.toLowerCase() === 'error' ? UNBLOCKED : null);
+  return integer(1);
+}

@@ -1,0 +1,101 @@
+import type { ConnectionState } from '../connection-state.ts';
+import { bulk, failure, map, OK } from '../reply.ts';
+import { MAX_SLOW_LOG_LENGTH } from '../slow-log.ts';
+import { type Call, type RespCommand, word } from './command.ts';
+import { matchesGlob } from './glob.ts';
+import { SYNTAX } from './set-options.ts';
+import { subcommands } from './subcommands.ts';
+
+/** A Redis setting. */
+interface Parameter {
+  get(connection: ConnectionState): string | number;
+  /** Returns a function that stores the value, or the reason why it is invalid. If absent, the setting cannot be changed. */
+  parse?(value: string, connection: ConnectionState): (() => void) | string;
+}
+
+const fixed = (value: string | number): Parameter => ({ get: () => value });
+
+/** The Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
+const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
+  Object.entries<Parameter>({
+    appendfsync: fixed('always'),
+    appendonly: fixed('yes'),
+    bind: { get: ({ service: { node } }) => node.resp.slice(0, node.resp.lastIndexOf(':')) },
+    databases: fixed(16),
+    maxclients: { get: ({ server }) => server.maxConnections },
+    maxmemory: { get: ({ service }) => service.memory?.use.limit ?? 0 },
+    'maxmemory-policy': fixed('noeviction'),
+    'notify-keyspace-events': fixed(''),
+    port: { get: ({ service: { node } }) => node.resp.slice(node.resp.lastIndexOf(':') + 1) },
+    save: fixed(''),
+    'slowlog-log-slower-than': slowLogParameter('thresholdUs', -1, Number.MAX_SAFE_INTEGER),
+    'slowlog-max-len': slowLogParameter('maxLength', 0, MAX_SLOW_LOG_LENGTH),
+    timeout: fixed(0),
+  }),
+);
+
+export const configCommand: RespCommand = {
+  name: 'config',
+  arity: -2,
+  flags: ['admin', 'noscript', 'loading', 'stale'],
+  keys: [0, 0, 0],
+  group: 'server',
+  summary: 'Returns the settings that Redis clients commonly read, and resets the statistics.',
+  differs:
+    'Supports `GET`, `RESETSTAT`, and `SET` of `slowlog-log-slower-than` and `slowlog-max-len`, which last until the node restarts.',
+  run: subcommands({
+    get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: get },
+    set: { arity: -4, help: '<name> <value> ...: Change settings.', run: set },
+    resetstat: {
+      arity: 2,
+      help: 'Reset the statistics that INFO reports.',
+      run({ connection }) {
+        connection.server.resetStats();
+        return OK;
+      },
+    },
+  }),
+};
+
+function slowLogParameter(field: 'thresholdUs' | 'maxLength', min: number, max: number): Parameter {
+  return {
+    get: ({ server }) => server.slowLog[field],
+    parse(text, { server }) {
+      if (!/^-?\d+$/.test(text)) return "argument couldn't be parsed into an integer";
+      if (Number(text) < min || Number(text) > max)
+        return `argument must be between ${min} and ${max} inclusive`;
+      return () => {
+        server.slowLog[field] = Number(text);
+      };
+    },
+  };
+}
+
+function get({ words, connection }: Call): string {
+  const patterns = words.slice(2).map((pattern) => pattern.toLowerCase());
+  const found = [...PARAMETERS].filter(([name]) => patterns.some((pattern) => matchesGlob(pattern, name)));
+  return map(
+    found.map(([name, parameter]) => [bulk(name), bulk(String(parameter.get(connection)))]),
+    connection.protocol,
+  );
+}
+
+/** Changes all of the settings, or none. A setting that cannot be changed accepts the value that it has. */
+function set(call: Call): string {
+  const { words, connection } = call;
+  if (words.length % 2 === 1) return SYNTAX;
+  const changes: (() => void)[] = [];
+  for (let at = 2; at < words.length; at += 2) {
+    const [name, value] = [word(call, at).slice(0, 128), word(call, at + 1)];
+    const parameter = PARAMETERS.get(name.toLowerCase());
+    if (parameter === undefined)
+      return failure(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
+    if (String(parameter.get(connection)) === value) continue;
+    const change = parameter.parse?.(value, connection) ?? "can't set immutable config";
+    if (typeof change === 'string')
+      return failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${change}`);
+    changes.push(change);
+  }
+  for (const change of changes) change();
+  return OK;
+}
