@@ -30,8 +30,8 @@ describe('the log store suite', () => {
     ['reorders callbacks', { reordersCallbacks: true }, 'ordered-completions'],
     ['drops the suffix in a reset (H36)', { resetDropsSuffix: true }, 'reset-keeps-suffix'],
     ['forgets votes (H5)', { forgetsVotes: true }, 'crash-vote'],
-    ['believes torn records', { believesTornRecords: true }, 'crash-anywhere'],
-    ['keeps what it refused', { keepsWhatWasRefused: true }, 'full'],
+    ['trusts torn records', { believesTornRecords: true }, 'crash-anywhere'],
+    ['keeps a refused write', { keepsWhatWasRefused: true }, 'full'],
     ['drops damaged records while it refuses them', { refusesDamageOnce: true }, 'refusal'],
   ])('detects a store that %s', async (_, bugs, id) => {
     expect(await found(journal(bugs))).toContain(`log-store/${id}`);

@@ -180,19 +180,19 @@ describe('the snapshot store suite', () => {
   it.each<
     [string, new (...given: ConstructorParameters<typeof MemorySnapshotStore>) => SnapshotStore, string]
   >([
-    ['gives damaged parts', ReturnsDamaged, 'damage'],
-    ['gives its own bytes away', ReturnsOwnBuffer, 'own-copies'],
-    ['believes any name', TrustsNames, 'put-misnamed'],
-    ['commits what is not whole', CommitsAnything, 'commit-whole'],
-    ['keeps the old word of a checkpoint', KeepsOldManifest, 'commit'],
+    ['returns damaged parts', ReturnsDamaged, 'damage'],
+    ['returns its own buffers', ReturnsOwnBuffer, 'own-copies'],
+    ['trusts any part name', TrustsNames, 'put-misnamed'],
+    ['commits an incomplete checkpoint', CommitsAnything, 'commit-whole'],
+    ['keeps the old manifest of a checkpoint', KeepsOldManifest, 'commit'],
     ['never collects', NeverCollects, 'drop'],
-    ['does not mind leases', IgnoresLeases, 'lease'],
-    ['does not mind that leases are released', IgnoresReleases, 'lease'],
-    ['does not mind leases without a root', ForgetsRootless, 'lease-of-puts'],
-    ['calls back within the call', CallsBackSynchronously, 'put-get'],
-    ['tells of a commit before it lasts', CallsBackTooEarly, 'crash'],
+    ['ignores leases', IgnoresLeases, 'lease'],
+    ['ignores the release of a lease', IgnoresReleases, 'lease'],
+    ['ignores leases without a root', ForgetsRootless, 'lease-of-puts'],
+    ['calls back synchronously', CallsBackSynchronously, 'put-get'],
+    ['reports a commit before it is durable', CallsBackTooEarly, 'crash'],
     ['forgets to drop', UndoesDrops, 'drop'],
-    ['goes on after it was closed', WorksAfterClose, 'closed'],
+    ['keeps working after it was closed', WorksAfterClose, 'closed'],
   ])('detects a store that %s', async (_, store, id) => {
     const make: Make = (ports, data) =>
       new store({ ...ports, ...(data === undefined ? {} : { data }) }) as MemorySnapshotStore;

@@ -49,30 +49,30 @@ describe('the state machine suite', () => {
   };
 
   it.each<[string, Bugs, string]>([
-    ['has chance of its own', { ownRandomness: true }, 'deterministic'],
-    ['looks at the wall clock', { wallClock: true }, 'deterministic'],
-    ['shares something with its like', { shared: true }, 'isolated'],
-    ['leaks the order in which things came', { leaksOrder: true }, 'snapshot-order'],
+    ['uses its own randomness', { ownRandomness: true }, 'deterministic'],
+    ['reads the wall clock', { wallClock: true }, 'deterministic'],
+    ['shares state between instances', { shared: true }, 'isolated'],
+    ['leaks the insertion order', { leaksOrder: true }, 'snapshot-order'],
     ['leaks it after an install', { leaksOrder: true }, 'snapshot-canonical'],
-    ['changes something before it refuses', { changesOnReject: true }, 'rejects'],
+    ['changes its state before it rejects', { changesOnReject: true }, 'rejects'],
     ['keeps the bytes of its commands', { keepsBytes: true }, 'own-copies'],
     ['is changed by queries', { countsQueries: true }, 'queries-change-nothing'],
-    ['does otherwise in batches', { batchesStop: true }, 'batches'],
-    ['reads whatever comes as a command', { readsAnything: true }, 'codecs-garbage'],
-    ['throws what is no RejectCommand', { throwsOtherError: true }, 'poison'],
-    ['has snapshots that move', { snapshotsMove: true }, 'snapshot-held'],
-    ['installs over what is there', { installsOver: true }, 'snapshot-install'],
+    ['behaves differently in batches', { batchesStop: true }, 'batches'],
+    ['decodes any bytes as a command', { readsAnything: true }, 'codecs-garbage'],
+    ['throws an error other than RejectCommand', { throwsOtherError: true }, 'poison'],
+    ['has snapshots that change', { snapshotsMove: true }, 'snapshot-held'],
+    ['installs over its existing state', { installsOver: true }, 'snapshot-install'],
     ['forgets a part of its state', { forgetsCount: true }, 'snapshot-install'],
   ])('detects a machine that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).toMatch(new RegExp(`^ComplianceError: state-machine/${id}, seed \\d: `));
   });
 
   it.each<[string, VersionBugs, string]>([
-    ['does at once what is new', { actsAtOnce: true }, 'versions-alike'],
-    ['writes items at once as is new', { writesAtOnce: true }, 'versions-alike'],
+    ['enables new behaviour too early', { actsAtOnce: true }, 'versions-alike'],
+    ['writes the new item format too early', { writesAtOnce: true }, 'versions-alike'],
     ['misreads the items of older code', { misreadsOld: true }, 'versions-take-over'],
     ['is of another family than older code', { signature: 'other' }, 'versions-overlap'],
-    ['knows nothing that older code does', { oldestVersion: 2 }, 'versions-overlap'],
+    ['supports no version of older code', { oldestVersion: 2 }, 'versions-overlap'],
   ])('detects a two-version machine that %s', async (_, bugs, id) => {
     const cases = stateMachineSuite(datedShelves(bugs), { seeds: 3 });
     const [failed] = await failuresOf(cases.filter((each) => each.id === `state-machine/${id}`));

@@ -49,23 +49,23 @@ describe('the state sync suite', () => {
   });
 
   it.each<[string, Bugs, string, RegExp]>([
-    ['asks each thing only once', { asksOnce: true }, 'first-lost', /timed out/],
-    ['believes any run', { believesAnyRun: true }, 'lie-first', /timed out|sessions of \w+ failed/],
-    ['dies of the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /sessions of \w+ failed/],
-    ['dies of garbage', { diesOfGarbage: true }, 'lie-garbage', /sessions of \w+ failed/],
+    ['never retries a request', { asksOnce: true }, 'first-lost', /timed out/],
+    ['trusts any run', { believesAnyRun: true }, 'lie-first', /timed out|sessions of \w+ failed/],
+    ['fails on the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /sessions of \w+ failed/],
+    ['fails on garbage', { diesOfGarbage: true }, 'lie-garbage', /sessions of \w+ failed/],
     ['never ends', { neverEnds: true }, 'gap', /./],
-    ['says that it is done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but is not/],
+    ['reports done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but is not/],
     ['stalls when its provider dies', { neverSwitchesPeer: true }, 'provider-gone-50', /./],
     ['fetches everything before it writes anything', { buffersEverything: true }, 'bounded', /its bound is/],
     ['ignores its end', { ignoresClose: true }, 'ended-by-close', /observe its signal/],
-    ['has chance of its own', { ownRandomness: true }, 'deterministic', /differ/],
-    ['reports what goes back', { countsBackwards: true }, 'gap', /reports \d+ bytes after/],
+    ['uses its own randomness', { ownRandomness: true }, 'deterministic', /differ/],
+    ['reports progress that decreases', { countsBackwards: true }, 'gap', /reports \d+ bytes after/],
     ['writes above the ceiling', { aboveCeiling: true }, 'ceiling', /asks for \d+, above/],
-    ['reads whatever comes as a message', { readsAnything: true }, 'codec-garbage', /./],
-    ['serves only who asks properly', { providerThrows: true }, 'pruned-everywhere', /threw on a message/],
-    ['pesters its peers', { floodsPeers: true }, 'again-and-again', /requests were sent/],
-    ['fails and does not say why', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
-    ['is another one each time', { changesItsName: true }, 'identity', /name, signature and versions/],
+    ['decodes any bytes as a message', { readsAnything: true }, 'codec-garbage', /./],
+    ['throws on an invalid request', { providerThrows: true }, 'pruned-everywhere', /threw on a message/],
+    ['floods its peers with requests', { floodsPeers: true }, 'again-and-again', /requests were sent/],
+    ['fails without a reason', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
+    ['changes its identity each time', { changesItsName: true }, 'identity', /name, signature and versions/],
   ])('detects a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
   });

@@ -20,13 +20,13 @@ describe('the transport suite', () => {
     ['swaps messages', { swaps: true }, 'order'],
     ['damages messages', { damages: true }, 'order'],
     ['shares bytes with the sender', { shares: true }, 'own-bytes'],
-    ['takes what is too long', { takesAnything: true }, 'largest'],
-    ['never says that there is room', { neverWritable: true }, 'back-pressure'],
-    ['speaks after it was closed', { speaksAfterClose: true }, 'close-group'],
-    ['speaks within a call', { reenters: true }, 'close-group'],
+    ['accepts oversized messages', { takesAnything: true }, 'largest'],
+    ['never reports that it is writable', { neverWritable: true }, 'back-pressure'],
+    ['emits events after it was closed', { speaksAfterClose: true }, 'close-group'],
+    ['emits events during a call', { reenters: true }, 'close-group'],
     ['hides that bonds end', { hidesEnds: true }, 'close-group'],
-    ['refuses without saying what to do', { refusesWithoutReason: true }, 'bad-proof'],
-    ['says that it is something else', { liesAboutItself: true }, 'descriptor'],
+    ['refuses without explaining what to do', { refusesWithoutReason: true }, 'bad-proof'],
+    ['misreports its descriptor', { liesAboutItself: true }, 'descriptor'],
   ])('detects a transport that %s', async (_, bugs, id) => {
     expect(await failure(bugs, id)).not.toBeNull();
   });

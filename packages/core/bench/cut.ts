@@ -20,7 +20,7 @@ const changes: Readonly<Record<string, () => ReturnType<typeof item>[]>> = {
   'one item less': () => base.filter((_, i) => i !== 777),
   '1 % of values, side by side': () => base.map((each, i) => (i < hundredth ? item(i, 1) : each)),
   '1 % of values, evenly spread': () => base.map((each, i) => (i % 100 === 7 ? item(i, 1) : each)),
-  '1 % of values, by chance': () => base.map((each, i) => (chance() < 0.01 ? item(i, 1) : each)),
+  '1 % of values, at random': () => base.map((each, i) => (chance() < 0.01 ? item(i, 1) : each)),
   '1 % of values, other lengths': () =>
     base.map((each, i) => (i % 100 === 7 ? item(i, 1, 60 + (i % 80)) : each)),
   '1 % of items less, side by side': () => base.filter((_, i) => i < 5000 || i >= 5000 + hundredth),

@@ -126,15 +126,15 @@ describe('mirror', () => {
     ['has nothing', ({ nonce }, send) => send({ kind: 'nothing', nonce, first: 9, last: 8 })],
     ['sends no entries', ({ nonce }, send) => send({ kind: 'run', nonce, frames: noFrames })],
     [
-      'sends what are no entries',
+      'sends bytes that are not entries',
       ({ nonce }, send) => send({ kind: 'run', nonce, frames: new Uint8Array(99) }),
     ],
     [
-      'answers another question',
+      'answers another request',
       ({ nonce }, send) => send({ kind: 'run', nonce: nonce - 1, frames: noFrames }),
     ],
     [
-      'sends entries that were not asked for',
+      'sends entries that were not requested',
       real(
         () => 2,
         () => {},

@@ -57,7 +57,7 @@ describe('a client that is not a member', () => {
   test.each([
     ['an empty message', Buffer.of()],
     ['an unknown kind', Buffer.of(77)],
-    ['a batch that is cut', Buffer.of(1, 200, 1, 0)],
+    ['a truncated batch', Buffer.of(1, 200, 1, 0)],
     ['a frame of an unknown kind', Buffer.of(0, 99, 1)],
     ['data for a bond that does not exist', Buffer.of(0, 1, 1, 5)],
     ['a number that is too long', Buffer.of(0, 0, 255, 255, 255, 255, 255, 255, 255, 255, 1)],
@@ -196,7 +196,7 @@ describe('a client that is not a member', () => {
 
   test.each([
     ['no ticket', Buffer.of(0, 1, 1)],
-    ['a ticket of nobody', Buffer.concat([Buffer.of(3), Buffer.alloc(48, 1)])],
+    ['an unknown ticket', Buffer.concat([Buffer.of(3), Buffer.alloc(48, 1)])],
     ['half a ticket', Buffer.of(3, 1, 2)],
   ])('gets no bulk lane with %s', async (_, message) => {
     const node = await target();

@@ -43,7 +43,7 @@ function chosen({ only, compare, list }: BenchOptions): Row[] {
 function printRows(rows: readonly Row[]): void {
   const width = Math.max(...rows.map(({ name }) => name.length));
   for (const { name, title, lines, contenders, apart = false } of rows) {
-    print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${apart ? ' (only when it is named)' : ''}`);
+    print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${apart ? ' (only on request)' : ''}`);
     print(`${' '.repeat(width)}  ${contenders.map((each) => each.name).join(', ')}`);
   }
 }
@@ -53,7 +53,7 @@ function printMissing(rows: readonly Row[]): void {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
       missing(each).map(
-        ({ what, install }) => `left out: ${each.name}, for want of ${what}; to install it: ${install}`,
+        ({ what, install }) => `skipped ${each.name}, because ${what} is missing; to install it: ${install}`,
       ),
     ),
   );
@@ -66,9 +66,9 @@ async function run(options: BenchOptions): Promise<void> {
   print(machine);
   if (hasNoDisk())
     print(
-      `careful: ${SCRATCH} is in memory, so nothing waits for a disk; SMALTI_BENCH_DIR names another place`,
+      `warning: ${SCRATCH} is in memory, so nothing waits for a disk; set SMALTI_BENCH_DIR to another directory`,
     );
-  if (options.tiny) print('tiny: a hundredth of the keys and entries that are named, and hardly any time');
+  if (options.tiny) print('tiny: a hundredth of the stated keys and entries, and very short runs');
   printMissing(rows);
   for (const row of rows) {
     const began = performance.now();

@@ -63,7 +63,7 @@ export function readOptions(
       write = false,
     } = command.opts<Given>();
     if (write && (compare !== null || tiny)) {
-      command.error('error: --write is for figures that count: leave out --compare and --tiny');
+      command.error('error: --write cannot be combined with --compare or --tiny');
     }
     return { only, compare, rounds, list, tiny, write };
   } catch (error) {
@@ -78,22 +78,26 @@ function build(rows: readonly string[], apart: readonly string[]): Command {
   const most = apart.length === 0 ? 'all' : `all but ${apart.join(', ')}`;
   return new Command('bench')
     .description(
-      'Measures Smalti beside etcd, redis and the least that a program can do, in turns, on this machine. Needs Linux. ' +
-        'A peer that is not installed is left out, and it says how to install it.',
+      'Benchmarks Smalti against etcd, Redis and minimal baseline programs, in turns, on this machine. Needs Linux. ' +
+        'A system that is not installed is skipped, with a hint on how to install it.',
     )
-    .option('--only <rows>', `what is measured, by default ${most}: ${rows.join(',')}`, (text) =>
+    .option('--only <rows>', `the rows to measure, by default ${most}: ${rows.join(',')}`, (text) =>
       rowsOf(text, rows),
     )
-    .option('--rounds <n>', `how often each system has its turn, 1 to ${MAX_ROUNDS}`, roundsOf, 5)
-    .option('--compare <dir>', 'another checkout that is built: its Smalti is one more peer', checkoutOf)
-    .option('--list', 'say what can be measured, and of whom')
-    .option('--tiny', 'so little that it takes seconds: to see that it works, for its figures say nothing')
-    .option('--write', 'put what comes of it into docs/benchmarks.md and its chart, row by row')
+    .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, roundsOf, 5)
+    .option(
+      '--compare <dir>',
+      'another built checkout, whose Smalti is measured as one more system',
+      checkoutOf,
+    )
+    .option('--list', 'list the rows and their systems')
+    .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
+    .option('--write', 'write the results into docs/benchmarks.md and its chart, row by row')
     .allowExcessArguments(false)
     .addHelpText(
       'after',
       '\nData goes to SMALTI_BENCH_DIR, by default the directory for temporary files, and is removed at the end.\n' +
-        'Ends with 1 if a system has failed, and with 2 if a flag is wrong.',
+        'Exits with 1 if a system has failed, and with 2 if a flag is invalid.',
     );
 }
 
@@ -101,7 +105,7 @@ function rowsOf(text: string, rows: readonly string[]): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !rows.includes(name));
   if (wrong !== undefined) {
-    throw new InvalidArgumentError(`there is no '${wrong}'; there are ${rows.join(', ')}`);
+    throw new InvalidArgumentError(`'${wrong}' not found; use ${rows.join(', ')}`);
   }
   return names;
 }
@@ -119,6 +123,6 @@ function checkoutOf(text: string): string {
   throw new InvalidArgumentError(
     existsSync(resolve(directory, 'apps/node-cluster'))
       ? `'${basename(directory)}' is not built: run npx pnpm@10 build in it`
-      : `'${directory}' is no checkout of Smalti`,
+      : `'${directory}' is not a checkout of Smalti`,
   );
 }

@@ -28,11 +28,11 @@ test('rows are separated by commas, with or without spaces', () => {
 });
 
 test.each([
-  [['--only', 'put'], "there is no 'put'; there are set, get"],
+  [['--only', 'put'], "'put' not found; use set, get"],
   [['--rounds', '0'], 'it must be a whole number from 1 to 99, such as 5'],
   [['--rounds', '1.5'], 'it must be a whole number from 1 to 99, such as 5'],
-  [['--compare', '/nowhere'], "'/nowhere' is no checkout of Smalti"],
-  [['--write', '--tiny'], '--write is for figures that count'],
+  [['--compare', '/nowhere'], "'/nowhere' is not a checkout of Smalti"],
+  [['--write', '--tiny'], '--write cannot be combined'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],
 ])('%j is refused with the valid values', (args, text) => {

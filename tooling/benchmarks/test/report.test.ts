@@ -25,7 +25,7 @@ function result(unit: Result['unit'], smalti: number, etcd: number): Result {
 
 test('a Markdown table shows the details of a system beside its ratio', () => {
   expect(markdownTable(result('a second', 12_345.6, 10_000))).toMatchInlineSnapshot(`
-    "|  | system | a second | least to most | p50 ms | p99 ms | CPU µs / key | of the load | smalti is | note |
+    "|  | system | a second | min to max | p50 ms | p99 ms | CPU µs / key | of the load | smalti is | note |
     | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: | --- |
     | line | smalti | 12,346 | 12,346 to 12,346 | 0.500 | 12.3 | 51.2 | 4.00 |  | about smalti |
     |  | etcd | 10,000 | 10,000 to 10,000 | 0.500 | 12.3 | 151 | 5.00 | 1.23 × as fast | about etcd |"
@@ -34,7 +34,7 @@ test('a Markdown table shows the details of a system beside its ratio', () => {
 
 test('a terminal table aligns its figures, and omits empty columns', () => {
   expect(textTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
-    "        system     time       least to most  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
+    "        system     time       min to max  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
       line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2         4.00                   about smalti
             etcd    0.500 s  0.500 s to 0.500 s   0.500    12.3           151         5.00  0.250 × as fast  about etcd"
   `);
@@ -45,7 +45,7 @@ test('the extra figures of a row get their own columns, with medians', () => {
     (size) => new Map([['line', measured(1, { more: { 'MiB a second': size } })]]),
   );
   const sized = resultOf(row('a second', contender('smalti')), new Map([['smalti', rounds]]), 0);
-  expect(markdownTable(sized)).toContain('| least to most | MiB a second | CPU µs / key |');
+  expect(markdownTable(sized)).toContain('| min to max | MiB a second | CPU µs / key |');
   expect(markdownTable(sized)).toContain('| 1 to 1 | 3.00 | 1.00 |');
   expect(chart([sized])).not.toContain('A row');
 });

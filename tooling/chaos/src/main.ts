@@ -23,7 +23,7 @@ async function main(options: ChaosOptions): Promise<number> {
   const { minutes, seed, nodes, nemeses, history } = options;
   const missing = missingAbilities(nemeses);
   if (missing.length > 0) {
-    for (const line of missing) console.error(`chaos: this machine cannot do it: ${line}`);
+    for (const line of missing) console.error(`chaos: this machine cannot run the test: ${line}`);
     return 2;
   }
   const expectedMs = minutes * MINUTE_MS;

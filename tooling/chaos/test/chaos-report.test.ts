@@ -27,9 +27,9 @@ it('a run that missed an operation, or had no unknown outcome, is inconclusive',
 });
 
 it('the final report lists the failures and the location of the traces', () => {
-  expect(summary(report)).toMatch(/verdict: nothing was wrong$/);
+  expect(summary(report)).toMatch(/verdict: all checks passed$/);
   const bad = summary({ ...report, faults: ['n1 lost its log'], kept: '/tmp/kept' });
   expect(bad).toMatch(/^WRONG: n1 lost its log$/m);
   expect(bad).toMatch(/^data and logs are kept in \/tmp\/kept$/m);
-  expect(bad).toMatch(/verdict: 1 things were wrong$/);
+  expect(bad).toMatch(/verdict: 1 checks failed$/);
 });

@@ -10,12 +10,12 @@ describe('a process that exited unexpectedly', () => {
   it('is reported with its reason, and as worse if it gave none', () => {
     const output = `${LOG}smalti: STORAGE_FAILED the disk is gone\n`;
     expect(unexpectedEnd('n1', { code: 1, signal: null }, output)).toBe(
-      'n1 ended with 1, and nothing was done that ends a node: smalti: STORAGE_FAILED the disk is gone',
+      'n1 ended with 1, although no fault should have ended it: smalti: STORAGE_FAILED the disk is gone',
     );
     expect(unexpectedEnd('n1', { code: null, signal: 'SIGABRT' }, LOG)).toContain(
-      'by SIGABRT and did not say why',
+      'by SIGABRT without a reason',
     );
-    expect(unexpectedEnd('n1', { code: 0, signal: null }, LOG)).toContain('with 0 and did not say why');
+    expect(unexpectedEnd('n1', { code: 0, signal: null }, LOG)).toContain('with 0 without a reason');
   });
 
   it('has given no reason if the text is only in a log line, or in the middle of a line', () => {
@@ -32,14 +32,14 @@ describe('a node that found a flipped bit', () => {
   it.each([
     ['nothing', null, 1, 5_000],
     ['another code', CORRUPT, 0, 5_000],
-    ['no place', 'smalti: STORAGE_CORRUPT the log is bad', 1, 5_000],
-    ['a place behind the bit', CORRUPT, 1, 4_000],
-    ['a place far before the bit', CORRUPT, 1, 15_000_000],
+    ['no offset', 'smalti: STORAGE_CORRUPT the log is bad', 1, 5_000],
+    ['a position after the bit', CORRUPT, 1, 4_000],
+    ['a position far before the bit', CORRUPT, 1, 15_000_000],
   ])('and not: %s', (_, reason, code, at) => {
     expect(refusalFault(reason, code, 'wal-0000000001.log', at)).not.toBeNull();
   });
 
   it('and not another file', () => {
-    expect(refusalFault(CORRUPT, 1, 'wal-0000000002.log', 5_000)).toContain('another place');
+    expect(refusalFault(CORRUPT, 1, 'wal-0000000002.log', 5_000)).toContain('another location');
   });
 });

@@ -103,7 +103,7 @@ function propertiesOf(message: protobuf.Type): Property[] {
     const declared = DECLARATION.exec(comment)?.groups;
     const type = declared?.type ?? TYPES.get(field.type) ?? field.resolvedType?.name;
     if (declared === undefined || type === undefined) {
-      throw new Error(`${field.fullName}: nothing in TypeScript stands for ${field.type} with '${comment}'`);
+      throw new Error(`${field.fullName}: no TypeScript type for ${field.type} with '${comment}'`);
     }
     const docs = field.comment?.split('\n') ?? [];
     const path = (declared.path ?? field.name).split('.');

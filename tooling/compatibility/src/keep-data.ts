@@ -56,7 +56,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
     return await writeAllSorts(client);
   });
   // Both nodes join after the log was compacted, so they start from a checkpoint.
-  await until('its log was cut', async () => (await first.status()).log.first > 1);
+  await until('its log was compacted', async () => (await first.status()).log.first > 1);
   launchHidden(cluster, second, '--join', first.listen);
   launchHidden(cluster, third, '--join', `${first.listen},${second.listen}`);
   await Promise.all([second.ready(), third.ready()]);

@@ -110,7 +110,9 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
     await group.start(node, program);
     const waited = await group.write();
     const version = program === released ? release.version : 'today';
-    console.log(`${node.id} led, and was restarted with ${version}: nobody waited longer than ${waited} ms`);
+    console.log(
+      `${node.id} led, and was restarted with ${version}: no client waited longer than ${waited} ms`,
+    );
     if (waited > CHANGE_OF_LEADER_MS)
       throw new Error(`a client waited ${waited} ms, and a change of leader takes ${CHANGE_OF_LEADER_MS} ms`);
   };
@@ -122,5 +124,5 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
   }
   for (const node of nodes) await restart(node, PROGRAM);
   await group.cluster.upgraded();
-  console.log(`${await group.verify()} writes were acknowledged, and all are there`);
+  console.log(`${await group.verify()} writes were acknowledged, and none is lost`);
 }

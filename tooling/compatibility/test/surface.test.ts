@@ -38,7 +38,7 @@ describe('a program is broken by', () => {
       'exits > node --id n1 > code: is 1, and was 2',
     ],
     [
-      'another word for a failure',
+      'another error code',
       'smalti: STORAGE_ACCESS',
       'smalti: NOT_FOUND',
       'exits > verify nothing-there > failure: is "smalti: NOT_FOUND", and was "smalti: STORAGE_ACCESS"',

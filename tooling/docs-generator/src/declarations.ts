@@ -78,7 +78,7 @@ export class Declarations {
   #commentBefore(start: number, what: string): string {
     const comment = this.#comments.findLast(({ end }) => end <= start);
     const isAbout = comment !== undefined && /^[\s|(]*$/.test(this.#source.slice(comment.end, start));
-    if (!isAbout) throw new Error(`${this.#path}: ${what} has no comment that says what it is`);
+    if (!isAbout) throw new Error(`${this.#path}: ${what} has no doc comment`);
     return comment.value
       .replace(/^\*/, '')
       .replaceAll(/\n\s*\* ?/g, ' ')

@@ -8,7 +8,7 @@ const BLOCK = /(<!-- generated: ([a-z-]+) -->\n)[\s\S]*?(<!-- end of \2 -->)/g;
 export function fillPage(page: string, generated: Readonly<Record<string, () => string>>): string {
   return page.replaceAll(BLOCK, (_, begin: string, name: string, end: string) => {
     const make = generated[name];
-    if (make === undefined) throw new Error(`nothing is known to generate ${name} by`);
+    if (make === undefined) throw new Error(`no generator for ${name}`);
     return `${begin}\n${make()}\n\n${end}`;
   });
 }

@@ -18,7 +18,7 @@ function problemsOf(line: string, known: readonly CommandWords[]): readonly stri
   const [, name, rest = ''] = COMMAND.exec(line) ?? [];
   if (name === undefined) return [];
   const command = known.find((each) => each.name === name);
-  if (command === undefined) return [`${line}: there is no command ${name}`];
+  if (command === undefined) return [`${line}: command ${name} not found`];
   const flags = new Set(command.flags.map(({ flag }) => flag.split(' ')[0]));
   return [...rest.matchAll(/ (--[a-z-]+)/g)].flatMap(([, flag = '']) =>
     flags.has(flag) ? [] : [`${line}: ${name} has no ${flag}`],

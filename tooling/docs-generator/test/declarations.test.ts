@@ -28,7 +28,7 @@ describe('the declarations of a file', () => {
   });
 
   it('are refused if a member is undocumented', () => {
-    expect(() => declarations.variants('Word')).toThrow("planted.ts: Word: 'two' has no comment");
+    expect(() => declarations.variants('Word')).toThrow("planted.ts: Word: 'two' has no doc comment");
     expect(() => declarations.properties('Word')).toThrow('planted.ts has no interface Word');
   });
 });

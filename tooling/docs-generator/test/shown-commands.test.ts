@@ -20,6 +20,6 @@ it('unknown commands and flags are found, also in continued lines', () => {
     '```sh\nnpx smalti node --id n1 \\\n    --planted x   # why\nsmalti dance\nredis-cli --any\n```\n';
   expect(wrongCommands(text, known)).toEqual([
     'npx smalti node --id n1 --planted x: node has no --planted',
-    'smalti dance: there is no command dance',
+    'smalti dance: command dance not found',
   ]);
 });

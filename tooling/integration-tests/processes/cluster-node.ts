@@ -151,7 +151,7 @@ export class ClusterNode {
     await until(
       `${this.id} is ready`,
       async () => {
-        if (!this.alive) throw new Error(`${this.id} has ended; it said: ${this.said.slice(-2_000)}`);
+        if (!this.alive) throw new Error(`${this.id} has exited; its output: ${this.said.slice(-2_000)}`);
         const { status, body } = await http(this.http, '/readyz');
         if (status !== 200 || !body.includes('"ready"')) throw new Error(body);
         return true;

@@ -132,7 +132,7 @@ export class Cluster implements AsyncDisposable {
 
   /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their digests differ. */
   async agree(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
-    const statuses = await until('all have applied as much', async () => {
+    const statuses = await until('all nodes have applied the same index', async () => {
       const found = await Promise.all(among.map((node) => node.status()));
       const indices = new Set(found.map(({ digest }) => digest?.index));
       return indices.size === 1 && !indices.has(undefined) && found;

@@ -37,7 +37,10 @@ export class DashboardDriver {
   async refused(action: string, fields: Readonly<Record<string, string>> = {}): Promise<string> {
     await this.#give(action, fields);
     const problem = this.page.getByRole('dialog').getByRole('alert');
-    const output = await until('it says why not', async () => (await textOf(problem)) || null);
+    const output = await until(
+      'the reason for the refusal is shown',
+      async () => (await textOf(problem)) || null,
+    );
     await this.press('Cancel');
     return output;
   }

@@ -46,18 +46,18 @@ export const FOREIGN: Readonly<Record<string, Buffer | string>> = {
 export const TO_RESP: Readonly<Record<string, Buffer | string>> = {
   HTTP: `POST / HTTP/1.1\r\nHost: x\r\n\r\n`,
   'a huge number of arguments': '*2147483647\r\n',
-  'a number of arguments that is none': '*x\r\n',
+  'an invalid number of arguments': '*x\r\n',
   'a huge argument': '*1\r\n$9999999999\r\n',
   'an argument of negative length': '*1\r\n$-5\r\n',
-  'an argument larger than said': '*1\r\n$4\r\nPINGPONG\r\n',
+  'an argument larger than declared': '*1\r\n$4\r\nPINGPONG\r\n',
   'a request of another type': '*1\r\n:5\r\n',
-  'a quote that does not end': 'SET a "b\r\n',
+  'an unterminated quote': 'SET a "b\r\n',
 };
 
 export const TO_HTTP: Readonly<Record<string, Buffer | string>> = {
   RESP,
   'headers without end': `GET / HTTP/1.1\r\n${'x-pad: 1234567890\r\n'.repeat(20_000)}`,
-  'a path without end': `GET /kv/${'k'.repeat(200_000)} HTTP/1.1\r\n\r\n`,
+  'an endless path': `GET /kv/${'k'.repeat(200_000)} HTTP/1.1\r\n\r\n`,
   'a huge body': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 99999999999\r\n\r\nabc`,
   'two lengths': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nContent-Length: 5\r\n\r\nabc`,
   'a length and chunks': `PUT /kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n`,
@@ -85,7 +85,9 @@ export const TO_GROUP: Readonly<Record<string, Buffer | string>> = {
   'a frame of noise': behindUpgrade(frame(0x82, 'fe03e8', noise(1_000))),
   'a frame of a terabyte': behindUpgrade(frame(0x82, 'ff0000010000000000', noise(50_000))),
   'a frame of 2^63 bytes': behindUpgrade(frame(0x82, 'ff8000000000000000', noise(10))),
-  'a frame that is too long for a stranger': behindUpgrade(frame(0x82, 'ff0000000000019000', noise(102_400))),
+  'a frame that is too long for an unauthenticated client': behindUpgrade(
+    frame(0x82, 'ff0000000000019000', noise(102_400)),
+  ),
   'an empty frame': behindUpgrade(frame(0x82, '80', Buffer.alloc(0))),
   'a text': behindUpgrade(frame(0x81, '85', Buffer.from('hello'))),
   'a frame with reserved bits': behindUpgrade(frame(0xf2, '85', Buffer.from('hello'))),

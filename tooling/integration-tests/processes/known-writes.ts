@@ -16,9 +16,9 @@ export class OwnKey {
   /** Returns why the group must not hold `seen` now, or null if it may. A key's number never decreases. */
   fault(seen: number | null, atLeast = this.acked): string | null {
     const number = seen ?? 0;
-    if (number < atLeast) return `${this.name} is ${seen}, and ${atLeast} was acknowledged: lost`;
+    if (number < atLeast) return `${this.name} is ${seen}, but ${atLeast} was acknowledged: lost`;
     if (this.refused.has(number)) return `${this.name} is ${seen}, which was refused`;
-    if (number > this.sent) return `${this.name} is ${seen}, which nobody sent`;
+    if (number > this.sent) return `${this.name} is ${seen}, which was never sent`;
     return null;
   }
 }
@@ -91,11 +91,12 @@ export class KnownWrites {
   #auditCounter(counter: number): string[] {
     const faults: string[] = [];
     const count = this.#increments.length;
-    if (counter < count) faults.push(`the counter is ${counter}, and ${count} were acknowledged: lost`);
+    if (counter < count) faults.push(`the counter is ${counter}, but ${count} were acknowledged: lost`);
     const most = count + this.#unknownIncrements;
-    if (counter > most) faults.push(`the counter is ${counter}, and at most ${most} were counted: twice`);
+    if (counter > most) faults.push(`the counter is ${counter}, but at most ${most} were counted: twice`);
     const replies = new Set(this.#increments.map(({ reply }) => reply));
-    if (replies.size < count) faults.push(`${count - replies.size} numbers of the counter were given twice`);
+    if (replies.size < count)
+      faults.push(`${count - replies.size} numbers of the counter were returned twice`);
     const byBegin = [...this.#increments].sort((a, b) => a.began - b.began);
     const byEnd = [...this.#increments].sort((a, b) => a.ended - b.ended);
     let highest = 0;
@@ -108,8 +109,8 @@ export class KnownWrites {
       ) {
         highest = Math.max(highest, before.reply);
       }
-      if (each.reply <= highest) faults.push(`the counter gave ${each.reply} after ${highest}`);
-      if (each.reply > counter) faults.push(`the counter is ${counter}, and gave ${each.reply}`);
+      if (each.reply <= highest) faults.push(`the counter returned ${each.reply} after ${highest}`);
+      if (each.reply > counter) faults.push(`the counter is ${counter}, but returned ${each.reply}`);
     }
     return faults;
   }

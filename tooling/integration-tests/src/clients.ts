@@ -58,7 +58,7 @@ export class Clients {
         if (entries[place - 1] !== number) problems.push(`${id} lacks ${number}, acknowledged at ${place}`);
       }
       for (const number of this.refused) {
-        if (once.has(number)) problems.push(`${id} has ${number}, which was said not to be applied`);
+        if (once.has(number)) problems.push(`${id} has ${number}, which was reported as not applied`);
       }
     }
     return problems;
@@ -107,7 +107,7 @@ export class Clients {
       this.acknowledged.set(number, result);
       this.lastAt = this.#cluster.sim.now;
       if (result <= floor)
-        this.problems.push(`a write on ${node.id} came to ${result} after ${floor} had been seen`);
+        this.problems.push(`a write on ${node.id} returned ${result} after ${floor} had been seen`);
       this.#see(result);
     } catch (error) {
       const { outcome } = error as SmaltiError;

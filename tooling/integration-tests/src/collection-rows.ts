@@ -20,7 +20,7 @@ export async function frozenCollections(
   const cluster = await new KvCluster({ ...options, snapshotSync }).ready();
   const isKnown = (): boolean =>
     cluster.running.every(({ group }) => group.status().machineVersion.inForce >= 3);
-  await cluster.until('collections are known to all', isKnown);
+  await cluster.until('all members support collections', isKnown);
   await cluster.sim.complete(fill(fourOf(cluster.member('n1'))), FILLED_MS);
   await cluster.freeze();
   return cluster;

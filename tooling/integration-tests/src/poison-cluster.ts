@@ -65,7 +65,8 @@ export class PoisonCluster extends TallyCluster {
     const [first = ''] = ids;
     const failed = (): boolean =>
       this.failedAt(first) > 0 && ids.every((id) => this.failedAt(id) === this.failedAt(first));
-    if (!(await this.sim.runUntil(failed, 60_000))) throw new Error(`not all have failed\n${this.show()}`);
+    if (!(await this.sim.runUntil(failed, 60_000)))
+      throw new Error(`not all machines have failed\n${this.show()}`);
     await this.untilLeader();
     // Their failure reports are still in flight.
     await this.sim.runFor(1_000);

@@ -70,7 +70,7 @@ export class SessionWatch {
       if (before?.seen !== seen) this.#progress.set(id, { seen, since: now });
       else if (now - before.since > DEADLINE_MS)
         this.problems.push(
-          `the session of ${id} has made no progress since ${before.since}, and lives at ${now}`,
+          `the session of ${id} has made no progress since ${before.since}, and is still open at ${now}`,
         );
     }
   }

@@ -229,7 +229,7 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> {
   /** Advances time until the condition holds. @throws Error after `limitMs` virtual milliseconds. */
   async until(what: string, holds: () => boolean, limitMs = 20_000): Promise<void> {
     if (await this.sim.runUntil(holds, limitMs)) return;
-    throw new Error(`not within ${limitMs} virtual ms: ${what}\n${this.show()}`);
+    throw new Error(`timed out after ${limitMs} virtual ms: ${what}\n${this.show()}`);
   }
 
   /** Describes the cluster for display. */

@@ -18,13 +18,13 @@ import { checkVersions } from './versions.ts';
 export type Check = (repository: Repository) => Violation[];
 
 export const checks: Readonly<Record<string, Check>> = {
-  'packages import only whom they may': (repository) => checkZones(repository),
+  'packages import only allowed packages': (repository) => checkZones(repository),
   'every published package has its row in the table': (repository) => checkEveryPackageHasZone(repository),
   'packages are imported by their entry points': checkEntryPoints,
   'libraries that are imported are declared': checkDeclared,
   'dependencies form no cycle': checkCycles,
   'files import each other without cycles': (repository) => checkFileCycles(repository),
-  'time, chance and timers come through ports': (repository) => checkPorts(repository),
+  'time, randomness and timers come through ports': (repository) => checkPorts(repository),
   'manifests are alike': checkManifests,
   'sources state the version of their package': checkVersions,
   'the root can be installed from git': checkRootManifest,

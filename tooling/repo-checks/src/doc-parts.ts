@@ -32,7 +32,7 @@ function difference(
   shown: readonly Line[],
   text: string | undefined,
 ): Violation[] {
-  if (text === undefined) return [{ path: document, message: `shows ${path}, which is not there` }];
+  if (text === undefined) return [{ path: document, message: `shows ${path}, which does not exist` }];
   const real = linesOf(text);
   const differs = real.findIndex((line, i) => shown[i]?.text !== line);
   const at = differs === -1 ? real.length : differs;
@@ -40,7 +40,7 @@ function difference(
   const line = shown[at]?.at ?? shown.at(-1)?.at ?? 1;
   const what = real[at] === undefined ? 'nothing more' : `'${real[at]}'`;
   return [
-    { path: document, line, message: `shows ${path} otherwise than it is: its line ${at + 1} is ${what}` },
+    { path: document, line, message: `shows a different version of ${path}: its line ${at + 1} is ${what}` },
   ];
 }
 

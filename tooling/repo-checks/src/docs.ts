@@ -58,7 +58,7 @@ export function commentsOf(source: string): string {
     .split('\n')
     .map((line, i, lines) => {
       if (line.endsWith(EXAMPLE) && !/^ *\* ```ts/.test(lines[i + 1] ?? '')) {
-        throw new Error(`line ${i + 1}: the example is no block marked ts`);
+        throw new Error(`line ${i + 1}: the example is not a block marked ts`);
       }
       return /^ *\* ?(?!\/)(.*)$/.exec(line)?.[1] ?? '';
     })

@@ -40,6 +40,6 @@ export function checkHazards(document: SourceFile, files: readonly SourceFile[])
     .map(({ id, line }) => ({ path, line, message: `no test is named after ${id}` }));
   const unmentioned = [...names]
     .filter(([id]) => !hazards.some((each) => each.id === id))
-    .map(([id, tests]) => ({ path, message: `${id} has no row, and tests in ${[...tests].join(', ')}` }));
+    .map(([id, tests]) => ({ path, message: `${id} has no row, but has tests in ${[...tests].join(', ')}` }));
   return [...untested, ...unmentioned];
 }

@@ -32,9 +32,9 @@ export function checkLinks({ path, text }: SourceFile, target: Target): Violatio
     const at = to === '' ? path : posix.join(posix.dirname(path), to);
     const shown = to === '' ? text : target.textAt(at);
     const line = prose.slice(0, index).split('\n').length;
-    if (shown === null) return [{ path, line, message: `links to ${at}, which is not there` }];
+    if (shown === null) return [{ path, line, message: `links to ${at}, which does not exist` }];
     if (anchor === undefined || anchorsOf(shown).has(anchor)) return [];
-    return [{ path, line, message: `links to #${anchor}, and ${at} has no such heading` }];
+    return [{ path, line, message: `links to #${anchor}, but ${at} has no such heading` }];
   });
 }
 

@@ -12,6 +12,6 @@ const violations = [
 ];
 for (const violation of violations) console.error(format(violation));
 if (violations.length > 0) {
-  console.error(`\n${violations.length} violations of the rules of the house (see CONTRIBUTING.md)`);
+  console.error(`\n${violations.length} violations of the repository rules (see CONTRIBUTING.md)`);
   process.exitCode = 1;
 }

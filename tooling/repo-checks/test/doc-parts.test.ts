@@ -24,21 +24,21 @@ describe('checkParts', () => {
   it('finds text that differs from the file', () => {
     expect(
       check(...part('a/b.ts', 'const a = 1;'), ...part('a/b.ts', 'const b = 4;', 'const c = 3;')),
-    ).toEqual([`docs/planted.md:5: shows a/b.ts otherwise than it is: its line 3 is 'const b = 2;'`]);
+    ).toEqual([`docs/planted.md:5: shows a different version of a/b.ts: its line 3 is 'const b = 2;'`]);
   });
 
   it('finds omitted and extra text', () => {
     expect(check(...part('a/b.ts', 'const a = 1;'))).toEqual([
-      expect.stringContaining("docs/planted.md:2: shows a/b.ts otherwise than it is: its line 2 is ''"),
+      expect.stringContaining("docs/planted.md:2: shows a different version of a/b.ts: its line 2 is ''"),
     ]);
     expect(
       check(...part('a/b.ts', 'const a = 1;'), ...part('a/b.ts', 'const b = 2;', 'const c = 3;', 'more')),
-    ).toEqual(['docs/planted.md:7: shows a/b.ts otherwise than it is: its line 5 is nothing more']);
+    ).toEqual(['docs/planted.md:7: shows a different version of a/b.ts: its line 5 is nothing more']);
   });
 
   it('finds a missing file', () => {
     expect(check(...part('a/c.ts', 'const a = 1;'))).toEqual([
-      'docs/planted.md: shows a/c.ts, which is not there',
+      'docs/planted.md: shows a/c.ts, which does not exist',
     ]);
   });
 });

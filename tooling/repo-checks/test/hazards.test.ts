@@ -24,7 +24,7 @@ describe('the table of hazards', () => {
     expect(checkHazards(document(table), all)).toEqual([]);
     expect(checkHazards(document(table), [test('H1 and H2: both'), test('H9: new')]).map(format)).toEqual([
       'docs/hazards.md:2: no test is named after H3',
-      'docs/hazards.md: H9 has no row, and tests in packages/x/test/x.test.ts',
+      'docs/hazards.md: H9 has no row, but has tests in packages/x/test/x.test.ts',
     ]);
   });
 });

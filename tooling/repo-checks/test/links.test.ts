@@ -22,8 +22,8 @@ describe('links in documents', () => {
   it('are refused if they are broken', () => {
     expect(check('[a](other.md#two-words) [b](../src/a.ts) [c](https://example.com/x)')).toEqual([]);
     expect(check('# Own', '[a](#own) [b](#gone)', '', '[c](gone.md)')).toEqual([
-      'docs/planted.md:2: links to #gone, and docs/planted.md has no such heading',
-      'docs/planted.md:4: links to docs/gone.md, which is not there',
+      'docs/planted.md:2: links to #gone, but docs/planted.md has no such heading',
+      'docs/planted.md:4: links to docs/gone.md, which does not exist',
     ]);
     expect(check('```md', '[a](gone.md)', '```')).toEqual([]);
   });

@@ -10,10 +10,10 @@ function found(repository: Repository): string[] {
   );
 }
 
-const zones = 'packages import only whom they may';
+const zones = 'packages import only allowed packages';
 const entryPoints = 'packages are imported by their entry points';
 const declared = 'libraries that are imported are declared';
-const ports = 'time, chance and timers come through ports';
+const ports = 'time, randomness and timers come through ports';
 
 it('finds nothing in a repository that obeys every rule', () => {
   expect(found(house())).toEqual([]);
@@ -28,7 +28,7 @@ describe.each([
     ['@smalti/wire', '../group/group.ts', '../catch-up/host.ts', '../index.ts', 'protobufjs', 'node:crypto'],
   ],
   [
-    'what is around the engine',
+    'the code around the engine',
     'packages/raft/src/group/group.ts',
     ['@smalti/simulator', '@smalti/storage-wal', 'node:timers'],
   ],

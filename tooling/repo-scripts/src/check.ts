@@ -64,7 +64,7 @@ function test(): boolean {
   });
   const seconds = Math.round((performance.now() - began) / 1_000);
   const rest = done === touched.length ? '' : '; there was no time for the others: pnpm test runs all';
-  console.log(`\n${done} of ${touched.length} files with tests that this touches, after ${seconds} s${rest}`);
+  console.log(`\nran ${done} of ${touched.length} affected test files in ${seconds} s${rest}`);
   return passed.every(Boolean);
 }
 

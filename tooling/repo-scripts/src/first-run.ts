@@ -57,7 +57,7 @@ function test({ pnpm, home, clone, env }: Combination): string {
   });
   closeSync(file);
   const summary = /^\d+ passed, \d+ failed$/m.exec(readFileSync(log, 'utf8'))?.[0] ?? 'no test';
-  if (status !== 0) throw new Error(`${summary}, and it ended with ${status}`);
+  if (status !== 0) throw new Error(`${summary}, and it exited with ${status}`);
   return summary;
 }
 
@@ -76,7 +76,7 @@ for (const node of values.node.split(',')) {
       rmSync(home, { recursive: true });
     } catch (error) {
       machine.keep = true;
-      console.log(`${name}: FAILED, ${(error as Error).message}; all of it is in ${home}`);
+      console.log(`${name}: FAILED, ${(error as Error).message}; the files are in ${home}`);
     }
   }
 }

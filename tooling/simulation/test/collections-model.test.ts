@@ -17,7 +17,7 @@ describe('the model of collections', () => {
     expect(new CollectionsModel().judge(command, right, 1)).toBeNull();
     const values = { kind: 'values', values: ['a'] } as const;
     const wrong = { kind: 'results', results: [{ kind: 'integer', value: 2 }, values] } as const;
-    expect(new CollectionsModel().judge(command, wrong, 1)).toBe('sadd left a at k, and not a,b');
+    expect(new CollectionsModel().judge(command, wrong, 1)).toBe('sadd left a at k, not a,b');
   });
 
   it('agrees with the machine on all client operations', () => {

@@ -145,8 +145,8 @@ describe('sim:drawn', () => {
 
   it.each([
     [['--count', 'many'], '--count must be a whole number of at least 1, not "many"'],
-    [['--only', 'no-such-change'], 'no change is called no-such-change'],
-    [['--in', 'docs'], 'nothing is changed in docs'],
+    [['--only', 'no-such-change'], 'mutation not found: no-such-change'],
+    [['--in', 'docs'], 'no mutations in docs'],
     [['--cuont', '3'], 'cuont'],
   ])('refuses %j', async (args, why) => {
     const { code, text } = await run(...args);

@@ -105,7 +105,7 @@ describe('one marker is open at a time', () => {
       scene.marker();
       scene.marker();
     };
-    expect(after(oneMarkerOpen, twice)).toContain('nobody knows what becomes');
+    expect(after(oneMarkerOpen, twice)).toContain('has no outcome');
   });
 
   it('rejects a second outcome, and the outcome of another marker', () => {
@@ -128,7 +128,7 @@ describe('one marker is open at a time', () => {
       scene.truth.mirror('n1').hard = scene.now.hard;
       scene.marker();
     };
-    expect(after(oneMarkerOpen, happens)).toContain('nobody knows what becomes');
+    expect(after(oneMarkerOpen, happens)).toContain('has no outcome');
   });
 });
 
@@ -144,7 +144,7 @@ describe('a majority has reported each agreed root', () => {
 
   it('rejects a checkpoint that a node treats as agreed on its own', () => {
     const happens = (scene: Scene): void => scene.keeps('n2', scene.marker(), rootOf(2), true);
-    expect(after(agreedByAMajority, happens)).toContain('the log does not say so');
+    expect(after(agreedByAMajority, happens)).toContain('but the log does not');
   });
 });
 
@@ -192,7 +192,7 @@ describe('leases hold', () => {
       scene.truth.prunes('n1', at + through);
     };
     expect(after(leasesHold, prunes(0, false))).toBeNull();
-    expect(after(leasesHold, prunes(1, false))).toContain('n2 needs what follows');
+    expect(after(leasesHold, prunes(1, false))).toContain('n2 needs the entries after');
     expect(after(leasesHold, prunes(1, true))).toBeNull();
   });
 
@@ -203,7 +203,7 @@ describe('leases hold', () => {
       scene.truth.looked('n1', () => has);
     };
     expect(after(leasesHold, looks(true, false))).toBeNull();
-    expect(after(leasesHold, looks(false, false))).toContain('has nothing more of');
+    expect(after(leasesHold, looks(false, false))).toContain('no longer has the checkpoint at');
     expect(after(leasesHold, looks(false, true))).toBeNull();
   });
 
@@ -230,8 +230,8 @@ describe('leases hold', () => {
       scene.truth.looked('n1', () => false);
     };
     expect(after(leasesHold, hides(false, false))).toBeNull();
-    expect(after(leasesHold, hides(true, false))).toContain('has nothing more of');
-    expect(after(leasesHold, hides(false, true))).toContain('has nothing more of');
+    expect(after(leasesHold, hides(true, false))).toContain('no longer has the checkpoint at');
+    expect(after(leasesHold, hides(false, true))).toContain('no longer has the checkpoint at');
   });
 });
 
@@ -239,9 +239,9 @@ describe('checkpoints match the log', () => {
   const brings = (version: number) => ({ kind: EntryKind.version, payload: encodeMachineVersion(version) });
 
   it.each([
-    ['what is right', 5, 3, null],
-    ['another time', 4, 3, 'of 4 ms, and that entry is of 5 ms'],
-    ['another version', 5, 2, 'by version 2, and 3 is in force'],
+    ['correct values', 5, 3, null],
+    ['another time', 4, 3, 'with time 4 ms, but that entry has 5 ms'],
+    ['another version', 5, 2, 'with version 2, but 3 is in force'],
   ])('checks group time and version: %s', (_what, time, version, output) => {
     const happens = (scene: Scene): void => {
       scene.append(brings(3), scene.truth.nodes, 5);
@@ -261,7 +261,7 @@ describe('checkpoints match the log', () => {
       scene.append(brings(2));
     };
     expect(after(versionsThatAllKnow, happens(2))).toBeNull();
-    expect(after(versionsThatAllKnow, happens(1))).toContain('n3 does not know it');
+    expect(after(versionsThatAllKnow, happens(1))).toContain('n3 does not support it');
   });
 });
 
@@ -314,7 +314,7 @@ describe('group time never goes back', () => {
       scene.append(empty, ['n1'], stamp);
     };
     expect(after(groupTimeNeverGoesBack, happens(7))).toBeNull();
-    expect(after(groupTimeNeverGoesBack, happens(6))).toContain('after one of 7 ms');
+    expect(after(groupTimeNeverGoesBack, happens(6))).toContain('after one with 7 ms');
   });
 
   it('advances no faster than real time, measured by the node that has seen the most of it', () => {
@@ -387,7 +387,7 @@ describe('a state equals the result of replay', () => {
       'with 1. at l',
     ],
     ['a key too few', [], trail(1, 2), 'with null at k'],
-    ['another way to it', [['k', '2.']], trail(2), 'no state after 2'],
+    ['a different history', [['k', '2.']], trail(2), 'not the state after 2'],
   ] as [string, [string, string][], ReturnType<typeof trail>, string | null][])(
     'checks a restored state: %s',
     (_what, values, way, output) => {
@@ -416,7 +416,7 @@ describe('a state equals the result of replay', () => {
       scene.keeps('n2', scene.marker(), rootOf(2));
       scene.truth.restored('n2', [['k', '5.']], trail(1, 2, 5));
     };
-    expect(after(stateIsReplayed, happens)).toContain('no agreed checkpoint of that');
+    expect(after(stateIsReplayed, happens)).toContain('no agreed checkpoint there');
   });
 });
 
@@ -476,7 +476,7 @@ describe('no node has applied a skipped command', () => {
       if (order === 'last') scene.truth.reliesOn('n3');
     };
     expect(after(skippedByAll, happens('never'))).toBeNull();
-    expect(after(skippedByAll, happens('first'))).toContain('somebody relies on');
+    expect(after(skippedByAll, happens('first'))).toContain('is relied on');
     expect(after(skippedByAll, happens('last'))).toContain('n3 is relied on with entry 1');
   });
 

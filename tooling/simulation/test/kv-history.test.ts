@@ -51,9 +51,9 @@ describe('the history of a key', () => {
     ],
     ['a lost write', [done(write('set', '1.'), 0, null, '1.'), get(5, null)]],
     ['a write seen and then gone', [open(write('set', '1.'), 0), get(2, '1.'), get(4, null)]],
-    ['a write of nobody', [get(2, '9.')]],
+    ['a value that was never written', [get(2, '9.')]],
     [
-      'two that both were first',
+      'two writes that both claim to be first',
       [done(write('cas', '1.'), 0, null, '1.'), done(write('cas', '2.'), 0, null, '2.')],
     ],
   ])('is invalid with %s', (_what, history) => {

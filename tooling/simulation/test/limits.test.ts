@@ -28,7 +28,7 @@ describe('limits of a run', () => {
   });
 
   it('must be in the catalogue', () => {
-    expect(() => setLimits({ 'core/session-limits:NONE': 5 })).toThrow('is no limit');
+    expect(() => setLimits({ 'core/session-limits:NONE': 5 })).toThrow('is not a limit');
   });
 
   it('are each sampled by some seed, and none by many', () => {

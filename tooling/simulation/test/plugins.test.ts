@@ -71,7 +71,7 @@ describe('a misbehaving strategy', () => {
     unruly.mood = 'asks for what is refused';
     for (let i = 0; i < 200; i++) session.poll(host);
     expect(new Set(violated).size).toBeGreaterThan(10);
-    expect(violated).toContain('to commit above the ceiling: nothing is said, and not SYNC_REFUSED');
+    expect(violated).toContain('to commit above the ceiling: got nothing, expected SYNC_REFUSED');
   });
 
   it('fails the run if it continues after an action that should end it', () => {

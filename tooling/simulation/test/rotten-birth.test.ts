@@ -3,8 +3,8 @@ import { bitsOfPart, rot } from '../src/faults/rotten-part.ts';
 import { BusyWorld } from './busy-world.ts';
 
 it.each([
-  ['by its log', false],
-  ['by what it has kept of itself, where the log has other members by now', true],
+  ['from its log', false],
+  ['from its own record, if the log has other members by now', true],
 ])('a node whose checkpoints have lost the genesis entry starts with its state, %s', async (_, changes) => {
   const busy = new BusyWorld();
   const { world } = busy;

@@ -40,7 +40,7 @@ function stands(
 
 describe('joint configurations are left in time', () => {
   it.each([
-    ['a leader that stays in one', 4_000, MEMBERS.slice(1), {}, 'has not left that'],
+    ['a leader that stays in one', 4_000, MEMBERS.slice(1), {}, 'has not left it'],
     ['one that has had no time yet', 800, MEMBERS.slice(1), {}, null],
     ['one that has left it', 4_000, [], {}, null],
     ['one whose disk is full', 4_000, MEMBERS.slice(1), { ofNode: () => Number.POSITIVE_INFINITY }, null],
@@ -61,7 +61,7 @@ it('a joint configuration may wait to be committed while voters catch up from ly
       scene.change(MEMBERS.slice(1), ['n1']);
       stands(scene, 'n1', 4_000, { role: 'leader' }, { isHonest });
     };
-  expect(after(jointIsLeft, happens(true))).toContain('has not left that');
+  expect(after(jointIsLeft, happens(true))).toContain('has not left it');
   expect(after(jointIsLeft, happens(false))).toBeNull();
 });
 

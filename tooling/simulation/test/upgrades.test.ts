@@ -40,7 +40,7 @@ describe('nodes that are upgraded one by one', () => {
   });
 
   it('are detected if they enable new behaviour too early', async () => {
-    const expected = 'checkpoints of an index are the same';
+    const expected = 'checkpoints at one index are equal';
     const found: string[] = [];
     for (let seed = 1; seed <= 16 && !found.includes(expected); seed++) {
       const { violation } = await upgraded(seed, true);

@@ -237,7 +237,7 @@ export class BenchJoiner<M extends TypedMessage> {
       if ('done' in answer) {
         const end = this.repairs ? this.verified : this.log.last;
         invariant(sameCursor(answer.done, end), 'a session is done where the log ends');
-        invariant(answer.done.index >= this.position, 'a session is done where it has to get to');
+        invariant(answer.done.index >= this.position, 'a session is done only at its target position');
         invariant(!this.mustInstall || this.installs.length > 0, 'a checkpoint that is needed is installed');
       }
       this.end = answer;
@@ -253,11 +253,11 @@ export class BenchJoiner<M extends TypedMessage> {
       return this.#refuse((error as Error).message);
     }
     for (const [i, entry] of entries.entries()) {
-      if (entry.index !== (entries[0]?.index ?? 0) + i) this.#refuse('indices do not follow each other');
+      if (entry.index !== (entries[0]?.index ?? 0) + i) this.#refuse('indices are not consecutive');
       if (entry.index > this.ceiling) this.#refuse('above the ceiling');
       if (entry.index < this.toldFrom || entry.index > this.toldTo) {
         const details = { untold: true, index: entry.index };
-        throw new SmaltiError('SYNC_REFUSED', 'its term was not told', { details });
+        throw new SmaltiError('SYNC_REFUSED', 'its term was not announced', { details });
       }
       const { term } = this.#bench.source[entry.index - 1] ?? {};
       if (entry.term !== term) this.#refuse(`entry ${entry.index} is of term ${entry.term}, not ${term}`);
@@ -275,7 +275,7 @@ export class BenchJoiner<M extends TypedMessage> {
     const bytes = entries.reduce((sum, { frame }) => sum + frame.length, 0);
     if (this.#writing >= MAX_APPENDS) this.#refuse(`${this.#writing} appends are already pending`);
     const most = this.#writing === 0 || this.#writingBytes + bytes <= MAX_APPEND_BYTES;
-    invariant(most, 'a session has so much under way at most');
+    invariant(most, 'a session stays within its limit of pending appends');
     this.#writing += 1;
     this.#writingBytes += bytes;
     const done: StoreCallback = (error) => {
@@ -299,7 +299,7 @@ export class BenchJoiner<M extends TypedMessage> {
     for (const entry of fresh)
       invariant(
         same(entry, this.#bench.source[entry.index - 1]),
-        'what is appended is what the group agreed on',
+        'appended entries are those that the group agreed on',
       );
     this.appended.push(...fresh);
     const last = fresh.at(-1) as Entry;
@@ -310,7 +310,7 @@ export class BenchJoiner<M extends TypedMessage> {
 
   #setCommitted(at: Cursor): void {
     const within = at.index <= Math.min(this.verified.index, this.ceiling);
-    invariant(within && at.index >= this.committed.index, 'what is committed grows, within what is there');
+    invariant(within && at.index >= this.committed.index, 'the commit index grows, within the log');
     this.committed = at;
   }
 }

@@ -79,9 +79,13 @@ describe('a key file', () => {
   it.each([
     ['with a byte order mark', utf8(`${BOM}${key}\r\n`), /a byte order mark, .* a different key/],
     ['in UTF-16', utf16le(BOM + key), /UTF-16, .* a different key/],
-    ['with letters that are saved in several ways', utf8('Schlüssel der Gruppe'), /non-ASCII characters/],
     [
-      'with the line ends of old Macs',
+      'with letters that have several Unicode encodings',
+      utf8('Schlüssel der Gruppe'),
+      /non-ASCII characters/,
+    ],
+    [
+      'with the line endings of classic Mac OS',
       utf8(`${key}\r${'l'.repeat(32)}\r`),
       /CR line endings, which do not separate keys/,
     ],

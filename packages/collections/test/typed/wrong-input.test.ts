@@ -48,7 +48,7 @@ describe('an unknown option', () => {
     ['a wait', (smalti) => smalti.once('x').wait(timeout), 'did you mean timeoutMs?'],
     ['a watch', (smalti) => smalti.map('x').watch({ form: 0 }), 'did you mean from?'],
     ['entries', (smalti) => smalti.priorityQueue('x').entries({ odrer: 'up' }).next(), 'did you mean order?'],
-    ['a job to be', (smalti) => smalti.queue('x').put(1, { delay: 1 }), 'did you mean delayMs?'],
+    ['a job to put', (smalti) => smalti.queue('x').put(1, { delay: 1 }), 'did you mean delayMs?'],
     ['work', (smalti) => smalti.queue('x').work(() => {}, { concurency: 2 }), 'did you mean concurrency?'],
     ['taking', (smalti) => smalti.queue('x').take(timeout), 'did you mean timeoutMs?'],
     ['acquiring', (smalti) => smalti.lock('x').acquire(timeout), 'did you mean timeoutMs?'],

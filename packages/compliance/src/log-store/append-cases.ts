@@ -127,7 +127,7 @@ export const appendCases: readonly LogStoreCase[] = [
         'an overlap without truncateFrom',
       );
       const below = { truncateFrom: toIndex(2), entries: commands(2, 3, 3) };
-      throwsNow(() => log.write(below, never), 'InvariantError', 'a truncation of what was pruned (H22)');
+      throwsNow(() => log.write(below, never), 'InvariantError', 'a truncation of pruned entries (H22)');
       const beside = { truncateFrom: toIndex(5), entries: commands(4, 4, 3) };
       throwsNow(() => log.write(beside, never), 'InvariantError', 'entries before the truncation');
       await bench.expect(log, state);

@@ -32,7 +32,7 @@ export const plainCases: readonly SnapshotStoreCase[] = [
       const [good] = checkpoint(1).parts;
       const parts = new Map([good as [PartName, Uint8Array], [unknown, new Uint8Array(20)]]);
       await refused(bench.put(store, parts), 'STORAGE_CORRUPT', 'a put under a wrong name');
-      for (const name of parts.keys()) same(store.has(name), false, 'what was put with a wrong name');
+      for (const name of parts.keys()) same(store.has(name), false, 'a part that was put under a wrong name');
     },
   },
   {

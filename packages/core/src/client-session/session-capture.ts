@@ -82,7 +82,7 @@ export class SessionCapture implements ItemSource {
 
   #session(shard: number, key: SessionKey): SessionState {
     const session = this.#saved[shard]?.get(key) ?? this.#parts.sessions.get(key);
-    invariant(session !== undefined, 'a session that was captured is there');
+    invariant(session !== undefined, 'a captured session exists');
     return session;
   }
 }

@@ -154,7 +154,7 @@ export class SessionTable {
   /** Caches the reply to the sequence number for which {@link take} has just returned `next`. */
   answer(key: SessionKey, reply: SessionReply): void {
     const session = this.#sessions.get(key);
-    invariant(session !== undefined, 'a session that was asked last is there');
+    invariant(session !== undefined, 'the most recently used session exists');
     this.#changes(session);
     this.#bytes += session.keep(reply);
     while (session.bytes > MAX_SESSION_REPLY_BYTES) this.#bytes -= session.dropOldest();

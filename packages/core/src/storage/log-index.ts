@@ -108,7 +108,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
   prune(through: Index): void {
     if (through <= this.base.index) return;
     const term = this.termAt(through);
-    invariant(term !== undefined, `entry ${through}, up to which the log is pruned, is there`);
+    invariant(term !== undefined, `entry ${through}, up to which the log is pruned, exists`);
     const first = offset(through, 1);
     const next = this.termAt(first);
     const later = this.terms.filter((run) => run.first > first);

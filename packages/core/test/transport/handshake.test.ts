@@ -44,10 +44,15 @@ describe('a handshake', () => {
   test.each([
     ['both know it', {}, {}, 'a'],
     ['a joiner with a newer key learns the id', { groups: ['b'] }, { groups: ['a', 'b'], cluster: 'c' }, 'a'],
-    ['a blank node is dialled by a born one', { groups: ['a', 'b'], cluster: 'c' }, { groups: ['b'] }, 'a'],
-    ['two blank nodes', { groups: ['a', 'b'] }, { groups: ['d', 'b'] }, 'b'],
-    ['two blank nodes, the acceptor chooses', { groups: ['a', 'b'] }, { groups: ['b', 'a'] }, 'b'],
-    ['two born nodes', { groups: ['a', 'b'], cluster: 'c' }, { groups: ['a'], cluster: 'c' }, 'a'],
+    [
+      'an uninitialized node is dialled by an initialized one',
+      { groups: ['a', 'b'], cluster: 'c' },
+      { groups: ['b'] },
+      'a',
+    ],
+    ['two uninitialized nodes', { groups: ['a', 'b'] }, { groups: ['d', 'b'] }, 'b'],
+    ['two uninitialized nodes, the acceptor chooses', { groups: ['a', 'b'] }, { groups: ['b', 'a'] }, 'b'],
+    ['two initialized nodes', { groups: ['a', 'b'], cluster: 'c' }, { groups: ['a'], cluster: 'c' }, 'a'],
   ])('agrees on the group: %s', (_, a, b, group) => {
     const proven = shake(opener(party('n1', a)), acceptor(party('n2', b)));
     expect(proven.opener.group).toBe(group.repeat(64));

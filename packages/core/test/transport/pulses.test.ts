@@ -187,7 +187,7 @@ describe('the pulses of a link', () => {
     ['is empty', []],
     ['names more bonds than a link has', [1, 1, 101]],
     ['ends early', [1, 1, 3, 1, 2]],
-    ['goes on after its end', [1, 1, 1, 1, 1]],
+    ['has trailing bytes', [1, 1, 1, 1, 1]],
   ])('are refused if one %s', (_, bytes) => {
     const { a } = bench();
     expect(() => a.received(Uint8Array.from(bytes))).toThrow(DecodeError);

@@ -65,7 +65,7 @@ export class CollectionWalk {
     const { head, collection, done } = place;
     place.rest ??= entriesOf(collection).walk(done - 1);
     const next = place.rest.next();
-    if (next.done === true) throw new Error('a collection has fewer entries than it says');
+    if (next.done === true) throw new Error('a collection has fewer entries than its header declares');
     const [member, item] = next.value;
     const prefix = entryPrefix(head);
     if (collection.type === 'hash') return textItem(prefix, member, item);

@@ -24,7 +24,11 @@ it.each<[string, (machine: KvMachine) => void, string]>([
   ['a snapshot that was installed', install, 'first'],
   ['a transaction', (machine) => whole(machine, set('second'), set('third')), 'third'],
   ['a transaction that failed', (machine) => whole(machine, set('second'), FAILS), 'first'],
-  ['one that had deleted all', (machine) => whole(machine, { op: 'flushall' }, set('2'), FAILS), 'first'],
+  [
+    'a transaction that had deleted everything',
+    (machine) => whole(machine, { op: 'flushall' }, set('2'), FAILS),
+    'first',
+  ],
 ])('strings are written in place again after %s', (_, act, left) => {
   const machine = new KvMachine();
   machine.apply(set('first'), NOW);

@@ -24,7 +24,7 @@ function full(): [Block, unknown[]] {
 const itemsOf = (block: Block) => Array.from({ length: block.size }, (_, i) => block.itemAt(i));
 
 it.each([
-  ['what it is allowed', 0, 13],
+  ['their allowance', 0, 13],
   ['as much as a copy', 1_000_000, 64],
 ])('copies its bytes only when the added strings take %s', (_, allowance, count) => {
   const [block, before] = full();

@@ -145,9 +145,9 @@ describe('a key that was read from a file', () => {
   });
 
   it.each([
-    ['bytes by chance', Buffer.from([...one, 0x0a, 0xff, ...two, 0x0a])],
-    ['PEM, of which everybody knows the first line', Buffer.from(`-----BEGIN PRIVATE KEY-----\n${one}\n`)],
-    ['a text with lines that are no keys', Buffer.from(`${one}\nabc`)],
+    ['random bytes', Buffer.from([...one, 0x0a, 0xff, ...two, 0x0a])],
+    ['PEM, whose first line is public', Buffer.from(`-----BEGIN PRIVATE KEY-----\n${one}\n`)],
+    ['a text whose lines are not keys', Buffer.from(`${one}\nabc`)],
   ])('is unchanged if it is %s', (_, key) => {
     expect(keysOf({ ...common, key }).keys).toEqual([key]);
   });

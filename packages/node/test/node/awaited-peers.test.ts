@@ -22,8 +22,8 @@ describe('an uninitialized node reports ready', () => {
 
   it.each([
     ['it belongs to a group, or is to join one', { founding: null }],
-    ['all are there', { founding: { missing: [], why } }],
-    ['one that is there belongs to a group', { founding: { missing: null, why } }],
+    ['all peers are connected', { founding: { missing: [], why } }],
+    ['a connected peer belongs to a group', { founding: { missing: null, why } }],
     ['a member has refused it', { refusals: [refusal('WRONG_CLUSTER', 'n2')] }],
     ['the others have another key', { refusals: [refusal('UNKNOWN_GROUP'), refusal('LINK_LOST')] }],
   ])('unless %s', (_, changes) => {

@@ -21,7 +21,7 @@ describe('why a node is not online', () => {
     ['nobody leads', status({}), 'it cannot reach a leader'],
     ['it has trouble', status({ trouble: 'the disk is full' }), 'the disk is full'],
     [
-      'somebody was refused',
+      'a peer was refused',
       status({ refusals: [refused], trouble: 'blank: …', role: 'blank' }),
       '127.0.0.1:9002: UNKNOWN_GROUP this group is not known here',
     ],
@@ -31,7 +31,7 @@ describe('why a node is not online', () => {
       'not counted: …',
     ],
     [
-      'somebody was refused, and let in later',
+      'a peer was refused, and later accepted',
       status({ refusals: [refused], bonds: [{ id: 'n2', address: '127.0.0.1:9002' }] }),
       'it cannot reach a leader',
     ],
@@ -46,7 +46,7 @@ describe('why a node is not online', () => {
       'it has applied 9 of 9 entries, and is waiting for more',
     ],
     [
-      'it has a leader, and no room for what that sends',
+      'it has a leader, and no space for its entries',
       status({ leader: 'n2', applied: { index: 9 }, committed: { index: 9 }, trouble: 'the disk is full' }),
       'it has applied 9 of 9 entries; the disk is full',
     ],

@@ -9,11 +9,11 @@ const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
 describe('a password in a file', () => {
   it.each([
     ['as an editor saves it', 'secret\n', ['secret']],
-    ['without a line end', 'secret', ['secret']],
-    ['with the line ends of Windows', 'new\r\nold\r\n', ['new', 'old']],
+    ['without a line ending', 'secret', ['secret']],
+    ['with Windows line endings', 'new\r\nold\r\n', ['new', 'old']],
     ['with a byte order mark', '\ufeffsecret\n', ['secret']],
     ['of PowerShell', utf16('pässword\r\n'), ['pässword']],
-    ['with blanks within it', '\n correct horse battery \n\n', ['correct horse battery']],
+    ['with spaces in it', '\n correct horse battery \n\n', ['correct horse battery']],
     ['with umlauts, quotes and a hash', 'pä#"ß\' ✓\n', ['pä#"ß\' ✓']],
     ['that is long', 'x'.repeat(4_096), ['x'.repeat(4_096)]],
   ])('%s', (_, content, passwords) => {

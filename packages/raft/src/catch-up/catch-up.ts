@@ -169,7 +169,7 @@ export class CatchUp {
       lastResort: this.#failure !== null,
       leader: () => {
         const leader = this.#heardLeader();
-        invariant(leader !== null, 'a session begins when a leader was heard');
+        invariant(leader !== null, 'a session begins only after a leader is known');
         return leader;
       },
       progressed: () => {

@@ -82,7 +82,7 @@ export class EntryWindow {
 
   /** Keeps only the first `count` entries. */
   truncate(count: number): void {
-    invariant(count >= this.#packed.length, 'what is committed is not cut off');
+    invariant(count >= this.#packed.length, 'committed entries are not truncated');
     this.#forgetFresh(count - this.#packed.length, this.#fresh.length);
   }
 

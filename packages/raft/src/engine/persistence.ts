@@ -140,7 +140,7 @@ export function completeWrite(core: Core, seq: number): boolean {
   invariant(seq <= disk.seq, `write ${seq} was asked for`);
   while (disk.durableSeq < seq) {
     const write = disk.pending.shift();
-    invariant(write !== undefined, `write ${seq} is under way`);
+    invariant(write !== undefined, `write ${seq} is in flight`);
     disk.durableSeq = write.seq;
     const vouched = Math.min(write.last, write.vouches) as Index;
     if (vouched > disk.durable) disk.durable = vouched;
@@ -159,7 +159,7 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   const { disk } = core;
   if (seq <= disk.void) return false;
   invariant(disk.pending[0]?.seq === seq, `write ${seq} fails in order`);
-  invariant(shape.last.index >= core.commit, `what is committed (${core.commit}) is on disk`);
+  invariant(shape.last.index >= core.commit, `the commit index (${core.commit}) is on disk`);
   disk.void = disk.seq;
   disk.pending = [];
   disk.durableSeq = disk.seq;

@@ -48,7 +48,7 @@ it.each([
     Array<Uint8Array>(MAX_RUN_PARTS + 1).fill(new Uint8Array(0)),
     'in one call, at most',
   ],
-  ['longer than a call may be', [new Uint8Array(101)], 'maxCommandBytes'],
+  ['longer than the call limit', [new Uint8Array(101)], 'maxCommandBytes'],
   [
     'longer than a message, together',
     [new Uint8Array(40), new Uint8Array(40)],

@@ -184,13 +184,13 @@ describe('a session that fails', () => {
   });
 
   it.each([
-    ['its own word', failing(), 'no peer has it'],
-    ['an answer that is none', { poll: () => 'maybe' as never }, 'it returned none of'],
+    ['its own verdict', failing(), 'no peer has it'],
+    ['an invalid result', { poll: () => 'maybe' as never }, 'it returned none of'],
     ['no answer', { poll: () => undefined as never }, 'it returned none of'],
-    ['a done that is no cursor', { poll: () => ({ done: null }) as never }, 'it returned none of'],
+    ['a done that is not a cursor', { poll: () => ({ done: null }) as never }, 'it returned none of'],
     ['a promise', { poll: () => Promise.reject(new Error('lost')) as never }, 'must be synchronous'],
-    ['a done that is not so', { poll: () => ({ done: cursor(2, 6) }) }, 'it reported done at 6 (term 2)'],
-    ['a done too early', { poll: (cx: SessionCx) => ({ done: cx.verified }) }, '6 has to be reached'],
+    ['a false done', { poll: () => ({ done: cursor(2, 6) }) }, 'it reported done at 6 (term 2)'],
+    ['a premature done', { poll: (cx: SessionCx) => ({ done: cx.verified }) }, '6 has to be reached'],
   ])('by %s names the strategy and the reason', async (_, session, why) => {
     const bad = new Scripted('bad', { session });
     const world = new World([bad]);

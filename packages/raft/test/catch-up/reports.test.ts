@@ -22,10 +22,10 @@ describe('a progress report', () => {
   it.each([
     ['nothing', undefined],
     ['no numbers', { ...report(1), bytesDone: Number.NaN }],
-    ['less than nothing', { ...report(1), bytesDone: -1 }],
-    ['less held than nothing', { ...report(1), mostHeldBytes: -1 }],
+    ['negative', { ...report(1), bytesDone: -1 }],
+    ['negative in its held bytes', { ...report(1), mostHeldBytes: -1 }],
     ['no map', { ...report(1), sources: {} }],
-    ['a count that is none', { ...report(1), sources: new Map([['n2', Number.POSITIVE_INFINITY]]) }],
+    ['an invalid count', { ...report(1), sources: new Map([['n2', Number.POSITIVE_INFINITY]]) }],
     ['too many peers', { ...report(1), peers: Array.from({ length: 2_000 }, (_, i) => `n${i}`) }],
   ])('is refused if it is %s', async (_, wrong) => {
     const sync = new Scripted('replay');

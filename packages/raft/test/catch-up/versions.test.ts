@@ -42,7 +42,7 @@ describe('wire versions', () => {
     ['older', offerOf(1, 1), 'warn'],
     ['newer', offerOf(5, 6), 'warn'],
     ['of another strategy', offerOf(2, 4, 'other'), 'info'],
-    ['not to be', offerOf(4, 2), 'info'],
+    ['invalid', offerOf(4, 2), 'info'],
     ['none', [], 'info'],
   ])('that are %s are not used, and are logged once per bond', (_, offers, level) => {
     const { world, send } = setup();

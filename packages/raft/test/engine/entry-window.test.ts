@@ -76,7 +76,7 @@ it('keeps an entry unpacked only while it is recent or uncommitted', () => {
   expect(held()).toEqual([15, 16, 17, 18, 19, 20]);
   window.pack(20 as Index);
   expect(held()).toEqual([17, 18, 19, 20]);
-  expect(() => window.truncate(10)).toThrow('what is committed is not cut off');
+  expect(() => window.truncate(10)).toThrow('committed entries are not truncated');
 });
 
 it('new frames reuse the memory of dropped ones, until it is freed', () => {

@@ -192,14 +192,14 @@ describe('a follower in an idle group', () => {
   it.each([
     ['lacks entries', (bench: Bench) => bench.hear('b', restful(heartbeat(2, 2, 1, 3)))],
     [
-      'has some that are not committed',
+      'has uncommitted entries',
       (bench: Bench) => {
         bench.hear('b', append(2, at(2, 2), [2], 2));
         return bench.hear('b', restful(heartbeat(2, 2, 1, 3)));
       },
     ],
     [
-      'has some that are not on its disk',
+      'has entries that are not on its disk',
       (bench: Bench) => {
         bench.hear('b', append(2, at(2, 2), [2], 3), 'slow');
         return bench.hear('b', restful(heartbeat(2, 3, 1, 3)), 'slow');

@@ -63,8 +63,8 @@ describe('the node that bootstraps', () => {
 
   it.each([
     ['other peers', 'n1 n2'],
-    ['nobody, since it is to join', ''],
-    ['what an older release does not say', null],
+    ['no peers, because it is joining', ''],
+    ['nothing, because it runs an older release', null],
   ])('is the only one with the bootstrap option, even if another lists %s', (_, founders) => {
     const me = founder('n3', ALL, { bootstrap: true });
     expect(foundingOf(me, [met('n1', founders), met('n2', founders)]).type).toBe('founds');

@@ -155,39 +155,39 @@ describe('a request that the leader skip a command', () => {
   });
 
   it.each<[string, string, (world: World) => void]>([
-    ['a voter has not told', 'not-all-failed', (world) => world.reports.bonded(key('n2'))],
-    ['a learner has not told', 'not-all-failed', (world) => world.reports.bonded(key('n3'))],
-    ['one tells that its machine works', 'not-all-failed', (world) => world.failed('n2', null)],
-    ['one has not been heard lately', 'not-all-failed', (world) => (world.unheard = 'n3')],
-    ['they told in another term', 'not-all-failed', (world) => (world.term = 3 as Term)],
+    ['a voter has not reported', 'not-all-failed', (world) => world.reports.bonded(key('n2'))],
+    ['a learner has not reported', 'not-all-failed', (world) => world.reports.bonded(key('n3'))],
+    ['a member reports that its machine works', 'not-all-failed', (world) => world.failed('n2', null)],
+    ['a member has been silent lately', 'not-all-failed', (world) => (world.unheard = 'n3')],
+    ['the reports are of another term', 'not-all-failed', (world) => (world.term = 3 as Term)],
     [
-      'one has failed at an entry of another term',
+      'a member has failed at an entry of another term',
       'not-all-failed',
       (world) => world.failed('n2', { ...world.name, term: 1 as Term }),
     ],
     [
-      'one has failed at another command there',
+      'a member has failed at another command at that index',
       'not-all-failed',
       (world) => world.failed('n2', { ...world.name, checksum: world.name.checksum ^ 1 }),
     ],
     [
-      'one has failed elsewhere',
+      'a member has failed at another index',
       'not-all-failed',
       (world) => world.failed('n3', { ...world.name, index: 9 as Index }),
     ],
     [
-      'one who is on the way in has not told',
+      'an incoming member has not reported',
       'not-all-failed',
       (world) => (world.members = configuration(['n1', 'n2', 'n4'], ['n3'], ['n1', 'n2'])),
     ],
     [
-      'one who is on the way out has not told',
+      'an outgoing member has not reported',
       'not-all-failed',
       (world) => (world.members = configuration(['n1', 'n2'], ['n3'], ['n1', 'n2', 'n4'])),
     ],
-    ['the members are being changed', 'changing', (world) => (world.changing = true)],
+    ['a membership change is in progress', 'changing', (world) => (world.changing = true)],
     [
-      'the log says that a majority once had applied it',
+      'the log shows that a majority had applied it',
       'applied',
       (world) => {
         const payload = encodeOutcome({
@@ -198,14 +198,14 @@ describe('a request that the leader skip a command', () => {
         world.skipsInLog.written([world.script.add(EntryKind.outcome, payload)]);
       },
     ],
-    ['its own machine works', 'not-failed', (world) => (world.failure = null)],
+    ['the leader’s machine works', 'not-failed', (world) => (world.failure = null)],
     [
-      'its own machine needs another program',
+      'the leader’s machine needs another program',
       'not-a-command',
       (world) => (world.failure = { at: { index: world.name.index, term: world.name.term }, command: null }),
     ],
-    ['it does not lead', 'not-leader', (world) => (world.leads = false)],
-    ['it hands over', 'not-leader', (world) => (world.accepts = false)],
+    ['the node does not lead', 'not-leader', (world) => (world.leads = false)],
+    ['the leader is transferring leadership', 'not-leader', (world) => (world.accepts = false)],
   ])('is refused if %s', async (_, reason, change) => {
     const world = new World();
     change(world);

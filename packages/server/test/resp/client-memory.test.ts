@@ -54,9 +54,9 @@ describe('a server with little memory for its clients', () => {
 
   const value = 'v'.repeat(60_000);
   it.each([
-    ['a transaction that is not carried out', `MULTI\r\n${request('SET', 'a', value)}`],
-    ['a request that is not whole', request('SET', 'a', value).slice(0, -2)],
-    ['a request of many words that is not whole', `*3000\r\n${'$1\r\na\r\n'.repeat(2_500)}`],
+    ['a transaction that is never executed', `MULTI\r\n${request('SET', 'a', value)}`],
+    ['an incomplete request', request('SET', 'a', value).slice(0, -2)],
+    ['an incomplete request with many arguments', `*3000\r\n${'$1\r\na\r\n'.repeat(2_500)}`],
   ])('disconnects the client that holds the most, even through %s', async (_, text) => {
     const [quiet, loud] = clients as [RawClient, RawClient];
     quiet.send(`MULTI\r\n${request('SET', 'b', 'v'.repeat(45_000))}`);

@@ -130,7 +130,7 @@ export class HardStateFile {
   *write(reached: DurablePosition, groups: ReadonlyMap<GroupId, HardState>, cut: Cut | null): Steps<void> {
     const version = this.#version + 1;
     const bytes = encodeSlot({ version, ...reached, groups, cut }, this.#hasher);
-    invariant(bytes.length <= this.#slotBytes, `${groups.size} groups have room in the second file`);
+    invariant(bytes.length <= this.#slotBytes, `${groups.size} groups fit into the hard-state file`);
     yield* writeAndSync(this.#file, (version % 2) * this.#slotBytes, bytes);
     this.#version = version;
   }

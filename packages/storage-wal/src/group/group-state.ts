@@ -70,7 +70,7 @@ export class GroupState {
     const { cursor, keep, hardState, configuration } = record;
     this.#dropFront(keep ? cursor.index - this.log.base.index : this.index.count);
     const isHere = this.log.rebase(cursor, configuration && detached(configuration));
-    invariant(isHere === keep, 'a reset keeps what follows an entry that is there');
+    invariant(isHere === keep, 'a reset keeps only the entries after an existing entry');
     this.hardState = hardState;
     this.index.first = offset(cursor.index, 1);
   }

@@ -120,7 +120,7 @@ export class Replay {
         break;
       case 'copy': {
         const entries = followed(readFrames(frames), record.first);
-        invariant(entries.length === record.count, 'a copy has the entries that it says');
+        invariant(entries.length === record.count, 'a copy has as many entries as it declares');
         state.copy(
           record,
           entries.map(({ frame }) => frame.length),

@@ -63,9 +63,9 @@ try {
         `collecting ${maxCollection.toFixed(1)})`,
     );
     print(
-      `  ${name}: by the second, p50 ${quantile(p50, 0.5).toFixed(2)} p99 ${quantile(p99, 0.5).toFixed(2)} ms, ` +
+      `  ${name}: per second, p50 ${quantile(p50, 0.5).toFixed(2)} p99 ${quantile(p99, 0.5).toFixed(2)} ms, ` +
         `worst p99 ${quantile(p99, 1).toFixed(1)} max ${max.toFixed(1)} ms (${writes} writes, ${failed} failed); ` +
-        `event loops held up ${waits.join(', ')} ms`,
+        `event loops blocked for ${waits.join(', ')} ms`,
     );
   };
   const cuts = async (): Promise<boolean> => {
@@ -95,7 +95,7 @@ try {
     // Log compaction is included, because it is part of a checkpoint's cost.
     const taken = leader.ask('take').then(async () => {
       while (await cuts()) {
-        if (performance.now() - from > WAIT_TIMEOUT_MS) throw new Error('the cutting does not end');
+        if (performance.now() - from > WAIT_TIMEOUT_MS) throw new Error('the checkpoint does not finish');
         await sleep(50);
       }
       over = true;
@@ -104,18 +104,18 @@ try {
     await taken;
     const ms = performance.now() - from;
     await watching;
-    print(`  the state was cut in ${Math.round(ms)} ms`);
+    print(`  the state was chunked in ${Math.round(ms)} ms`);
     if (round === rounds) await inQuiet();
     await leader.ask('endLoad');
   }
   const compare = (name: string, before: number, during: number): void =>
     print(
-      `  ${name}: quiet ${before.toFixed(2)} ms, cutting ${during.toFixed(2)} ms, ratio ${(during / before).toFixed(2)}`,
+      `  ${name}: idle ${before.toFixed(2)} ms, chunking ${during.toFixed(2)} ms, ratio ${(during / before).toFixed(2)}`,
     );
   const [before, during] = [quiet, cutting].map(({ seconds }) => quantile(seconds, 0.5));
-  compare('median p99 of a second', before ?? Number.NaN, during ?? Number.NaN);
+  compare('median of the per-second p99', before ?? Number.NaN, during ?? Number.NaN);
   compare(
-    'p99 of all writes, those refused as the longest',
+    'p99 of all writes, counting refused ones as the slowest',
     quiet.all.quantile(0.99),
     cutting.all.quantile(0.99),
   );

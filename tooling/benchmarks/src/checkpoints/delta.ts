@@ -19,7 +19,7 @@ try {
   const full = (await newcomer.ask('status')).counts.received;
   const mb = (value: number): string => (value / 1e6).toFixed(2);
   print(`${keys} keys of ${KEY_BYTES + valueBytes} B, a checkpoint of ${mb(bytes)} MB`);
-  print(`  all of it: ${mb(full)} MB received`);
+  print(`  full sync: ${mb(full)} MB received`);
   let node = newcomer;
   let version = 1;
   for (const [name, first, step] of [

@@ -103,7 +103,7 @@ export class Peers {
     await leader.ask('take');
     for (const peer of this.members) {
       await until(
-        `${peer.options.id} has cut its log`,
+        `${peer.options.id} has compacted its log`,
         async () => (await peer.ask('status')).first > index,
         20,
         WAIT_TIMEOUT_MS,

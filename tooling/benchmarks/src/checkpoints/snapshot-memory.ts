@@ -87,8 +87,8 @@ try {
     // The memory that remains is the index of the chunks on disk.
     const stays = after[who].all.external - before[who].external;
     print(
-      `  buffers of the ${who}: ${mib(live[who])} live, ${mib(most[who])} with what was not collected yet, ` +
-        `${mib(stays)} of them to stay`,
+      `  buffers of the ${who}: ${mib(live[who])} live, ${mib(most[who])} including garbage, ` +
+        `${mib(stays)} of them permanent`,
     );
   }
   show('joiner', after.joiner);

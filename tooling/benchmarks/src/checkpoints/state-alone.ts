@@ -10,5 +10,5 @@ for (let first = 0; first < keys; first += EACH) {
 }
 const usual = await memoryAfter(3);
 const all = await memoryAfter(3, true);
-if (machine.size !== keys) throw new Error(`it has ${machine.size} keys, and not ${keys}`);
+if (machine.size !== keys) throw new Error(`it has ${machine.size} keys, not ${keys}`);
 process.send?.({ usual, all }, () => process.exit(0));

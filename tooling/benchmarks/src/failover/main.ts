@@ -15,7 +15,7 @@ const cluster = await Cluster.start({ nodes: size });
 const load = new SteadyWrites(cluster);
 try {
   await report('leader killed', kills, async (leader) => leader.kill());
-  await report('leader told to stop', stops, async (leader) => {
+  await report('leader stopped gracefully', stops, async (leader) => {
     await leader.stop();
   });
   await load.stop();

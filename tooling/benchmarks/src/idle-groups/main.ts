@@ -28,7 +28,7 @@ function hear<T extends NodeMessage['type'] | 'up'>(
       resolve(output as Extract<NodeMessage, { type: T }>);
     };
     child.on('message', listener);
-    child.once('exit', (code) => reject(new Error(`a node ended with ${code}`)));
+    child.once('exit', (code) => reject(new Error(`a node exited with ${code}`)));
   });
 }
 

@@ -64,7 +64,7 @@ export function grpcRequest(path: string, message: Uint8Array): { headers: Buffe
   prefix.writeUInt32BE(message.length, 1);
   const data = Buffer.concat([prefix, message]);
   if (data.length > MAX_FRAME_BYTES)
-    throw new Error(`a message of ${message.length} bytes is no single frame`);
+    throw new Error(`a message of ${message.length} bytes does not fit into one frame`);
   return {
     headers: frame(HEADERS, END_HEADERS, 0, headers),
     data: frame(DATA, END_STREAM, 0, data),

@@ -49,13 +49,13 @@ async function startReaders(cluster: Cluster): Promise<() => void> {
   child.send(task);
   await new Promise<void>((resolve, reject) => {
     child.once('message', () => resolve());
-    child.once('exit', (code) => reject(new Error(`the readers have ended with ${code}`)));
+    child.once('exit', (code) => reject(new Error(`the readers exited with ${code}`)));
   });
   return () => void child.kill('SIGKILL');
 }
 
 const show = ({ p50, p99, typicalP99 }: Seen): string =>
-  `p50 ${p50.toFixed(2)} p99 ${p99.toFixed(2)} (of a second ${typicalP99.toFixed(2)}) ms`;
+  `p50 ${p50.toFixed(2)} p99 ${p99.toFixed(2)} (per second ${typicalP99.toFixed(2)}) ms`;
 const times = (of: number, than: number): string => (of / than).toFixed(2);
 // Child processes inherit this variable.
 process.env.NODE_OPTIONS = NODE_OPTIONS;
@@ -90,7 +90,7 @@ for (let round = 0; round < rounds; round++) {
   }
 }
 process.stdout.write(
-  `${readers} readers: processor time per write is ${quantile(costs, 0.5).toFixed(2)} times what it is without (median of ` +
+  `${readers} readers: processor time per write is ${quantile(costs, 0.5).toFixed(2)} times that without readers (median of ` +
     `${rounds} rounds); p99 ${times(withThem.p99, without.p99)} times over all writes ` +
     `(${without.p99.toFixed(2)} and ${withThem.p99.toFixed(2)} ms), ` +
     `${times(withThem.typicalP99, without.typicalP99)} times in the median second ` +

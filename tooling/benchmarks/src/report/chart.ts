@@ -34,7 +34,7 @@ export function chart(all: readonly Result[]): string {
       `<text x="${x}" y="${y + 12}"${kind === '' ? '' : ` class="${kind}"`}>${quoted(content)}</text>`,
     );
   };
-  text(8, 'The longer a bar, the faster. The longest of each group is the fastest there.', 'quiet');
+  text(8, 'Longer bars are faster. Each group is scaled to its fastest system.', 'quiet');
   y += BAR + 2 * GAP;
   for (const { title, unit, lines } of results) {
     text(8, title, 'title');
@@ -59,7 +59,7 @@ export function chart(all: readonly Result[]): string {
   }
   const size = `width="${WIDTH}" height="${y}" viewBox="0 0 ${WIDTH} ${y}"`;
   return [
-    `<svg xmlns="http://www.w3.org/2000/svg" ${size} role="img" aria-label="Speed beside the fastest of each line">`,
+    `<svg xmlns="http://www.w3.org/2000/svg" ${size} role="img" aria-label="Speed relative to the fastest system">`,
     `<style>${STYLE}\n</style>`,
     ...parts,
     '</svg>\n',

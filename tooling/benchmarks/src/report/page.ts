@@ -6,7 +6,7 @@ const BEGIN = '<!-- What follows is written by pnpm bench --write. -->';
 const END = '<!-- What was written by pnpm bench --write ends here. -->';
 
 function figures(results: readonly KeptResult[]): string {
-  const parts = ['![How fast each system is, beside the fastest](benchmarks.svg)'];
+  const parts = ['![Speed of each system, relative to the fastest](benchmarks.svg)'];
   let last = '';
   for (const result of results) {
     const { machine, rounds, title } = result;

@@ -38,7 +38,7 @@ const BEFORE: readonly Column[] = [
   },
   {
     figures: true,
-    head: () => 'least to most',
+    head: () => 'min to max',
     cell: ({ system, result }) => system.spread.map((value) => valueText(value, result.unit)).join(' to '),
   },
   { figures: true, head: () => 'p50 ms', cell: ({ system }) => figure(system.latency?.p50) },

@@ -65,7 +65,7 @@ export function logRow(builds: readonly Build[]): Row {
   const start: Start = { smalti: { sync: 'replay', checkpoints: FOR_CATCHING_UP }, etcd: NEVER };
   return {
     name: 'log',
-    title: `A member that was away gets what it lacks by the log, entries of ${bytes} B`,
+    title: `Catch-up by log replay, entries of ${bytes} B`,
     unit: 'ms',
     each: 'entry',
     lines: [line],
@@ -90,7 +90,7 @@ function joinRow(builds: readonly Build[], { name, values, line, keys, bytes }: 
   const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: OFTEN };
   return {
     name,
-    title: `A new member gets the state, in ${values} values, from the start of its process`,
+    title: `Catch-up of a new member by snapshot, ${values} values, timed from process start`,
     unit: 'ms',
     each: 'key',
     lines: [line],
@@ -132,13 +132,13 @@ function restartOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | '
 }
 
 export function restartRow(builds: readonly Build[]): Row {
-  const title = 'A killed node is ready again, from the start of its process';
+  const title = 'Restart after a kill, timed from process start';
   return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
 }
 
 /** This row omits etcd, because three of its members would need more than 20 GiB. */
 export function restartManyRow(builds: readonly Build[]): Row {
-  const title = 'A killed node with ten million keys is ready again';
+  const title = 'Restart after a kill, ten million keys';
   const row = restartOf(builds, 10_000_000);
   const withoutEtcd = row.contenders.filter(({ name }) => name !== ETCD.name);
   return { name: 'restart-10m', title, apart: true, ...row, contenders: withoutEtcd };

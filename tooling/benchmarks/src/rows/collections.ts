@@ -6,11 +6,11 @@ import { rateOf } from './throughput.ts';
 
 /** The measured calls and their descriptions. The first is a SET, with which the others are compared. */
 const CALLS = {
-  'cell.set': 'a SET, by the typed door',
+  'cell.set': 'a SET, through the typed API',
   'map.set': '',
-  'map.set, 1,000 watchers': 'each is told of each change',
-  'transaction of ten': 'ten times map.set as one',
-  'map.peek': "from the process's own memory, one after the other",
+  'map.set, 1,000 watchers': 'each receives every change',
+  'transaction of ten': 'ten map.set calls in one transaction',
+  'map.peek': 'from local memory, sequentially',
 } as const;
 export type CollectionCall = keyof typeof CALLS;
 

@@ -45,11 +45,11 @@ function rowOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'titl
 }
 
 export function loadRow(builds: readonly Build[]): Row {
-  const title = `Keys are loaded: ${SHAPE.connections} connections, 1,000 in a pipeline`;
+  const title = `Bulk load: ${SHAPE.connections} connections, 1,000 in a pipeline`;
   return { name: 'load', title, ...rowOf(builds, 1_000_000) };
 }
 
 export function loadManyRow(builds: readonly Build[]): Row {
-  const title = 'Ten million keys are loaded in the same way';
+  const title = 'Bulk load of ten million keys';
   return { name: 'load-10m', title, apart: true, ...rowOf(builds, 10_000_000) };
 }

@@ -27,12 +27,12 @@ export const HASHICORP_RAFT: Peer = {
 
 export const BARE_SERVER: Peer = {
   name: 'bare server',
-  about: 'ceiling: one process of Node.js that answers, and does nothing else',
+  about: 'upper bound: one Node.js process that only replies',
   needs: [],
 };
 
 export const BARE_PIPELINE: Peer = {
   name: 'bare pipeline',
-  about: 'ceiling: writes, sends, counts two disks, and follows no rules',
+  about: 'upper bound: writes, sends and waits for two disks, without consensus',
   needs: [],
 };

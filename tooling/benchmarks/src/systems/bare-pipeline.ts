@@ -70,7 +70,7 @@ function follow(): void {
     });
     socket.on('data', (chunk) => disk.append(chunk));
   }).listen(ports[index], '127.0.0.1');
-  serveLoads(false, () => Promise.reject(new Error('this one does not lead')));
+  serveLoads(false, () => Promise.reject(new Error('this node is not the leader')));
 }
 
 async function reach(port: number): Promise<Socket> {

@@ -97,7 +97,7 @@ export class Worker extends Child {
     const { value, done } = await this.#lines.next();
     if (done !== true) return JSON.parse(value) as T;
     await this.ended;
-    throw new Error(`a process has ended: ${this.lastWords}`);
+    throw new Error(`a process has exited: ${this.lastWords}`);
   }
 }
 
@@ -138,7 +138,7 @@ export async function untilServed(
   const gone = (): boolean => children.some(({ hasEnded }) => hasEnded);
   try {
     await until(`${what} serves`, async () => gone() || (await holds()));
-    if (gone()) throw new Error(`${what}: a process has ended`);
+    if (gone()) throw new Error(`${what}: a process has exited`);
   } catch (error) {
     throw new Error(`${(error as Error).message}: ${children.map(({ lastWords }) => lastWords).join('\n')}`);
   }

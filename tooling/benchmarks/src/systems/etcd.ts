@@ -110,7 +110,7 @@ export class EtcdMembers implements Members {
   async expect(): Promise<void> {
     const [client = 0, peer = 0] = await freePorts(2);
     // etcd accepts no new member until all have been connected for a few seconds.
-    await until('etcd takes a member', async () => {
+    await until('etcd adds a member', async () => {
       await this.#call(this.#leader, '/v3/cluster/member/add', { peerURLs: [`http://127.0.0.1:${peer}`] });
       return true;
     });

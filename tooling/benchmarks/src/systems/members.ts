@@ -42,5 +42,5 @@ export async function caughtUp(members: Members, target: number, lookMs = POLL_I
   const { watched } = members;
   const there = async (): Promise<boolean> => watched.hasEnded || (await members.applied()) >= target;
   await until('a member catches up', there, lookMs, WAIT_TIMEOUT_MS);
-  if (watched.hasEnded) throw new Error(`the member has ended: ${watched.lastWords}`);
+  if (watched.hasEnded) throw new Error(`the member has exited: ${watched.lastWords}`);
 }

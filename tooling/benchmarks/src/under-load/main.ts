@@ -44,8 +44,8 @@ for (let round = 0; round < rounds; round++) {
     meanwhile.add(during);
     process.stdout.write(
       `${count} entries in ${ms} ms; quiet p50 ${quiet.p50.toFixed(2)} p99 ${quiet.p99.toFixed(2)} ` +
-        `(of a second ${quiet.typicalP99.toFixed(2)}) ms, meanwhile p50 ${during.p50.toFixed(2)} p99 ` +
-        `${during.p99.toFixed(2)} (of a second ${during.typicalP99.toFixed(2)}) ms (${during.count} writes)\n  ${await cluster.how()}\n`,
+        `(per second ${quiet.typicalP99.toFixed(2)}) ms, meanwhile p50 ${during.p50.toFixed(2)} p99 ` +
+        `${during.p99.toFixed(2)} (per second ${during.typicalP99.toFixed(2)}) ms (${during.count} writes)\n  ${await cluster.how()}\n`,
     );
   } finally {
     await cluster.close();

@@ -77,23 +77,23 @@ function nodesOf(seed: string): number {
 function build(): Command {
   return new Command('chaos')
     .description(
-      'Runs a cluster of real processes under clients, does bad things to it, and checks that every answer was ' +
-        'right. Needs Linux and root; what else a nemesis needs is checked before anything starts.',
+      'Runs a cluster of real processes under client load, injects faults, and checks that every result was ' +
+        'correct. Needs Linux and root; the other requirements of each nemesis are checked before anything starts.',
     )
-    .option('--minutes <n>', 'how long bad things are done, 0.1 to 1440', minutesOf, 5)
+    .option('--minutes <n>', 'how long faults are injected, 0.1 to 1440', minutesOf, 5)
     .option(
       '--seed <text>',
-      'decides what is done to whom, and what clients ask; a new one by default',
+      'determines the faults, their targets and the requests; random by default',
       seedOf,
     )
-    .option('--nodes <n>', 'how many nodes, 3 to 5; the seed decides by default', countOf)
-    .option('--nemesis <list>', `what is done, all by default: ${NEMESES.join(',')}`, listOf)
-    .option('--history <file>', 'where the history of all operations goes, as JSON', pathOf)
+    .option('--nodes <n>', 'the number of nodes, 3 to 5; chosen by the seed by default', countOf)
+    .option('--nemesis <list>', `the faults to inject, all by default: ${NEMESES.join(',')}`, listOf)
+    .option('--history <file>', 'the file for the history of all operations, as JSON', pathOf)
     .allowExcessArguments(false)
     .addHelpText(
       'after',
-      '\nEnds with 0 if nothing was wrong, 1 if something was (the data and the logs are kept then, and it says ' +
-        'where),\n2 if a flag is wrong or the machine lacks an ability.',
+      '\nExits with 0 if all checks passed, 1 if one failed (the data and the logs are then kept, and their location is ' +
+        'printed),\n2 if a flag is invalid or the machine lacks a capability.',
     );
 }
 
@@ -124,7 +124,7 @@ function listOf(text: string): readonly NemesisName[] {
   const names = text.split(',').map((name) => name.trim());
   const wrong = names.find((name) => !isNemesisName(name));
   if (wrong !== undefined) {
-    throw new InvalidArgumentError(`there is no '${wrong}'; there are ${NEMESES.join(', ')}`);
+    throw new InvalidArgumentError(`'${wrong}' not found; use ${NEMESES.join(', ')}`);
   }
   return [...new Set(names.filter(isNemesisName))];
 }

@@ -13,7 +13,7 @@ export function unexpectedEnd(id: string, { code, signal }: Exit, output: string
   const how = signal === null ? `with ${code}` : `by ${signal}`;
   const reason = reasonOf(output);
   if (reason === null) {
-    return `${id} ended ${how} and did not say why; the last that it said: ${output.trimEnd().slice(-400)}`;
+    return `${id} ended ${how} without a reason; its last output: ${output.trimEnd().slice(-400)}`;
   }
-  return `${id} ended ${how}, and nothing was done that ends a node: ${reason}`;
+  return `${id} ended ${how}, although no fault should have ended it: ${reason}`;
 }

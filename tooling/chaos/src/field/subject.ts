@@ -62,7 +62,7 @@ export class Subject {
   async stop(): Promise<void> {
     this.#mayEnd = true;
     const { code, signal } = await this.node.stop();
-    if (code !== 0) this.#fault(`${this.id} was told to stop, and ended with ${code ?? signal}`);
+    if (code !== 0) this.#fault(`${this.id} was asked to stop, and exited with ${code ?? signal}`);
   }
 
   pause(): void {

@@ -31,7 +31,7 @@ export async function flood(
       }
     }),
   );
-  if (!condition()) throw new Error(`not within ${patienceMs} ms of large writes: ${what}`);
+  if (!condition()) throw new Error(`timed out after ${patienceMs} ms of large writes: ${what}`);
 }
 
 /** Returns false if the node does not accept the writes now. */

@@ -15,7 +15,7 @@ export function missingAbilities(nemeses: readonly NemesisName[]): string[] {
   // Every node runs in a namespace, regardless of the nemeses.
   if (!canMakeNamespaces()) {
     missing.push(
-      'network namespaces cannot be made: that takes Linux, root, and iproute2 (apt-get install iproute2)',
+      'cannot create network namespaces: that needs Linux, root, and iproute2 (apt-get install iproute2)',
     );
   }
   if (nemeses.includes('disk-full')) missing.push(...lacking('disk-full', tryTmpfs));
@@ -40,7 +40,7 @@ function tryTmpfs(): void {
     tmpfs.free();
   } catch (error) {
     const why = (error as Error).message;
-    throw new Error(`a tmpfs cannot be mounted and filled: that takes root and the right to mount (${why})`);
+    throw new Error(`cannot mount and fill a tmpfs: that needs root and permission to mount (${why})`);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }

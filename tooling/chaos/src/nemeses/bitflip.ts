@@ -33,7 +33,7 @@ export const bitflip: Nemesis = {
     await refuses(field, victim, file, at);
     await goesOn(field, victim);
     return {
-      what: `turned bit ${bit} of byte ${at} of ${file.name} of ${victim.id}`,
+      what: `flipped bit ${bit} of byte ${at} of ${file.name} of ${victim.id}`,
       heal: async () => {
         await victim.kill();
         flipBit(file, at, bit);
@@ -44,7 +44,7 @@ export const bitflip: Nemesis = {
 };
 
 async function refuses(field: Field, victim: Subject, file: WalFile, at: number): Promise<void> {
-  const where = `${victim.id} with a wrong bit in ${file.name}, byte ${at}`;
+  const where = `${victim.id} with a flipped bit in ${file.name}, byte ${at}`;
   try {
     await until(`${where} ends`, () => !victim.node.alive, REFUSES_WITHIN_MS);
   } catch (error) {
@@ -63,12 +63,13 @@ export function refusalFault(
   file: string,
   at: number,
 ): string | null {
-  if (reason === null) return `it ended with ${code} and did not say why`;
+  if (reason === null) return `it exited with ${code} without a reason`;
   if (code !== 1) return `it ended with ${code}: ${reason}`;
   const [, named, byte] = /^smalti: STORAGE_CORRUPT \S*\/(\S+), byte (\d+): /.exec(reason) ?? [];
-  if (named === undefined) return `it named no file and no place: ${reason}`;
+  if (named === undefined) return `it named no file and no offset: ${reason}`;
   const offset = Number(byte);
-  if (named !== file || offset > at || offset + BATCH_BYTES < at) return `it named another place: ${reason}`;
+  if (named !== file || offset > at || offset + BATCH_BYTES < at)
+    return `it named another location: ${reason}`;
   return null;
 }
 

@@ -19,7 +19,7 @@ export interface ActiveFault {
 /** Picks one element by a number in [0, 1). */
 export function pick<T>(all: readonly T[], at: number | undefined): T {
   const found = all[Math.floor((at ?? 0) * all.length)];
-  if (found === undefined) throw new Error('a choice among nothing');
+  if (found === undefined) throw new Error('cannot pick from an empty list');
   return found;
 }
 
@@ -45,7 +45,7 @@ export async function victims(field: Field, who: string, picks: readonly number[
     case 'all':
       return [...field.subjects];
     default:
-      throw new Error(`nobody is called '${who}'`);
+      throw new Error(`node '${who}' not found`);
   }
 }
 

@@ -31,21 +31,21 @@ function tear(victim: Subject, variant: string, random: SimRandom): string {
   if (variant === 'rotten batch') {
     const sector = first + random.below(last.end - first);
     writeBytes(last, sector * SECTOR_BYTES + 8 + random.below(492), random.bytes(8));
-    return `made the last batch of ${last.name} rotten, in sector ${sector}`;
+    return `corrupted the last batch of ${last.name}, in sector ${sector}`;
   }
   if (variant === 'next segment' && next !== null) {
     writeBytes(next, 0, random.bytes(count * SECTOR_BYTES));
-    return `left garbage at the beginning of ${next.name}, which was not begun`;
+    return `left garbage at the beginning of ${next.name}, which was still unused`;
   }
   if (room < count + 1) return `found ${last.name} full`;
   if (variant === 'stale') {
     const from = Math.max(0, first - count);
     writeBytes(last, end, readBytes(last, from * SECTOR_BYTES, Math.min(count, first) * SECTOR_BYTES));
-    return `repeated earlier sectors behind the end of ${last.name}`;
+    return `repeated earlier sectors after the end of ${last.name}`;
   }
   writeBytes(last, end, random.bytes(SECTOR_BYTES));
   // The `hole` variant leaves one sector unwritten in between.
   const gap = variant === 'hole' ? 1 : 0;
   writeBytes(last, end + (1 + gap) * SECTOR_BYTES, random.bytes((count - 1 - gap) * SECTOR_BYTES));
-  return `left ${gap === 0 ? '' : 'half-written '}garbage behind the end of ${last.name}`;
+  return `left ${gap === 0 ? '' : 'half-written '}garbage after the end of ${last.name}`;
 }

@@ -32,7 +32,7 @@ export function summary(report: ChaosReport): string {
       report.history,
     ...faults.map((fault) => `WRONG: ${fault}`),
     ...(report.kept === null ? [] : [`data and logs are kept in ${report.kept}`]),
-    faults.length === 0 ? 'verdict: nothing was wrong' : `verdict: ${faults.length} things were wrong`,
+    faults.length === 0 ? 'verdict: all checks passed' : `verdict: ${faults.length} checks failed`,
   ].join('\n');
 }
 
@@ -41,5 +41,5 @@ export function neverSeen(nemeses: ChaosReport['nemeses'], outcomes: OutcomeCoun
   const counts = { ...nemeses, ...outcomes };
   return Object.entries(counts)
     .filter(([, count]) => count === 0)
-    .map(([name]) => `in the whole run there was no '${name}': it proves too little`);
+    .map(([name]) => `the run had no '${name}', so it is inconclusive`);
 }

@@ -23,7 +23,7 @@ export async function runRound(field: Field, round: Round): Promise<RoundReport>
         activeFaults.push(fault);
         done.push({ nemesis: strike.nemesis, what: fault.what });
       } catch (error) {
-        const what = `${strike.nemesis} (${strike.variant}) could not be done: ${(error as Error).message}`;
+        const what = `${strike.nemesis} (${strike.variant}) could not be injected: ${(error as Error).message}`;
         field.faults.push(what);
       }
     }

@@ -62,7 +62,7 @@ async function liveOf({ id, node }: Subject): Promise<Live> {
   rmSync(file, { force: true });
   process.kill(node.pid, 'SIGUSR2');
   return until(
-    `${id} tells what it needs`,
+    `${id} reports its live memory`,
     () => JSON.parse(readFileSync(file, 'utf8')) as Live,
     WAIT_TIMEOUT_MS,
   );
@@ -71,7 +71,7 @@ async function liveOf({ id, node }: Subject): Promise<Live> {
 function shownLive({ heapBytes, bufferBytes, unneededBytes, handles }: Live): string {
   const kinds = Object.entries(handles).map(([kind, count]) => `${count} ${kind}`);
   const needed = `${mebibytes(heapBytes)} of its heap and ${mebibytes(bufferBytes)} outside of it`;
-  return `needs ${needed}, and not ${mebibytes(unneededBytes)} more; has ${kinds.join(', ')}`;
+  return `uses ${needed}, excluding ${mebibytes(unneededBytes)} of garbage; has ${kinds.join(', ')}`;
 }
 
 function fileOf(data: string): string {

@@ -45,7 +45,7 @@ function parseFlags(args: readonly string[]): SoakFlags | string {
 
 function lackingFor({ kills }: SoakFlags): string[] {
   if (!kills) return missingAbilities(['disk-full', 'clock']);
-  const browser = CHROMIUM === undefined ? ['there is no Chromium (apt-get install chromium)'] : [];
+  const browser = CHROMIUM === undefined ? ['Chromium not found (apt-get install chromium)'] : [];
   return [...missingAbilities([]), ...browser];
 }
 

@@ -77,7 +77,7 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
     }
     const [, middle, end] = needed;
     if (rounds >= SETTLED_ROUNDS && middle && end) faults.push(...grownLive(middle, end));
-    if (looks.length < ENOUGH_ROUNDS) say('this was too short to tell whether they have more and more');
+    if (looks.length < ENOUGH_ROUNDS) say('the run was too short to detect resource growth');
     else faults.push(...grown(looks));
   } catch (error) {
     faults.push((error as Error).stack ?? String(error));
@@ -116,7 +116,7 @@ async function killOne(
   const times = `writable after ${shownMs(gapMs)}, all back ${shownMs(backMs)} after its start`;
   // On a busy machine, a leader may stall for longer than its followers' election timeout.
   say(
-    `${round}: ${what}: ${terms}, ${times}; this process was held up for ${shownMs(stalls.max / 1e6)} at most`,
+    `${round}: ${what}: ${terms}, ${times}; this process was blocked for ${shownMs(stalls.max / 1e6)} at most`,
   );
   return term;
 }

@@ -59,7 +59,7 @@ export async function runSoak({ lengthMs, snapshots, say }: SoakOptions): Promis
     report('at the end', after, say);
     const end = await lookAtLive(subjects, say);
     if (lengthMs >= SETTLED_MS) faults.push(...grownLive(middle, end));
-    if (lengthMs < GROWN_MS) say('this was too short to tell whether they have more and more');
+    if (lengthMs < GROWN_MS) say('the run was too short to detect resource growth');
     else for (const [id, usage] of after) faults.push(...growth(id, before.get(id) ?? usage, usage));
   } catch (error) {
     faults.push((error as Error).stack ?? String(error));

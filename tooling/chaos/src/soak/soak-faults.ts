@@ -16,7 +16,7 @@ const IDLE_CLIENTS = 1_000;
 /** The soak faults, in the order in which they run. */
 export const SOAK_FAULTS: readonly SoakFault[] = [
   {
-    name: 'a follower behind a slow line',
+    name: 'a follower behind a slow link',
     begin: async (field) => {
       const [follower] = await field.followers();
       if (follower === undefined) throw new Error('nobody follows');
@@ -44,7 +44,7 @@ export const SOAK_FAULTS: readonly SoakFault[] = [
         ),
       );
       return {
-        what: `${sockets.length} clients are connected, and say nothing`,
+        what: `${sockets.length} idle clients are connected`,
         heal: () => {
           for (const socket of sockets) socket.destroy();
         },

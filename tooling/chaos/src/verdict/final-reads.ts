@@ -27,8 +27,7 @@ export async function readEverything(subjects: readonly Subject[], record: Clien
         }),
       );
       for (const outcome of outcomes) {
-        if (outcome.kind !== 'ok')
-          faults.push(`${id} does not answer a read when all is well: ${outcome.why}`);
+        if (outcome.kind !== 'ok') faults.push(`${id} does not answer a read after healing: ${outcome.why}`);
       }
     }
     client.close();

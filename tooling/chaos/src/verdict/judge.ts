@@ -19,7 +19,9 @@ export function judge(history: readonly KvOperation[], budget = 5_000_000): Judg
   if (verdict.outcome === 'violation') {
     faults.push(`not linearizable, keys ${verdict.keys.join(', ')}:\n${verdict.lines.join('\n')}`);
   } else if (verdict.outcome === 'unknown') {
-    faults.push(`not decided within ${budget} steps, keys ${verdict.keys.join(', ')}: this proves nothing`);
+    faults.push(
+      `not decided within ${budget} steps, keys ${verdict.keys.join(', ')}: the result is inconclusive`,
+    );
   }
   return { faults, operations: history.length, keys: keys.size, steps: verdict.steps };
 }

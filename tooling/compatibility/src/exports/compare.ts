@@ -134,7 +134,7 @@ class Comparison {
     } else if (then.kind === 'function' && now.kind === 'function') {
       for (const [i, signature] of then.signatures.entries()) {
         const other = now.signatures[i];
-        if (other === undefined) this.breaks.add(`${where}: can no longer be called in one of its ways`);
+        if (other === undefined) this.breaks.add(`${where}: has lost one of its overloads`);
         else this.#signatures(signature, other, role, where);
       }
     } else if (then.kind === 'list' && now.kind === 'list') {

@@ -56,7 +56,7 @@ export function rollUp(entry: string): string {
     const place = places.get(name);
     if (place === module) return;
     if (place !== undefined)
-      throw new Error(`${name} stands for two things, in ${place} and in ${module}: rename one`);
+      throw new Error(`${name} has two declarations, in ${place} and in ${module}: rename one`);
     places.set(name, module);
     texts.set(name, found.text);
     for (const mentioned of found.mentions) {

@@ -47,7 +47,7 @@ export function redisCommands(): string {
   const commands = redisCommandWords();
   const unknown = commands.find(({ group }) => GROUPS[group] === undefined);
   if (unknown !== undefined)
-    throw new Error(`${unknown.name} is of a group without a title: ${unknown.group}`);
+    throw new Error(`${unknown.name} belongs to a group without a title: ${unknown.group}`);
   return Object.entries(GROUPS)
     .map(([group, title]) => {
       const rows = commands

@@ -169,8 +169,8 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
   });
 
   it.each([
-    ['says that it is done, and is not', (cx) => ({ done: cx.position })],
-    ['says that it is done where the log ends, short of the position', (cx) => ({ done: cx.log.last })],
+    ['falsely reports done', (cx) => ({ done: cx.position })],
+    ['reports done at the end of the log, short of the position', (cx) => ({ done: cx.log.last })],
     [
       'throws',
       () => {
@@ -178,7 +178,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
       },
     ],
     ['answers nonsense', () => 'perhaps' as never],
-    ['answers a promise', () => Promise.resolve('pending') as never],
+    ['returns a promise', () => Promise.resolve('pending') as never],
   ] as const satisfies readonly (readonly [string, Misbehavior])[])(
     'a session that %s',
     async (_, misbehavior) => {

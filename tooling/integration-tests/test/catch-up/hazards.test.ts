@@ -144,9 +144,9 @@ describe('requests and responses', () => {
   });
 
   it.each([
-    ['H13: an empty answer is filed nowhere', 'empty'],
-    ['H14: an answer that overlaps its neighbour stalls nothing', 'overlapping'],
-    ['H17: an answer to an older session is not taken', 'old session'],
+    ['H13: an empty response is discarded', 'empty'],
+    ['H14: a response that overlaps its neighbour stalls nothing', 'overlapping'],
+    ['H17: a response to an older session is ignored', 'old session'],
     ['H44: genuine entries of a deposed leader are refused', 'phantoms'],
   ] as const)('%s, and other peers serve the request', async (_, lie: Lie) => {
     const cluster = await new LedgerCluster({ seed: 6 }).ready();

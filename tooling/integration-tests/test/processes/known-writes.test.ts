@@ -32,12 +32,12 @@ describe('the record of acknowledged writes', () => {
   });
 
   it.each([
-    [null, '1', /^k-\S+ is null, and 2 was acknowledged: lost/],
-    [1, '1', /^k-.* is 1, and 2 was acknowledged: lost/],
+    [null, '1', /^k-\S+ is null, but 2 was acknowledged: lost/],
+    [1, '1', /^k-.* is 1, but 2 was acknowledged: lost/],
     [3, '1', /^k-.* is 3, which was refused/],
-    [5, '1', /^k-.* is 5, which nobody sent/],
-    [2, '0', /the counter is 0, and 1 were acknowledged: lost/],
-    [2, '3', /the counter is 3, and at most 2 were counted: twice/],
+    [5, '1', /^k-.* is 5, which was never sent/],
+    [2, '0', /the counter is 0, but 1 were acknowledged: lost/],
+    [2, '3', /the counter is 3, but at most 2 were counted: twice/],
   ])('finds what is wrong with %s and a counter of %s', (k, counter, fault) => {
     expect(audit(written(), k, counter).join('\n')).toMatch(fault);
   });
@@ -45,11 +45,11 @@ describe('the record of acknowledged writes', () => {
   it('finds numbers that were returned twice, or out of time order', () => {
     const twice = written();
     twice.incremented(0, 1);
-    expect(audit(twice, 2, '2').join('\n')).toMatch(/1 numbers of the counter were given twice/);
+    expect(audit(twice, 2, '2').join('\n')).toMatch(/1 numbers of the counter were returned twice/);
     const back = new KnownWrites();
     back.incremented(0, 5);
     back.incremented(performance.now() + 1, 4);
-    expect(back.audit(new Map([[back.counter, '6']])).join('\n')).toMatch(/gave 4 after 5/);
+    expect(back.audit(new Map([[back.counter, '6']])).join('\n')).toMatch(/returned 4 after 5/);
   });
 
   it('distinguishes its own values from others', () => {

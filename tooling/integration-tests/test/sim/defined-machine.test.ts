@@ -31,6 +31,6 @@ describe('a defined machine under crashes and a rolling upgrade', { timeout: 120
 
   it.runIf(THOROUGH).each(MUTANTS)('finds the planted bug $id', async ({ id }) => {
     const { stdout } = await promisify(execFile)(process.execPath, [SCRIPT, id]);
-    expect(stdout).toMatch(/and the model|not within/);
+    expect(stdout).toMatch(/and the model|timed out after/);
   });
 });

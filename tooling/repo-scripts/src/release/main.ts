@@ -41,7 +41,7 @@ try {
   sayHowToPublish();
 } catch (error) {
   machine.keep = true;
-  console.log(`FAILED: ${(error as Error).message}\nall of it is in ${machine.place}`);
+  console.log(`FAILED: ${(error as Error).message}\nthe files are in ${machine.place}`);
   process.exitCode = 1;
 }
 

@@ -36,7 +36,7 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
   const codes = await Promise.all(processes.map(({ exited }) => exited));
   if (output.some((each) => each !== '{"name":"Ada"}') || codes.some((code) => code !== 0))
     throw new Error(
-      `the program of the README ended with ${codes.join(', ')}, and said: ${output.join('\n')}`,
+      `the program of the README exited with ${codes.join(', ')}, and printed: ${output.join('\n')}`,
     );
 }
 

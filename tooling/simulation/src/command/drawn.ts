@@ -47,7 +47,7 @@ export async function drawn(args: readonly string[], print: Print): Promise<numb
     HARMLESS.filter(({ file }) => isWanted(file)),
   );
   for (const { file, find, why } of outdated)
-    print(`outdated, for ${file} has it no more: ${shown(find)} (${why})`);
+    print(`outdated, because ${file} no longer contains it: ${shown(find)} (${why})`);
   const chosen = choose(all, flags);
   if (typeof chosen === 'string') {
     print(chosen);
@@ -96,11 +96,11 @@ function choose(
   if (only !== null) {
     const byId = new Map(all.flat().map((change) => [change.id, change]));
     const unknown = only.filter((id) => !byId.has(id));
-    if (unknown.length > 0) return `--only: no change is called ${unknown.join(', ')}`;
+    if (unknown.length > 0) return `--only: mutation not found: ${unknown.join(', ')}`;
     return only.flatMap((id) => byId.get(id) ?? []);
   }
   const folders = all.filter(({ length }) => length > 0);
-  if (folders.length === 0) return `--in: nothing is changed in ${within}, only in ${FOLDERS.join(', ')}`;
+  if (folders.length === 0) return `--in: no mutations in ${within}, only in ${FOLDERS.join(', ')}`;
   // Sorted by package, because a package's test process stays loaded until another package's tests are needed.
   const chosen = shuffled(folders, seed).slice(0, count);
   return chosen.sort((a, b) => packageOf(a.file).localeCompare(packageOf(b.file)));

@@ -101,9 +101,9 @@ class Command {
     const commit = commitOf();
     for (const line of failureLines(outcome, commit)) this.#print(line);
     if (!this.#flags.shrink) return;
-    this.#print('\nlooking for fewer faults that lead there ...');
+    this.#print('\nshrinking the plan to fewer faults ...');
     const { outcome: smaller, shrunk } = await shrinkPlan(outcome);
-    const least = shrunk.minimal ? 'without any one of them it passes' : 'there may be fewer';
+    const least = shrunk.minimal ? 'it passes without any one of them' : 'fewer may be enough';
     this.#print(
       `${shrunk.items.length} of ${outcome.plan.faults.length} faults after ${shrunk.runs} runs; ${least}`,
     );

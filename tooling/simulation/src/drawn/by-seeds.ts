@@ -58,7 +58,7 @@ export class Seeds {
         : await runSeeds({ change: { file, find, replace }, seeds }, hear, STUCK_MS);
     const next = seeds[tried] ?? 0;
     if (end === 'stuck') caught = { by: 'a run that does not end', seed: next };
-    else if (end !== 'over') caught = { by: `the end of the program: ${end.error}`, seed: next };
+    else if (end !== 'over') caught = { by: `a crash of the program: ${end.error}`, seed: next };
     return { caught, tried, entering: seeds.length, different };
   }
 
@@ -91,7 +91,7 @@ export class Seeds {
     };
     const end = await runSeeds({ change: null, seeds }, hear, STUCK_MS);
     if (violated[0] !== undefined) throw new Error(`without any change, ${violated[0]}`);
-    if (end === 'stuck') throw new Error('without any change, a seed does not end');
-    if (end !== 'over') throw new Error(`without any change, the program ends: ${end.error}`);
+    if (end === 'stuck') throw new Error('a seed does not end even without a mutation');
+    if (end !== 'over') throw new Error(`the program crashes even without a mutation: ${end.error}`);
   }
 }

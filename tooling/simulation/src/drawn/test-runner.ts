@@ -96,7 +96,7 @@ export class TestRunner {
       const onExit = (): void => {
         child.off('message', onMessage);
         this.#child = null;
-        reject(new Error(`the process that runs the tests of ${this.#folder} has ended`));
+        reject(new Error(`the test process of ${this.#folder} has exited`));
       };
       child.once('message', onMessage);
       child.once('exit', onExit);

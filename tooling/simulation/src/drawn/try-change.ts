@@ -42,10 +42,10 @@ export class Trial {
     const { caught, tried, entering, different } = await this.#seeds.find(change);
     if (caught !== null)
       return { by: caught.by, how: `seed ${caught.seed}, the ${nth(tried)} that was tried` };
-    if (entering === 0) return { by: null, how: 'no seed comes by' };
+    if (entering === 0) return { by: null, how: 'no seed covers it' };
     if (different === 0)
-      return { by: null, how: `the same in all of ${tried} seeds: very likely no change at all` };
-    return { by: null, how: `${different} of ${tried} seeds took another course, and nothing was violated` };
+      return { by: null, how: `no difference in any of ${tried} seeds: very likely an equivalent mutation` };
+    return { by: null, how: `${different} of ${tried} seeds ran differently, and nothing was violated` };
   }
 }
 

@@ -164,6 +164,6 @@ export function faultOf(name: string): Fault {
     otherStrategies,
     slowLeader,
   ].find((each) => each.name === name);
-  if (fault === undefined) throw new Error(`no fault is called ${name}`);
+  if (fault === undefined) throw new Error(`fault not found: ${name}`);
   return fault;
 }

@@ -34,7 +34,10 @@ function startAgain(world: World, { id, sim }: Member): void {
   const { segmentBytes } = boundsOf(world.settings);
   openWal({ ...ports, disk, node: toPeerId(id), options: { segmentBytes } }, (error) => {
     if (error === null)
-      world.truth.violate('a directory is one process’s', `${id} runs, and another process opened its log`);
+      world.truth.violate(
+        'a directory is open in only one process',
+        `${id} runs, and another process opened its log`,
+      );
     end();
   });
 }

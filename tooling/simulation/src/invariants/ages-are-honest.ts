@@ -2,7 +2,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** A read with a maximum age sees every write that was acknowledged anywhere longer ago than that age. */
 export const agesAreHonest: WatchMaker = (truth) => {
-  const name = 'an answer is no older than it says';
+  const name = 'an answer is no older than its reported age';
   /** The highest acknowledged index over time. Both fields increase. */
   const acknowledged: { readonly time: number; readonly index: number }[] = [];
   return {
@@ -15,7 +15,7 @@ export const agesAreHonest: WatchMaker = (truth) => {
       const since = truth.now - ageMs;
       const due = acknowledged.findLast(({ time }) => time < since);
       if (due === undefined || due.index <= index) return;
-      const what = `what ${node} says of ${key} is at most ${ageMs} ms old, and of ${index}`;
+      const what = `${node} reports ${key} at index ${index} as at most ${ageMs} ms old`;
       truth.violate(name, `${what}; ${due.index} was acknowledged at ${due.time}`);
     },
   };

@@ -8,7 +8,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * configuration). A node treats a root as agreed only if the log records it so.
  */
 export const agreedByAMajority: WatchMaker = (truth) => {
-  const name = 'a majority has reported what is agreed';
+  const name = 'a majority has reported each agreed root';
   /** The members that reported each root, by marker and root. */
   const reports = new Map<string, Set<MemberKey>>();
   /** The log positions, on any node, that record the agreement, by marker and root. */
@@ -30,10 +30,7 @@ export const agreedByAMajority: WatchMaker = (truth) => {
           ({ index, term }) => truth.committed[index] === term || truth.mayBeCommitted(index, term),
         )
       )
-        truth.violate(
-          name,
-          `${node} takes ${root} at ${anchor.index} for agreed, and the log does not say so`,
-        );
+        truth.violate(name, `${node} treats ${root} at ${anchor.index} as agreed, but the log does not`);
     },
     wrote: (node, { entries = [] }) => {
       const mirror = truth.mirror(node);
@@ -44,7 +41,7 @@ export const agreedByAMajority: WatchMaker = (truth) => {
         if (term !== mirror.hard.term || truth.leaders.get(term) !== node) continue;
         const inForce = mirror.configurationAt(marker);
         if (inForce !== null && isMajority(inForce, (key) => noted(marker, root).has(key))) continue;
-        truth.violate(name, `${node} says that ${root} at ${marker} is agreed, and no majority has it`);
+        truth.violate(name, `${node} declares ${root} at ${marker} agreed, but no majority has it`);
       }
     },
   };

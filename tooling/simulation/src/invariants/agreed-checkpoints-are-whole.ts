@@ -9,7 +9,7 @@ const AGAIN_MS = 2_000;
  * the run. A chunk damaged by a fault counts as missing once the damage is detected.
  */
 export const agreedCheckpointsAreWhole: WatchMaker = (truth) => {
-  const name = 'agreed checkpoints are whole';
+  const name = 'agreed checkpoints are complete';
   const { checkpoints } = truth;
   /** When each node was last checked. A node is rechecked as soon as its checkpoints change. */
   const lookedAt = new Map<string, number>();

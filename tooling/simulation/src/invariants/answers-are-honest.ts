@@ -14,19 +14,22 @@ export const answersAreHonest: WatchMaker = (truth) => {
     applied: (node, { index }, command, result) => {
       applied.set(command.id, { index, result });
       if (refused.has(command.id))
-        truth.violate(name, `${node} applied command ${command.id}, which was said not to be`);
+        truth.violate(name, `${node} applied command ${command.id}, which was reported as not applied`);
     },
     refused: (node, { id }) => {
       refused.add(id);
-      if (applied.has(id)) truth.violate(name, `${node} says that command ${id} was not applied, and it was`);
+      if (applied.has(id)) truth.violate(name, `${node} reports command ${id} as not applied, but it was`);
     },
     acknowledged: (node, { command, result, at }) => {
       const own = applied.get(command.id);
       if (own?.index !== at.index || !isSameResult(own.result, result)) {
-        truth.violate(name, `${node} answered command ${command.id} with what is not its own at ${at.index}`);
+        truth.violate(
+          name,
+          `${node} answered command ${command.id} with the result of another command at ${at.index}`,
+        );
       }
       if (!truth.mayBeCommitted(at.index, at.term)) {
-        truth.violate(name, `${node} acknowledged entry ${at.index}, and no majority has it on disk`);
+        truth.violate(name, `${node} acknowledged entry ${at.index}, but no majority has it on disk`);
       }
     },
   };

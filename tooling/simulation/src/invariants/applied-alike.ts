@@ -22,14 +22,14 @@ export const appliedAlike: WatchMaker = (truth) => {
   const results = new Map<number, Applied>();
   const places = new Map<number, number>();
   return {
-    name: 'every replica applies the same',
+    name: 'every replica applies the same commands',
     applied: (node, { index, term, version }, command, result) => {
       const now: Applied = { term, version, id: command.id, result };
       const before = results.get(index);
       if (before === undefined) results.set(index, now);
       else if (!isSame(before, now)) {
         truth.violate(
-          'every replica applies the same',
+          'every replica applies the same commands',
           `${node} applied "${textOf(now)}" at ${index}, and others "${textOf(before)}"`,
         );
       }
@@ -37,8 +37,8 @@ export const appliedAlike: WatchMaker = (truth) => {
       places.set(command.id, index);
       if (place !== undefined && place !== index) {
         truth.violate(
-          'every replica applies the same',
-          `command ${command.id} has effect at ${place} and at ${index}`,
+          'every replica applies the same commands',
+          `command ${command.id} took effect at ${place} and at ${index}`,
         );
       }
     },

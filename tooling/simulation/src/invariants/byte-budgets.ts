@@ -10,7 +10,7 @@ export const byteBudgets: WatchMaker = (truth) => {
     name,
     sent: ({ from, to, lane, bytes, queued }) => {
       if (queued <= truth.bounds.queueBytes[lane] + HEAD_BYTES || queued <= 2 * bytes) return;
-      truth.violate(name, `${queued} bytes wait from ${from} to ${to} on the ${lane} lane`);
+      truth.violate(name, `${queued} bytes are queued from ${from} to ${to} on the ${lane} lane`);
     },
   };
 };

@@ -11,7 +11,7 @@ interface AsOf {
 
 /** A checkpoint has the group time of its marker, and the machine version that is in force at that point of the log. */
 export const checkpointsSayWhatTheLogSays: WatchMaker = (truth) => {
-  const name = 'checkpoints say what the log says';
+  const name = 'checkpoints match the log';
   const known = new Map<number, AsOf>();
   return {
     name,
@@ -31,12 +31,12 @@ export const checkpointsSayWhatTheLogSays: WatchMaker = (truth) => {
       if (time !== is.stamp)
         truth.violate(
           name,
-          `${node} keeps a checkpoint of ${index} of ${time} ms, and that entry is of ${is.stamp} ms`,
+          `${node} keeps a checkpoint at ${index} with time ${time} ms, but that entry has ${is.stamp} ms`,
         );
       if (machine.version !== is.version)
         truth.violate(
           name,
-          `${node} keeps a checkpoint of ${index} by version ${machine.version}, and ${is.version} is in force there`,
+          `${node} keeps a checkpoint at ${index} with version ${machine.version}, but ${is.version} is in force there`,
         );
     },
   };

@@ -4,7 +4,7 @@ import { CollectionsModel } from '../workloads/collections-model.ts';
 
 /** However a node obtained its state, each command has the same effect on its collections as on a plain map, set or array. */
 export const collectionsFollowTheLog: WatchMaker = (truth) => {
-  const name = 'collections hold what the log says';
+  const name = 'collections match the log';
   const model = new CollectionsModel();
   /** The last entry applied to the model. Nodes that apply it later must get the same result. */
   let last = 0;

@@ -11,7 +11,10 @@ export const commitNeverGoesBack: WatchMaker = (truth) => {
       const before = reported.get(from);
       reported.set(from, { term: body.term, commit: body.leaderCommit });
       if (before !== undefined && body.leaderCommit < before.commit) {
-        truth.violate(name, `${from} had committed up to ${before.commit}, and says ${body.leaderCommit}`);
+        truth.violate(
+          name,
+          `${from} had committed up to ${before.commit}, but announces ${body.leaderCommit}`,
+        );
       }
     },
     ended: (node) => {

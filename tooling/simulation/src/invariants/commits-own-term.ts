@@ -13,7 +13,7 @@ export const commitsOwnTerm: WatchMaker = (truth) => {
     // The node may have advanced the commit index just before it stepped down.
     const found = truth.leaders.get(terms[commit] ?? 0) === node;
     if (!leads && !found)
-      truth.violate(name, `${node} knows of ${commit} being committed, and nobody has told: ${known} was`);
+      truth.violate(name, `${node} treats ${commit} as committed, but only ${known} was announced`);
     else if (leads && terms[commit] !== hard.term) {
       const what = `${node} leads term ${hard.term} and commits up to ${commit}, of term ${terms[commit]}`;
       truth.violate(name, `${what}, where ${known} was known`);

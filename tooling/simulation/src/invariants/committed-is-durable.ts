@@ -14,7 +14,7 @@ export const committedIsDurable: WatchMaker = (truth) => ({
     const term = mirror.terms[index] ?? -1;
     if (truth.isOnMajority(mirror.configuration, index, term)) return;
     if (truth.isOnMajority(mirror.configurationAt(index), index, term)) return;
-    const what = `${node} considers entry ${index} of term ${term} committed, and no majority has it on disk`;
+    const what = `${node} considers entry ${index} of term ${term} committed, but no majority has it on disk`;
     truth.violate('the commit index stays within what a majority has on disk', what);
   },
 });

@@ -9,7 +9,7 @@ export const committedOnce: WatchMaker = (truth) => ({
     for (let i = from; i <= index; i++) {
       const agreed = truth.committed[i];
       if (terms[i] === undefined) {
-        truth.violate('state machine safety', `${node} considers entry ${i} committed and does not have it`);
+        truth.violate('state machine safety', `${node} considers entry ${i} committed but does not have it`);
         return;
       }
       if (agreed === undefined || terms[i] === agreed) continue;

@@ -2,7 +2,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** An entry is deleted only on proof of another term at its index: the truncating write contains that entry. */
 export const cutOnProof: WatchMaker = (truth) => {
-  const name = 'entries are cut on proof only';
+  const name = 'entries are truncated only on a proven conflict';
   return {
     name,
     wrote: (node, { truncateFrom, entries = [] }, _before, cutTerm) => {
@@ -10,7 +10,10 @@ export const cutOnProof: WatchMaker = (truth) => {
       const [shown] = entries;
       if (shown?.index === truncateFrom && shown.term !== cutTerm) return;
       const proof = shown === undefined ? 'nothing' : `entry ${shown.index} of term ${shown.term}`;
-      truth.violate(name, `${node} cuts entry ${truncateFrom} of term ${cutTerm}, and was shown ${proof}`);
+      truth.violate(
+        name,
+        `${node} truncates entry ${truncateFrom} of term ${cutTerm}, and was shown ${proof}`,
+      );
     },
   };
 };

@@ -5,7 +5,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * single index.
  */
 export const effectOnce: WatchMaker = (truth) => {
-  const name = 'commands count once';
+  const name = 'commands are applied exactly once';
   const places = new Map<number, number>();
   return {
     name,

@@ -49,7 +49,7 @@ export const electedByAMajority: WatchMaker = (truth) => {
     const sure = (voter: MemberKey): boolean => voteOf(voter)?.sure === true;
     const any = (voter: MemberKey): boolean => voteOf(voter) !== undefined;
     const votes = mayLead(mirror, first < 0 ? terms.length : first, truth.claims.get(node) ?? 0);
-    if (!votes && !refusers.has(node)) truth.violate(name, `${node} leads term ${term}, and is no voter`);
+    if (!votes && !refusers.has(node)) truth.violate(name, `${node} leads term ${term}, but is not a voter`);
     else if (!isMajority(configuration, sure) && !isEverybody(configuration, any)) {
       const voters = [...got].map(([voter, { sure: certain }]) => `${voter}${certain ? '' : ' in doubt'}`);
       truth.violate(name, `${node} leads term ${term} with its own vote and those of ${voters.join(', ')}`);

@@ -13,7 +13,10 @@ export const groupTimeNeverGoesBack: WatchMaker = (truth) => {
         stamps.set(entryName(index, term), stamp);
         const before = stamps.get(entryName(index - 1, terms[index - 1])) ?? 0;
         if (stamp < before)
-          truth.violate(name, `${node} writes entry ${index} of ${stamp} ms, after one of ${before} ms`);
+          truth.violate(
+            name,
+            `${node} writes entry ${index} with time ${stamp} ms, after one with ${before} ms`,
+          );
       }
     },
   };

@@ -39,7 +39,7 @@ export const jointIsLeft: WatchMaker = (truth) => {
         (isCommitted ? COMMITTED_MS : LIMIT_MS)
       ) {
         const what = `${node} leads term ${term} with ${describe(configuration)}, of entry ${index}`;
-        truth.violate(name, `${what}, and has not left that since ${before.since} ms`);
+        truth.violate(name, `${what}, and has not left it since ${before.since} ms`);
       }
     },
     ended: (node) => {

@@ -8,7 +8,7 @@ export const leaderAppendsOnly: WatchMaker = (truth) => ({
     const { hard } = truth.mirror(node);
     truth.violate(
       'a leader only appends',
-      `${node} leads term ${hard.term} and cut its log from ${truncateFrom}`,
+      `${node} leads term ${hard.term} and truncated its log from ${truncateFrom}`,
     );
   },
 });

@@ -10,7 +10,7 @@ export const leaderIsNotFarAhead: WatchMaker = (truth) => {
       const last = entries.at(-1)?.index ?? 0;
       const ahead = last - truth.end;
       if (ahead <= MAX_AHEAD || !truth.isLeader(node)) return;
-      truth.violate(name, `${node} has written entry ${last}, ${ahead} after what is committed`);
+      truth.violate(name, `${node} has written entry ${last}, ${ahead} beyond the commit index`);
     },
   };
 };

@@ -8,13 +8,20 @@ export const leasesHold: WatchMaker = (truth) => {
     pruning: (node, through) => {
       for (const { peer, at } of truth.leases.of(node, truth.now)) {
         if (at.index < through)
-          truth.violate(name, `${node} prunes up to ${through}, and ${peer} needs what follows ${at.index}`);
+          truth.violate(
+            name,
+            `${node} prunes up to ${through}, but ${peer} needs the entries after ${at.index}`,
+          );
       }
     },
     looked: (node, has) => {
       if (truth.checkpoints.rotten.has(node) || truth.mirror(node).damaged) return;
       for (const { peer, at, root } of truth.leases.of(node, truth.now)) {
-        if (!has(root)) truth.violate(name, `${node} has nothing more of ${at.index}, which ${peer} fetches`);
+        if (!has(root))
+          truth.violate(
+            name,
+            `${node} no longer has the checkpoint at ${at.index}, which ${peer} is fetching`,
+          );
       }
     },
   };

@@ -24,7 +24,7 @@ export const logMatching: WatchMaker = (truth) => {
         if (first === undefined) ofIndex.set(term, { checksum, before, node });
         else if (first.checksum !== checksum || first.before !== before) {
           const both = `after term ${first.before} at ${first.node} and after term ${before} at ${node}`;
-          truth.violate('log matching', `entry ${index} of term ${term} is not one entry: ${both}`);
+          truth.violate('log matching', `entry ${index} of term ${term} differs between logs: ${both}`);
         }
       }
     },

@@ -2,7 +2,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** Once all requests are answered and all nodes have caught up, no bounded or leased resource is still in use. */
 export const nothingIsLeftOver: WatchMaker = (truth) => {
-  const name = 'at rest nothing is in use';
+  const name = 'an idle node holds no resources';
   return {
     name,
     rests: (node, { status, leases }) => {
@@ -19,14 +19,14 @@ export const nothingIsLeftOver: WatchMaker = (truth) => {
         'commands that wait': pending.commands,
         'bytes of commands': pending.commandBytes,
         'reads that wait': pending.reads,
-        'bytes under way to followers': inflight,
+        'bytes in flight to followers': inflight,
         sessions: sync?.session == null ? 0 : 1,
         'leases of its store': lapses
           ? 0
           : Math.max(0, leases - truth.leases.mayBeOf(node, truth.now).length),
       };
       for (const [what, count] of Object.entries(inUse))
-        if (count !== 0) truth.violate(name, `${node} is at rest, and has ${what}: ${count}`);
+        if (count !== 0) truth.violate(name, `${node} is idle, but has ${what}: ${count}`);
     },
   };
 };

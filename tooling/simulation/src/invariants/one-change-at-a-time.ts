@@ -20,7 +20,7 @@ function mayFollow(before: Configuration, next: Configuration): boolean {
  * entry of the leader's own term.
  */
 export const oneChangeAtATime: WatchMaker = (truth) => {
-  const name = 'one change of the members at a time';
+  const name = 'one membership change at a time';
   return {
     name,
     wrote: (node, { entries = [] }) => {

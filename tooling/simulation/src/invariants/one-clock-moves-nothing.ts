@@ -20,7 +20,7 @@ interface ClockReport {
  * no faster than real time.
  */
 export const oneClockMovesNothing: WatchMaker = (truth) => {
-  const name = 'one clock moves nothing';
+  const name = 'one wrong clock does not move group time';
   /** The reported clock readings by incarnation, newest last. */
   const reported = new Map<string, ClockReport[]>();
   /**

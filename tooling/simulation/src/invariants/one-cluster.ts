@@ -13,7 +13,7 @@ export const oneCluster: WatchMaker = (truth) => {
         const { cluster } = decodeGenesis(payloadOf(entry));
         first ??= cluster;
         if (cluster !== first)
-          truth.violate(name, `${node} belongs to cluster ${cluster}, and there is ${first}`);
+          truth.violate(name, `${node} belongs to cluster ${cluster}, but cluster ${first} already exists`);
       }
     },
   };

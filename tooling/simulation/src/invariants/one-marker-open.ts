@@ -12,12 +12,9 @@ export const oneMarkerOpen: WatchMaker = (truth) => {
         if (term !== hard.term || truth.leaders.get(term) !== node) continue;
         const open = openMarker(marks.filter((mark) => mark.index < index));
         if (outcome === null && open !== null)
-          truth.violate(
-            name,
-            `${node} writes marker ${index}, and nobody knows what becomes of ${open.index}`,
-          );
+          truth.violate(name, `${node} writes marker ${index} while marker ${open.index} has no outcome`);
         if (outcome !== null && open?.index !== outcome.marker)
-          truth.violate(name, `${node} writes what became of marker ${outcome.marker}, and that is not open`);
+          truth.violate(name, `${node} writes the outcome of marker ${outcome.marker}, which is not open`);
       }
     },
   };

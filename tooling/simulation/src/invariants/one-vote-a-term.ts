@@ -8,10 +8,10 @@ export const oneVoteATerm: WatchMaker = (truth) => {
     const before = votes.get(vote);
     votes.set(vote, before ?? candidate);
     if (before === undefined || before === candidate) return;
-    truth.violate('one vote a term', `${node} voted for ${before} and for ${candidate} in term ${term}`);
+    truth.violate('one vote per term', `${node} voted for ${before} and for ${candidate} in term ${term}`);
   };
   return {
-    name: 'one vote a term',
+    name: 'one vote per term',
     sent: ({ from, to, body }) => {
       if (body.type === 'vote') voted(from, body.term, from);
       if (body.type === 'vote-reply' && body.granted) voted(from, body.term, to);

@@ -5,7 +5,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * immediately.
  */
 export const onlineIsComplete: WatchMaker = (truth) => {
-  const name = 'who comes online has what was committed';
+  const name = 'a node that comes online has all committed entries';
   return {
     name,
     online: (node, { applied, term }) => {

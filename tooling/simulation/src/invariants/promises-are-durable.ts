@@ -2,7 +2,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** A node sends nothing in a term until the term and vote are on disk, and acknowledges only entries that are on disk. */
 export const promisesAreDurable: WatchMaker = (truth) => {
-  const name = 'promises are on disk before they leave';
+  const name = 'state is on disk before messages that depend on it are sent';
   return {
     name,
     sent: ({ from, to, body }) => {
@@ -12,7 +12,7 @@ export const promisesAreDurable: WatchMaker = (truth) => {
       if (durableHard.term < speaksOf) {
         truth.violate(
           name,
-          `${from} says ${body.type} of term ${body.term}, on its disk is ${durableHard.term}`,
+          `${from} sends ${body.type} of term ${body.term}, but its disk has term ${durableHard.term}`,
         );
       }
       if (body.type === 'vote' && durableHard.term === body.term && durableHard.vote !== key) {
@@ -27,7 +27,7 @@ export const promisesAreDurable: WatchMaker = (truth) => {
         // The acknowledged entry must be the log's current one, not an overwritten one that is still on disk.
         if (durableTerms[body.match] === terms[body.match] && body.match < terms.length) return;
         const what = `${from} acknowledges entries up to ${body.match}, of term ${terms[body.match]} there`;
-        truth.violate(name, `${what}: on its disk is ${durableTerms[body.match] ?? 'nothing'}`);
+        truth.violate(name, `${what}: its disk has ${durableTerms[body.match] ?? 'nothing'}`);
       }
     },
   };

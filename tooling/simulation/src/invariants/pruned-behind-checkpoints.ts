@@ -6,7 +6,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * log reset, the removal of a checkpoint, and a crash at any moment.
  */
 export const prunedBehindCheckpoints: WatchMaker = (truth) => {
-  const name = 'nothing is pruned that no checkpoint holds';
+  const name = 'only entries that a checkpoint covers are pruned';
   const { checkpoints } = truth;
   const judge = (node: string, base: number, what: string): void => {
     const newest = checkpoints.newestAgreed(node)?.anchor.index ?? 0;

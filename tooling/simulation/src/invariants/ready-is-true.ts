@@ -8,7 +8,7 @@ const LIMIT_MS = 2_000;
  * ready once its leader has committed an entry of its own term and the node has applied all committed entries.
  */
 export const readyIsTrue: WatchMaker = (truth) => {
-  const name = 'who is ready says so';
+  const name = 'a ready node reports that it is ready';
   /** The current mismatch of each node, and when it began. */
   const wrong = new Map<string, { readonly what: string; readonly since: number }>();
   return {

@@ -18,7 +18,7 @@ function removalOf(of: MemberKey | string, history: readonly ConfigurationAt[]):
  * new directory, as far as the leader or the node can tell.
  */
 export const removedStayAway: WatchMaker = (truth) => {
-  const name = 'who was removed is named again only if that is wanted';
+  const name = 'a removed node is added again only on request';
   /** Every configuration that any leader has written. */
   const written = new Map<string, ConfigurationAt>();
   /** The newest configuration at the time of a node's last join request, and of an operator's last request to add it. */
@@ -61,14 +61,14 @@ export const removedStayAway: WatchMaker = (truth) => {
           const removed = Math.max(removalOf(key, history), names(before, id) ? 0 : removalOf(id, history));
           if (removed === 0 || (wanted.get(key) ?? 0) >= removed) continue;
           if ((asked.get(key) ?? 0) < removed)
+            truth.violate(name, `${node} adds ${key}, which has not asked since entry ${removed} removed it`);
+          else if (removalOf(key, history.slice(Math.max(0, isInLog))) > 0)
             truth.violate(
               name,
-              `${node} names ${key}, which has not asked since entry ${removed} removed it`,
+              `${node} adds ${key}, although its log shows that entry ${removed} removed it`,
             );
-          else if (removalOf(key, history.slice(Math.max(0, isInLog))) > 0)
-            truth.violate(name, `${node} names ${key}, though its log says that entry ${removed} removed it`);
           else if (removalOf(key, history) > 0 && knowsOfItself(key))
-            truth.violate(name, `${node} names ${key}, which knows that it was a member, and asks no more`);
+            truth.violate(name, `${node} adds ${key}, which knows that it was a member and no longer asks`);
         }
       }
     },

@@ -6,7 +6,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * states that include a skipped command, and those are never agreed.
  */
 export const rootsAreEqual: WatchMaker = (truth) => {
-  const name = 'checkpoints of an index are the same';
+  const name = 'checkpoints at one index are equal';
   const roots = new Map<number, { readonly root: PartName; readonly node: string }>();
   return {
     name,
@@ -20,7 +20,10 @@ export const rootsAreEqual: WatchMaker = (truth) => {
       if (doubtful !== undefined) {
         if (!agreed) return;
         if (truth.skips.isSkipped(doubtful))
-          truth.violate(name, `${node} has an agreed checkpoint at ${anchor.index} with what is skipped`);
+          truth.violate(
+            name,
+            `${node} has an agreed checkpoint at ${anchor.index} that includes a skipped command`,
+          );
       }
       const known = roots.get(anchor.index);
       if (known === undefined) roots.set(anchor.index, { root, node });

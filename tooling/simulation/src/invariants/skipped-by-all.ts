@@ -6,7 +6,7 @@ import type { WatchMaker } from '../observe/watch.ts';
  * its log omits the command, and a node that has already applied it stops there.
  */
 export const skippedByAll: WatchMaker = (truth) => {
-  const name = 'what is skipped was applied by nobody';
+  const name = 'no node has applied a skipped command';
   const { skips } = truth;
   return {
     name,

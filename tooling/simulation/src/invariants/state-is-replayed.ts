@@ -6,7 +6,7 @@ import { NO_TRAIL, type Trail, trailAfter } from '../world/kv-snapshot.ts';
  * far, and the next command applied is the next one in the log.
  */
 export const stateIsReplayed: WatchMaker = (truth) => {
-  const name = 'a state is what replay gives';
+  const name = 'a state equals the result of replay';
   /** The history digest after each command that any node has applied. */
   const trails: Trail[] = [NO_TRAIL];
   const histories = new Map<string, { readonly index: number; readonly value: string | null }[]>();
@@ -23,7 +23,7 @@ export const stateIsReplayed: WatchMaker = (truth) => {
       counts.set(node, count);
       const known = trails[count];
       if (known !== undefined && known.last !== index)
-        truth.violate(name, `${node} applies ${index}, and ${known.last} comes next`);
+        truth.violate(name, `${node} applies ${index}, but ${known.last} comes next`);
       if (known !== undefined) return;
       trails.push(trailAfter(trails.at(-1) ?? NO_TRAIL, index, id));
       const history = histories.get(key) ?? [];
@@ -34,20 +34,19 @@ export const stateIsReplayed: WatchMaker = (truth) => {
       const isAgreed = truth.checkpoints
         .of(node)
         .some(({ agreed, anchor }) => agreed && lastAt(anchor.index) === last);
-      if (!isAgreed)
-        truth.violate(name, `${node} begins after ${last}, and has no agreed checkpoint of that`);
+      if (!isAgreed) truth.violate(name, `${node} begins after ${last}, but has no agreed checkpoint there`);
       const count = trails.findLastIndex((trail) => trail.last <= last);
       counts.set(node, count);
       const trail = trails[count];
       if (trail?.last !== last || trail.sum !== sum) {
-        truth.violate(name, `what ${node} begins from is no state after ${last}`);
+        truth.violate(name, `the initial state of ${node} is not the state after ${last}`);
         return;
       }
       const found = new Map(values);
       for (const key of new Set([...histories.keys(), ...found.keys()])) {
         const [is, was] = [found.get(key) ?? null, valueAt(key, last)];
         if (is !== was)
-          truth.violate(name, `${node} begins after ${last} with ${is} at ${key}, and it was ${was}`);
+          truth.violate(name, `${node} begins after ${last} with ${is} at ${key}, but it was ${was}`);
       }
     },
     ended: (node) => {

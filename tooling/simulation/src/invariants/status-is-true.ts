@@ -8,7 +8,7 @@ const NOTICED_MS = 3_000;
 
 /** A node's status matches what the simulator observes. */
 export const statusIsTrue: WatchMaker = (truth) => {
-  const name = 'what a node says of itself is true';
+  const name = 'the status of a node is accurate';
   /** The last entry applied by each process's machine. */
   const applied = new Map<string, number>();
   /** Since when each node's log has rejected all writes for lack of space. */
@@ -37,7 +37,7 @@ export const statusIsTrue: WatchMaker = (truth) => {
     },
     stands: (node, status) => {
       const wrong = lieOf(node, status);
-      if (wrong !== null) truth.violate(name, `${node} says of itself: ${wrong}`);
+      if (wrong !== null) truth.violate(name, `the status of ${node} claims: ${wrong}`);
     },
   };
 
@@ -50,34 +50,34 @@ export const statusIsTrue: WatchMaker = (truth) => {
     const leads = truth.leaders.get(term);
     if (`${status.id}@${status.incarnation}` !== key) return `it is ${status.id}@${status.incarnation}`;
     if (role === 'leader' && leads !== node) return `it leads term ${term}, which ${leads ?? 'nobody'} leads`;
-    if (role === 'leader' && leader !== node) return `it leads, and its leader is ${leader}`;
+    if (role === 'leader' && leader !== node) return `it leads, but its leader is ${leader}`;
     if (leader !== null && leader !== leads)
       return `${leader} leads term ${term}, and ${leads ?? 'nobody'} does`;
     if (term < mirror.durableHard.term)
-      return `its term is ${term}, and ${mirror.durableHard.term} is on its disk`;
+      return `its term is ${term}, but ${mirror.durableHard.term} is on its disk`;
     if (committed.index > 0 && (truth.committed[committed.index] ?? committed.term) !== committed.term)
-      return `entry ${committed.index} of term ${committed.term} is committed, which is of another one`;
+      return `entry ${committed.index} of term ${committed.term} is committed, but that entry has another term`;
     if (committed.index < (truth.claims.get(node) ?? 0))
-      return `${committed.index} is committed, and it has told others of ${truth.claims.get(node)}`;
+      return `${committed.index} is committed, but it has announced ${truth.claims.get(node)}`;
     if (status.applied.index > committed.index)
       return `${status.applied.index} is applied, and ${committed.index} committed`;
     if (status.applied.index < (applied.get(node) ?? 0))
-      return `${status.applied.index} is applied, and its machine has had ${applied.get(node)}`;
+      return `${status.applied.index} is applied, but its machine has applied ${applied.get(node)}`;
     if (log.first !== mirror.base.index + 1)
       return `its log begins with ${log.first}, not ${mirror.base.index + 1}`;
     if (log.last !== mirror.last && !full.has(node)) return `its log ends at ${log.last}, not ${mirror.last}`;
     const members = membersOf(configuration).map(keyOf).sort().join();
     const reported = status.members.map(({ id, incarnation }) => `${id}@${incarnation}`).sort();
     if (reported.join() !== members && !full.has(node))
-      return `members are ${reported.join()}, and not ${members}`;
+      return `members are ${reported.join()}, not ${members}`;
     if (status.voter !== votes(configuration, key) && !full.has(node))
       return `it is ${status.voter ? 'a' : 'no'} voter`;
     const newest = truth.programs.get(node);
     if (status.machineVersion.newest !== newest)
-      return `its program knows ${status.machineVersion.newest}, not ${newest}`;
+      return `its program supports ${status.machineVersion.newest}, not ${newest}`;
     const since = full.get(node) ?? Number.POSITIVE_INFINITY;
     if (trouble === null && truth.now - since > NOTICED_MS)
-      return `nothing is wrong, and its log has no room since ${since} ms`;
+      return `nothing is wrong, but its log has had no space since ${since} ms`;
     return null;
   }
 };

@@ -3,7 +3,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** Data that a store reported as durable is present when it is reopened, and term and vote never go back. */
 export const storageKeeps: WatchMaker = (truth) => {
-  const name = 'what is on disk stays';
+  const name = 'durable data is kept';
   return {
     name,
     opening: (node, { base, last, terms, hard }) => {

@@ -3,7 +3,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** A machine version comes into force only when every member's program supports it, including members that are down. */
 export const versionsThatAllKnow: WatchMaker = (truth) => {
-  const name = 'a version comes into force when every member knows it';
+  const name = 'a version comes into force only when every member supports it';
   return {
     name,
     wrote: (node, { entries = [] }) => {
@@ -16,7 +16,7 @@ export const versionsThatAllKnow: WatchMaker = (truth) => {
         if (old.length > 0)
           truth.violate(
             name,
-            `${node} brings version ${version} into force, and ${old.join(', ')} does not know it`,
+            `${node} brings version ${version} into force, but ${old.join(', ')} does not support it`,
           );
       }
     },

@@ -2,7 +2,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 
 /** A stale read returns the state at the position that it reports. */
 export const weakReads: WatchMaker = (truth) => {
-  const name = 'a weak read is of its position';
+  const name = 'a weak read matches the state at its position';
   const histories = new Map<string, { readonly index: number; readonly value: string | null }[]>();
   return {
     name,
@@ -17,7 +17,7 @@ export const weakReads: WatchMaker = (truth) => {
     weakly: (node, key, value, index) => {
       const right = histories.get(key)?.findLast((each) => each.index <= index)?.value ?? null;
       if (value !== right)
-        truth.violate(name, `${node} says that ${key} is ${value} at ${index}, and it is ${right} there`);
+        truth.violate(name, `${node} reports that ${key} is ${value} at ${index}, but it is ${right} there`);
     },
   };
 };

@@ -66,7 +66,7 @@ export function setLimits(drawn: DrawnLimits): void {
     }
   }
   const [unknown] = wanted.keys();
-  if (unknown !== undefined) throw new Error(`${unknown} is no limit: see limits/catalogue.ts`);
+  if (unknown !== undefined) throw new Error(`${unknown} is not a limit: see limits/catalogue.ts`);
 }
 
 function placesNow(): ReadonlyMap<string, Place> {

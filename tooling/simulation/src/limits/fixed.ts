@@ -6,7 +6,7 @@ type Reason = string;
  * catalogue does not list; `source:NAME` covers one.
  */
 export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
-  'what is stored or sent says so, to every version there is': [
+  'part of a storage or wire format, which every version must share': [
     'core/border',
     'core/format',
     'core/marker',
@@ -40,7 +40,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-wal/records',
     'storage-wal/sector',
   ],
-  'a unit, or a place in a table': [
+  'a unit, or an index into a table': [
     'log-replay/options',
     'raft/checkpoint-options',
     'snapshot-sync/options',
@@ -48,7 +48,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-chunks/part-table',
     'storage-wal/options',
   ],
-  'what something costs, or is taken to cost: nothing is bounded by it alone': [
+  'an actual or assumed cost, which bounds nothing on its own': [
     'core/session-limits:REPLY_OVERHEAD',
     'raft/entry-window:OVERHEAD_BYTES',
     'raft/defaults:MESSAGE_HEAD_BYTES',
@@ -67,7 +67,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/entry-session',
     'sync-kit/episode',
   ],
-  'a share of something else that is drawn, or of the times of elections': [
+  'a fraction of a sampled limit, or of the election timeouts': [
     'raft/group-time:MONOTONIC_RATE',
     'raft/group-time:JUMP_MS',
     'raft/time-jumps',
@@ -82,7 +82,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-wal/journal',
     'sync-kit/courtesy',
   ],
-  'what ways to catch up are promised, and keep within': [
+  'a limit that is promised to sync strategies, and that they stay within': [
     'raft/bounds',
     // The last three announced checkpoints are valid, and both sides rely on that.
     'raft/session-state',
@@ -93,9 +93,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'sync-kit/async-session',
     'sync-kit/entry-server:MAX_READS',
   ],
-  'what a directory is protected by: with fewer marks an older copy of it passes for the newest': [
-    'raft/mark-record',
-  ],
+  'protects a directory: with fewer marks an older copy would pass for the newest': ['raft/mark-record'],
   'bounds the search for the log of a program that changed its strategies without namedBy, which no run does':
     ['raft/hidden-log'],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
@@ -104,19 +102,19 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],
-  'a guard against what no member does': [
+  'a guard against input that no member sends': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_OF_A_STRANGER',
     'core/refusal-reporter',
     'raft/core',
   ],
-  'how something is done the quickest way, whatever it is': [
+  'a performance tuning that does not affect behaviour': [
     'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',
     'raft/entry-window:MAX_FRESH_BYTES',
     'raft/entry-window:MIN_SLAB_BYTES',
   ],
-  'what is kept of memory, and not of anything that happens': [
+  'bounds retained memory, and does not affect behaviour': [
     'core/part-memory',
     'core/reused-writer',
     'raft/commands:ENVELOPES_BYTES',
@@ -124,7 +122,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'storage-chunks/kept-writer',
     'storage-chunks/recovery',
   ],
-  'of what no run does: restoring, telling of memory, streams of events, calls without a deadline, lines of a log, databases that keep one, questions of programs':
+  'bounds something that no run does: restores, memory reports, event streams, calls without a deadline, log lines, database stores, application questions':
     [
       'core/medium-line',
       'raft/defaults:DEFAULT_TIMEOUT_MS',

@@ -5,7 +5,7 @@ export const ages: readonly Mutant[] = [
   {
     id: 'time-by-one-clock',
     of: 'H18',
-    what: 'A leader takes group time from its own clock alone',
+    what: 'A leader takes group time from its own clock only',
     file: 'packages/raft/src/engine/group-time.ts',
     find: '    return told === null ? own : (told ?? Number.NEGATIVE_INFINITY);',
     replace: '    return told === null ? own : own;',
@@ -13,7 +13,7 @@ export const ages: readonly Mutant[] = [
   {
     id: 'age-from-the-answer',
     of: 'H34',
-    what: 'A follower counts the age of what it has from when the answer came, not from when it asked',
+    what: 'A follower counts the age of its state from the reply, not from its request',
     file: 'packages/raft/src/engine/reads.ts',
     find: '  noteFresh(core, asked, message.index);\n',
     replace: '  noteFresh(core, core.now, message.index);\n',
@@ -21,7 +21,7 @@ export const ages: readonly Mutant[] = [
   {
     id: 'age-of-what-is-not-applied',
     of: 'H34',
-    what: 'A node counts what it has not applied yet as what it has',
+    what: 'A node counts unapplied entries as part of its state',
     file: 'packages/raft/src/status/age.ts',
     find: '    if (fresh.index <= applied) {\n',
     replace: '    if (fresh.index <= applied + 1_000) {\n',
@@ -29,7 +29,7 @@ export const ages: readonly Mutant[] = [
   {
     id: 'age-from-the-heartbeat',
     of: 'H34',
-    what: 'A follower counts from when it heard of a round, which began before that',
+    what: 'A follower counts from the receipt of a round, which began earlier',
     file: 'packages/raft/src/engine/freshness.ts',
     find: '    noteFresh(core, known.at, message.leaderCommit);\n',
     replace: '    noteFresh(core, core.now, message.leaderCommit);\n',
@@ -37,7 +37,7 @@ export const ages: readonly Mutant[] = [
   {
     id: 'age-as-of-the-last-round',
     of: 'H34',
-    what: 'A leader counts from the answers of a round, not from its beginning',
+    what: 'A leader counts from the replies to a round, not from its start',
     file: 'packages/raft/src/engine/freshness.ts',
     find: '    noteFresh(core, next.at, next.index);\n',
     replace: '    noteFresh(core, core.now, next.index);\n',

@@ -5,7 +5,7 @@ export const answers: readonly Mutant[] = [
   {
     id: 'unknown-said-not-applied',
     of: 'H6',
-    what: 'What may have arrived is said not to be applied',
+    what: 'A command that may have arrived is reported as not applied',
     file: 'packages/raft/src/calls/request.ts',
     find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
     replace: "  return request.state === 'done' ? 'unknown' : 'not-applied';",
@@ -13,7 +13,7 @@ export const answers: readonly Mutant[] = [
   {
     id: 'waits-again-said-not-applied',
     of: 'H6',
-    what: 'What is to be sent again is said not to be applied, though its first copy may be',
+    what: 'A command that waits to be resent is reported as not applied, although its first copy may be',
     file: 'packages/raft/src/calls/request.ts',
     find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
     replace: "  return request.state === 'queued' ? 'not-applied' : 'unknown';",

@@ -5,7 +5,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'asked-once-where-it-joins',
     of: 'H11',
-    what: 'A leader that asks a follower where their logs join, and gets no answer, does not ask again',
+    what: 'A leader does not repeat a probe that gets no reply',
     file: 'packages/raft/src/engine/replication.ts',
     find: '      else progress.asked = null;\n',
     replace: '',
@@ -13,7 +13,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'silent-while-syncing',
     of: 'H11',
-    what: 'A node that has caught up once holds no election any more',
+    what: 'A node that has caught up once never starts an election again',
     file: 'packages/raft/src/engine/election.ts',
     find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
     replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
@@ -21,7 +21,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'never-asks-again',
     of: 'H12',
-    what: 'A session asks for what is missing once, and never again',
+    what: 'A session requests missing entries only once',
     file: 'packages/sync-kit/src/entries/entry-session.ts',
     find: '    fetcher.hedge();\n    fetcher.plan();',
     replace: '    if (requests.nextId === 1) fetcher.plan();',
@@ -29,7 +29,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'runs-of-an-older-session',
     of: 'H17',
-    what: 'An answer to an older session is taken for one to this',
+    what: 'A response to an older session is accepted by the current one',
     file: 'packages/sync-kit/src/entries/intake.ts',
     find: '  if (message.nonce !== episode.nonce) return;\n',
     replace: '',
@@ -37,7 +37,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'parts-of-an-older-session',
     of: 'H17',
-    what: 'Parts that an older session has asked for are taken for those that this one has',
+    what: 'Parts that an older session requested are accepted by the current one',
     file: 'packages/snapshot-sync/src/part-fetcher.ts',
     find: 'message.nonce === this.#nonce ? this.#requests.find(message.id) : undefined;',
     replace: 'this.#requests.find(message.id);',
@@ -45,7 +45,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'session-holds-anything',
     of: 'H20',
-    what: 'A session holds whatever has come',
+    what: 'A session buffers all responses without a limit',
     file: 'packages/sync-kit/src/run-assembler.ts',
     find: '    if (this.bytes + all <= this.#budget) return { items, bytes: all };',
     replace: '    if (this.bytes >= 0) return { items, bytes: all };',
@@ -60,7 +60,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'keeps-whatever-comes',
     of: 'H20',
-    what: 'What a leader sends during a session is kept, whatever it comes to, and is sent without a bound',
+    what: "A leader's entries during a session are sent and buffered without a limit",
     file: 'packages/raft/src/engine/session.ts',
     find: '    if (kept.bytes + bytesOf(entry) > core.options.maxInflightBytes) break;\n',
     replace: '',
@@ -75,7 +75,7 @@ export const catchUp: readonly Mutant[] = [
   {
     id: 'terms-not-looked-up',
     of: 'H44',
-    what: "A session's entries are taken whatever the leader's table says of their terms",
+    what: "A session's entries are accepted without checking the leader's term table",
     file: 'packages/raft/src/engine/session-requests.ts',
     find: '    if (term !== entry.term)\n',
     replace: '    if (entry.index <= session.end.index && term !== entry.term)\n',

@@ -10,7 +10,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'only-the-newest-is-needed',
     of: 'H41',
-    what: 'Parts that the newest checkpoint does not have are collected, whatever else is kept',
+    what: 'Parts outside the newest checkpoint are collected, even if other kept checkpoints need them',
     file: 'packages/storage-chunks/src/chunk-store.ts',
     find: '        : this.#manifests.map(({ root }) => root);',
     replace: '        : this.#manifests.slice(-1).map(({ root }) => root);',
@@ -35,7 +35,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'agreed-by-a-few',
     of: 'H40',
-    what: 'A root that two have reported is agreed',
+    what: 'A root that two nodes have reported is agreed',
     ...VERDICT,
     replace:
       "    if ([...reports.values()].filter((other) => other === root).length > 1) return { type: 'agreed', root };",
@@ -43,7 +43,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'learners-agree',
     of: 'H40',
-    what: 'Reports are counted whoever they come from',
+    what: 'Reports are counted from any node',
     ...VERDICT,
     replace:
       "    if (2 * [...reports.values()].filter((other) => other === root).length > configuration.voters.length) return { type: 'agreed', root };",
@@ -51,7 +51,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'agreed-by-who-votes-now',
     of: 'H40',
-    what: 'Reports are counted by the newest configuration, and not by the one at the marker',
+    what: 'Reports are counted by the newest configuration, not by the one at the marker',
     file: 'packages/raft/src/checkpoints/agreement.ts',
     find: '    const verdict = verdictOf(open.configuration, this.#reports.of(marker));',
     replace:
@@ -60,7 +60,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'own-root-is-right',
     of: 'H40',
-    what: 'A node takes its own root for the agreed one',
+    what: 'A node treats its own root as agreed',
     file: 'packages/raft/src/checkpoints/checkpointer.ts',
     find: '      this.#kept.agreed({ at, root: outcome.root });',
     replace:
@@ -78,7 +78,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'pruned-to-the-commit',
     of: 'H41',
-    what: 'The log is pruned up to what is committed',
+    what: 'The log is pruned up to the commit index',
     file: 'packages/raft/src/engine/anchors.ts',
     find: '  const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;',
     replace: '  const most = core.commit;',
@@ -94,7 +94,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'reset-drops-the-tail',
     of: 'H36',
-    what: 'What follows a checkpoint in the log goes when the log is made to begin there',
+    what: 'Resetting the log to a checkpoint drops the entries after it',
     file: 'packages/core/src/storage/log-index.ts',
     find: 'const isHere = cursor.index >= this.base.index',
     replace: 'const isHere = cursor.index < 0',
@@ -118,7 +118,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'sessions-stay',
     of: 'H7',
-    what: 'An install leaves the client sessions as they were',
+    what: 'An install leaves the client sessions unchanged',
     file: 'packages/raft/src/machine/applier.ts',
     find: '    this.#sessions = sessions;\n    this.version',
     replace: '    if (this.#at.index === 0) this.#sessions = sessions;\n    this.version',
@@ -126,7 +126,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'asks-once-for-parts',
     of: 'H15',
-    what: 'Whoever fetches a checkpoint asks once who has it, and never again',
+    what: 'A node that fetches a checkpoint asks for offers only once',
     file: 'packages/snapshot-sync/src/part-fetcher.ts',
     find: '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (!urgent) this.#rounds = 0;',
     replace:
@@ -135,7 +135,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'repaired-never',
     of: 'H40',
-    what: 'A node whose state is not what a majority has waits for somebody to repair it',
+    what: 'A diverged node does not start its own repair',
     file: 'packages/raft/src/checkpoints/quarantine.ts',
     find: 'this.#parts.driver.repair(',
     replace: '((_: unknown): string | null => null)(',
@@ -143,7 +143,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'leases-ignored-by-pruning',
     of: 'H27',
-    what: 'The log is pruned though a session of a peer needs it',
+    what: "The log is pruned although a peer's session needs it",
     file: 'packages/snapshot-sync/src/provider.ts',
     find: '    return Math.min(agreed?.anchor.index ?? 0, lowest ?? Number.POSITIVE_INFINITY) as Index;',
     replace: '    return Math.max(agreed?.anchor.index ?? 0, lowest ?? 0) as Index;',
@@ -151,7 +151,7 @@ export const checkpoints: readonly Mutant[] = [
   {
     id: 'reported-once',
     of: 'H46',
-    what: 'A report is sent once, whoever leads by then and whether it arrives or not',
+    what: 'A report is sent only once, even if it is lost or the leader changes',
     file: 'packages/raft/src/checkpoints/reports.ts',
     find: '    if (leader !== this.#to || term !== this.#term) this.#said = null;\n',
     replace: '',

@@ -8,7 +8,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'captured-trees-written',
     of: 'H16',
-    what: 'The tree of a collection is written in place though a checkpoint is being cut of it',
+    what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
     file: 'packages/keyspace/src/entries/open-collection.ts',
     find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
     replace: '',
@@ -16,7 +16,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'captured-strings-written',
     of: 'H16',
-    what: 'Strings are written in place though a checkpoint is being cut of them',
+    what: 'Strings are modified in place while a checkpoint of them is being written',
     file: 'packages/keyspace/src/packed/packed-map.ts',
     find: '    if (this.#sharers.count === 1) block.own();\n',
     replace: '    if (this.#sharers.count <= 2) block.own();\n',
@@ -24,7 +24,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'expiry-left-out',
     of: SAFETY,
-    what: 'A field that expires is in a checkpoint as one that stays',
+    what: 'A checkpoint omits the expiry of a field',
     file: 'packages/keyspace/src/items/value.ts',
     find: '  const at = expiryOf(item);\n',
     replace: '  const at = expiryOf(textOf(item));\n',
@@ -32,7 +32,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'places-of-their-own',
     of: SAFETY,
-    what: 'Where an element of a list is put between others differs between replicas',
+    what: 'The position of an element inserted into a list differs between replicas',
     file: 'packages/keyspace/src/lists/places.ts',
     find: '      list.set(memberOf(before + (at + 1) * step), value);\n    });\n  } else if',
     replace:
@@ -41,7 +41,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'zeros-made-one',
     of: SAFETY,
-    what: 'A score of -0 is 0 where it was loaded from a checkpoint',
+    what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
     file: LOADER,
     find: "  if (type === 'zset' && !isScored(text)) throw new DecodeError('a sorted set member has no score', 0);\n",
     replace: "  if (type === 'zset' && scoreOf(text) === 0) return '\\0'.repeat(8) + text.slice(8);\n",
@@ -49,7 +49,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'revisions-begin-anew',
     of: SAFETY,
-    what: 'A collection that was loaded from a checkpoint does not say when it was written',
+    what: 'A collection that was loaded from a checkpoint loses the index of its last write',
     file: LOADER,
     find: '    return { type, revision, at,',
     replace: '    return { type, revision: 0, at,',
@@ -89,7 +89,7 @@ export const collections: readonly Mutant[] = [
   {
     id: 'chance-of-their-own',
     of: SAFETY,
-    what: 'Which members are taken by chance is drawn by each replica',
+    what: 'Each replica picks random members with its own randomness',
     file: 'packages/keyspace/src/sets/draw.ts',
     find: '    let bits = (this.#seed + ',
     replace: '    let bits = (Math.random() * 2 ** 32 + ',

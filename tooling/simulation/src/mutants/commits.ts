@@ -5,7 +5,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'proposes-whatever-comes',
     of: 'H52',
-    what: 'A leader takes commands however far its log is ahead of what is committed',
+    what: 'A leader accepts commands however far its log is ahead of the commit index',
     file: 'packages/raft/src/calls/proposals.ts',
     find: '    const { room } = this.#backlog;\n',
     replace: '    const room = { entries: MAX_BATCH_ENTRIES, bytes: MAX_BATCH_BYTES };\n',
@@ -28,7 +28,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'commit-before-disk',
     of: 'Raft §5.3',
-    what: 'A leader counts what it has not written yet',
+    what: 'A leader counts entries that it has not written yet',
     file: 'packages/raft/src/engine/commit.ts',
     find: '  const durable = core.disk.durable;',
     replace: '  const durable = core.log.last.index;',
@@ -36,7 +36,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'ack-before-disk',
     of: 'H23',
-    what: 'A follower acknowledges what it has not written yet',
+    what: 'A follower acknowledges entries that it has not written yet',
     file: 'packages/raft/src/engine/follower.ts',
     find: '  const match = Math.min(core.verified, core.disk.durable) as Index;\n  const answered',
     replace: '  const match = core.verified;\n  const answered',
@@ -44,7 +44,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'commit-unverified',
     of: 'H1',
-    what: "A follower applies what may be a deposed leader's, up to the commit index",
+    what: "A follower applies entries up to the commit index that may be a deposed leader's",
     file: 'packages/raft/src/engine/commit.ts',
     find: '  const index = Math.min(core.told, core.verified, core.disk.durable) as Index;',
     replace: '  const index = Math.min(core.announced, core.log.last.index, core.disk.durable) as Index;',
@@ -52,7 +52,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'verified-by-the-last-leader',
     of: 'H1',
-    what: 'What the last leader verified counts for the next one',
+    what: 'A match with the previous leader counts for the next one',
     file: 'packages/raft/src/engine/election.ts',
     find: '    core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;\n',
     replace: '',
@@ -60,7 +60,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'stale-completion',
     of: 'H38',
-    what: 'A late completion vouches for what was written over it',
+    what: 'A late completion vouches for entries that overwrote its own',
     file: 'packages/raft/src/engine/persistence.ts',
     find: '  for (const write of core.disk.pending) if (write.vouches > kept) write.vouches = kept;\n',
     replace: '',
@@ -68,7 +68,7 @@ export const commits: readonly Mutant[] = [
   {
     id: 'cut-stays-durable',
     of: 'H38',
-    what: 'What was cut still counts as on disk',
+    what: 'Truncated entries still count as durable',
     file: 'packages/raft/src/engine/persistence.ts',
     find: '  if (core.disk.durable > kept) core.disk.durable = kept;\n',
     replace: '',

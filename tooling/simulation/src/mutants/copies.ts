@@ -13,7 +13,7 @@ export const copies: readonly Mutant[] = [
   {
     id: 'goes-on-with-a-copy',
     of: 'H35',
-    what: 'A node goes on though a peer has told it that it runs with a copy of a directory in use',
+    what: 'A node continues although a peer has reported that its directory is a copy of one in use',
     file: 'packages/raft/src/group/arrivals.ts',
     find: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)",
     replace: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === null)",
@@ -21,7 +21,7 @@ export const copies: readonly Mutant[] = [
   {
     id: 'copy-is-never-told',
     of: 'H35',
-    what: 'Whoever runs with a copy of a directory in use is refused in handshakes alone, which proves nothing to it',
+    what: 'A node with a copy of a directory in use is refused only in handshakes, which it cannot authenticate',
     file: 'packages/core/src/transport/bonding/bond-table.ts',
     find: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== true',
     replace: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== null',

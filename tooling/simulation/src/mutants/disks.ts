@@ -5,7 +5,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'full-and-silent',
     of: 'H23',
-    what: 'A node whose disk is full does not say so',
+    what: 'A node whose disk is full does not report it',
     file: 'packages/raft/src/status/status.ts',
     find: "  if (view.full) return 'the disk is full';\n",
     replace: '',
@@ -21,7 +21,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'last-batch-not-settled',
     of: 'H23',
-    what: 'A start builds on what a failed sync left in the page cache',
+    what: 'A start relies on data that a failed sync left in the page cache',
     file: 'packages/storage-wal/src/recovery/recover.ts',
     find: '  yield* writeAndSync(segment.file, offset, bytes);\n}',
     replace:
@@ -30,7 +30,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'doubt-not-noted',
     of: 'H42',
-    what: 'A damaged last batch is cut without a doubt',
+    what: 'A damaged last batch is truncated without putting the node in doubt',
     file: 'packages/storage-wal/src/recovery/recover.ts',
     find: "  return new Set(tail.kind === 'doubtful' ? (tail.groups ?? all) : []);",
     replace: "  return new Set(tail.kind === 'doubtful' && all.length < 0 ? (tail.groups ?? all) : []);",
@@ -38,7 +38,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'damage-cut-as-torn',
     of: 'H42',
-    what: 'Whatever is damaged is cut, though later batches show that it was synced',
+    what: 'Any damage is truncated, although later batches show that it was synced',
     file: 'packages/storage-wal/src/recovery/tail.ts',
     find: "  if (later !== null) return { kind: 'corrupt', sector: later };",
     replace: "  if (later !== null) return { kind: 'unsynced' };",
@@ -46,7 +46,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'torn-sectors-believed',
     of: 'H42',
-    what: 'Sectors are believed without their checksums',
+    what: 'Sectors are trusted without their checksums',
     file: 'packages/storage-wal/src/format/sector.ts',
     find: '    return this.sum(sector) === this.#hasher.crc32(this.#bytes.subarray(at, at + CRC_AT), this.#salt);',
     replace: '    return this.sum(sector) !== this.#hasher.crc32(this.#bytes.subarray(at, at), this.#salt);',
@@ -62,7 +62,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'refused-end-not-noted',
     of: 'H23',
-    what: 'Where a log goes on elsewhere after a refused write, that is not noted before',
+    what: 'A log continues in another segment after a refused write without recording that first',
     file: 'packages/storage-wal/src/writing/journal.ts',
     find: '{ segment: current.number, sectors: current.sectors });\n    }\n    const next',
     replace: 'null);\n    }\n    const next',
@@ -70,7 +70,7 @@ export const disks: readonly Mutant[] = [
   {
     id: 'room-is-taken-for-granted',
     of: 'H23',
-    what: 'A full disk that refuses what was allocated is taken for one that fails',
+    what: 'A full disk that refuses preallocated space is treated as a failed disk',
     file: 'packages/storage-wal/src/errors.ts',
     find: "  return error instanceof DiskError && error.code === 'full';",
     replace: "  return error instanceof DiskError && error.code === 'full' && error.path === '';",

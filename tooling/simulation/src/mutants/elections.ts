@@ -5,7 +5,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'vote-not-persisted',
     of: 'H5',
-    what: 'A vote leaves before it is on disk',
+    what: 'A vote is sent before it is on disk',
     file: 'packages/raft/src/engine/election.ts',
     find: '      core.vote = from;\n      core.disk.hardDirty = true;',
     replace: '      core.vote = from;',
@@ -21,7 +21,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'messages-before-term',
     of: 'H5',
-    what: 'What is said in a term leaves before the term is on disk',
+    what: 'Messages of a term are sent before the term is on disk',
     file: 'packages/raft/src/engine/persistence.ts',
     find: '    if (letter.needs > disk.durableSeq) break;\n',
     replace: '',
@@ -29,7 +29,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'restart-forgets-vote',
     of: 'H5',
-    what: 'A start forgets whom the last process voted for',
+    what: 'A start forgets the vote of the previous process',
     file: 'packages/raft/src/engine/core.ts',
     find: '    vote: hardState.vote,',
     replace: '    vote: null,',
@@ -45,7 +45,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'votes-twice',
     of: 'H3',
-    what: 'A node votes for everybody who asks',
+    what: 'A node votes for every candidate',
     file: 'packages/raft/src/engine/election.ts',
     find: 'const free = core.vote === from || (core.vote === null && core.leader === null);',
     replace: 'const free = true;',
@@ -53,7 +53,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'votes-for-anybody',
     of: 'Raft §5.4.1',
-    what: 'A vote does not ask whether the candidate has as much',
+    what: "A vote ignores whether the candidate's log is up to date",
     file: 'packages/raft/src/engine/election.ts',
     find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
     replace: '  return last.term >= 0 && ours.term >= 0;',
@@ -69,7 +69,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'quorum-of-the-reachable',
     of: 'H2',
-    what: 'A candidate wins with more than half of those it reaches',
+    what: 'A candidate wins with a majority of the nodes that it reaches',
     file: 'packages/raft/src/engine/election.ts',
     find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
     replace:
@@ -86,7 +86,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'doubt-is-forgotten',
     of: 'H42',
-    what: 'A vote of a node that may have lost something counts like any other',
+    what: 'The vote of a node that may have lost entries counts like any other',
     file: 'packages/raft/src/engine/election.ts',
     find: "message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused'",
     replace: "message.granted ? 'granted' : 'refused'",
@@ -94,7 +94,7 @@ export const elections: readonly Mutant[] = [
   {
     id: 'wiped-disk-counts',
     of: 'H5',
-    what: 'A node that lost its disk counts as the one it was',
+    what: 'A node that lost its disk counts as its old incarnation',
     file: 'packages/core/src/vocabulary/ids.ts',
     find: '  return `${id}@${incarnation}` as MemberKey;',
     replace: "  return `${id}@${incarnation.replaceAll(/./g, '0')}` as MemberKey;",

@@ -13,7 +13,7 @@ export const founding: readonly Mutant[] = [
   {
     id: 'everybody-founds',
     of: 'H5',
-    what: 'Of several that may found the cluster, nobody looks who has the lowest id',
+    what: 'Nodes that may bootstrap do not check which has the lowest id',
     file: FOUNDING,
     find: '  if (first === mine) return',
     replace: '  if (able.includes(mine)) return',
@@ -21,7 +21,7 @@ export const founding: readonly Mutant[] = [
   {
     id: 'founds-beside-a-member',
     of: 'H5',
-    what: 'Who alone was told to found a cluster does so, though somebody that it has met belongs to one',
+    what: 'The only node with the bootstrap option bootstraps although a connected peer belongs to a cluster',
     file: FOUNDING,
     find: 'peer.cluster !== null)?.peer;',
     replace: 'peer.cluster === peer.id)?.peer;',
@@ -37,7 +37,7 @@ export const founding: readonly Mutant[] = [
   {
     id: 'founds-without-listening',
     of: 'H5',
-    what: 'A node that names nobody else founds a cluster at once, wherever its directory is empty',
+    what: 'A node without peers bootstraps immediately whenever its directory is empty',
     ...LISTENING,
   },
 ];

@@ -8,7 +8,7 @@ export const limits: readonly Mutant[] = [
   {
     id: 'collects-what-one-needs',
     of: 'H19',
-    what: 'The collector does not ask what the oldest checkpoint needs',
+    what: 'The collector ignores the parts that the oldest checkpoint needs',
     file: COLLECTOR,
     find: '    for (const root of kept) {',
     replace: '    for (const root of kept.slice(1)) {',
@@ -16,7 +16,7 @@ export const limits: readonly Mutant[] = [
   {
     id: 'forgotten-begins-again',
     of: 'H7',
-    what: 'A session that was forgotten begins again with a late copy of its first command',
+    what: 'An expired session is reopened by a late copy of its first command',
     file: SESSIONS,
     find: '    this.#floor = Math.max(this.#floor, session.openedAt);\n',
     replace: '',
@@ -24,7 +24,7 @@ export const limits: readonly Mutant[] = [
   {
     id: 'room-for-runs-not-given-back',
     of: 'H20',
-    what: 'Room for entries that were read for a peer is not given back when the peer has gone',
+    what: 'Memory for entries that were read for a peer is not freed when the peer disconnects',
     file: 'packages/sync-kit/src/entries/entry-server.ts',
     find: '    for (const { bytes } of state.kept) this.#bytes -= bytes;\n',
     replace: '',

@@ -5,7 +5,7 @@ export const logs: readonly Mutant[] = [
   {
     id: 'divergent-suffix-kept',
     of: 'H1',
-    what: 'Another term at an index is taken for the same entry',
+    what: 'An entry with another term at the same index is treated as the same entry',
     file: 'packages/raft/src/engine/follower.ts',
     find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
     replace: '      continue;',
@@ -13,7 +13,7 @@ export const logs: readonly Mutant[] = [
   {
     id: 'cut-without-proof',
     of: 'H36',
-    what: 'Entries that are there are cut, and taken from the leader again',
+    what: 'Matching entries are truncated, and fetched from the leader again',
     file: 'packages/raft/src/engine/follower.ts',
     find: '      if (log.termAt(entry.index) === entry.term) continue;\n      stageTruncation(core, entry.index);',
     replace: '      stageTruncation(core, entry.index);',
@@ -21,7 +21,7 @@ export const logs: readonly Mutant[] = [
   {
     id: 'heartbeat-cuts',
     of: 'H22',
-    what: 'A heartbeat cuts whatever the leader has not told to be committed',
+    what: "A heartbeat truncates all entries beyond the leader's commit index",
     file: 'packages/raft/src/engine/follower.ts',
     find: 'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  hear(core, from, message.term, message.logEnd);\n',
     replace:
@@ -30,7 +30,7 @@ export const logs: readonly Mutant[] = [
   {
     id: 'slabs-written-too-soon',
     of: 'Raft §5.3',
-    what: 'Memory that still has entries of the window is written again',
+    what: 'Memory that still holds entries of the window is reused',
     file: 'packages/raft/src/engine/frame-queue.ts',
     find: '    this.#slabsFrom += emptied * this.#slabBytes;\n',
     replace:
@@ -39,7 +39,7 @@ export const logs: readonly Mutant[] = [
   {
     id: 'no-join-check',
     of: 'Raft §5.3',
-    what: 'Entries are appended whatever comes before them',
+    what: 'Entries are appended without checking their predecessor',
     file: 'packages/raft/src/engine/follower.ts',
     find: '  if (core.log.termAt(prev.index) === prev.term) return null;\n',
     replace: '  if (core.log.termAt(prev.index) !== undefined) return null;\n',

@@ -15,28 +15,28 @@ export const members: readonly Mutant[] = [
   {
     id: 'commit-by-the-new-voters',
     of: 'H4',
-    what: 'While the voters change, the new ones alone commit',
+    what: 'During a change of voters, the new voters alone commit',
     ...COMMIT,
     replace: 'quorumIndex({ ...core.log.configuration, outgoing: [] }, matchOf)',
   },
   {
     id: 'commit-by-the-old-voters',
     of: 'H4',
-    what: 'A change is in force when it is committed: until then the old voters commit',
+    what: 'A change takes effect only when it is committed: until then the old voters commit',
     ...COMMIT,
     replace: 'quorumIndex((core.log.since(core.commit)[0] ?? core.log).configuration, matchOf)',
   },
   {
     id: 'elected-by-the-new-voters',
     of: 'H4',
-    what: 'While the voters change, the new ones alone elect',
+    what: 'During a change of voters, the new voters alone elect',
     ...VOTES,
     replace: '  if (hasQuorum({ ...configuration, outgoing: [] }, sure) || neededBy(core).every(any)) {',
   },
   {
     id: 'elected-by-the-old-voters',
     of: 'H4',
-    what: 'While the voters change, the old ones alone elect',
+    what: 'During a change of voters, the old voters alone elect',
     ...VOTES,
     replace:
       '  const old = { ...configuration, voters: configuration.outgoing, outgoing: [] };\n  if (hasQuorum(old.voters.length > 0 ? old : configuration, sure) || neededBy(core).every(any)) {',
@@ -61,7 +61,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'leader-counts-itself',
     of: 'Raft §6',
-    what: 'A leader counts itself, though it votes no more',
+    what: 'A leader counts itself although it is no longer a voter',
     ...COMMIT,
     replace:
       "quorumIndex({ ...core.log.configuration, voters: [...core.log.configuration.voters.filter((member) => member.id !== self.split('@')[0]), { id: self.split('@')[0], incarnation: self.split('@')[1] } as never] }, matchOf)",
@@ -69,7 +69,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'two-changes-at-once',
     of: 'Raft §6',
-    what: 'A change begins while another is under way',
+    what: 'A change begins while another is in progress',
     file: 'packages/raft/src/engine/reconfiguration.ts',
     find: '  if (isJoint(configuration) || configurationIndex > core.commit) {',
     replace: '  if (configurationIndex < 0) {',
@@ -85,7 +85,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'voters-without-a-joint-step',
     of: 'Raft §6',
-    what: 'Any change of the voters is made at once',
+    what: 'Any change of voters is made in one step',
     file: 'packages/raft/src/engine/membership.ts',
     find: '  return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };',
     replace: '  return sameVoters(from, target) ? target : { ...target, outgoing: [] };',
@@ -101,7 +101,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'settled-for-good',
     of: 'Raft §6',
-    what: 'A leader that comes back to a joint configuration takes it for the one that it had left',
+    what: 'A leader that returns to a joint configuration mistakes it for the one that it had left',
     file: 'packages/raft/src/engine/election.ts',
     find: '  core.settled = 0 as Index;\n',
     replace: '',
@@ -109,7 +109,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'cut-change-stays-in-force',
     of: 'Raft §6',
-    what: 'A change that was cut from the log stays in force',
+    what: 'A change that was truncated from the log stays in force',
     file: 'packages/core/src/storage/log-index.ts',
     find: 'filter((brought) => brought.index < from)',
     replace: 'filter((brought) => brought.index <= this.last.index)',
@@ -117,7 +117,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'removed-are-not-told',
     of: 'H33',
-    what: 'A node that was removed is not told',
+    what: 'A node that was removed is not notified',
     file: 'packages/raft/src/engine/reconfiguration.ts',
     find: "  send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });",
     replace:
@@ -126,7 +126,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'joins-by-an-old-request',
     of: 'H53',
-    what: 'A node is named whenever its request to join comes in, though it was removed since it asked',
+    what: 'A node is added whenever its join request arrives, even if it was removed since it asked',
     file: 'packages/raft/src/engine/reconfiguration.ts',
     find: '  const late = asOf === undefined ? null : lateFor(core, changes, asOf);',
     replace: '  const late = asOf === undefined || asOf >= 0 ? null : lateFor(core, changes, asOf);',
@@ -134,7 +134,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'removed-before-it-knew',
     of: 'H53',
-    what: 'A node that was removed while it caught up asks to be named again',
+    what: 'A node that was removed while it caught up asks to be added again',
     file: 'packages/raft/src/engine/own-request.ts',
     find: '  if (log.everNamed(key, at)) {',
     replace: '  if (asOf < 0) {',
@@ -142,7 +142,7 @@ export const members: readonly Mutant[] = [
   {
     id: 'moves-in-silence',
     of: 'H51',
-    what: 'A member that has moved to another address tells nobody',
+    what: 'A member does not announce its new address',
     file: 'packages/raft/src/members/joiner.ts',
     find: '    if (transport.hasMovedFrom?.(listed)) return view.leader !== null;',
     replace: "    if (transport.hasMovedFrom?.(listed)) return listed === '';",

@@ -5,7 +5,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'ready-without-a-leader',
     of: 'H34',
-    what: 'A node that has lost its leader still passes for ready',
+    what: 'A node that has lost its leader still reports ready',
     file: 'packages/raft/src/status/node-state.ts',
     find: '    if (leader === null) this.setOnline(false);\n',
     replace: '',
@@ -13,7 +13,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'online-before-own-commit',
     of: 'Raft §8',
-    what: 'A node is online before its leader knows what is committed',
+    what: 'A node is online before its leader knows the commit index',
     file: 'packages/raft/src/status/node-state.ts',
     find: ' && term >= this.#leader.term',
     replace: '',
@@ -21,7 +21,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'given-up-reads-wait-on',
     of: 'H20',
-    what: 'A read that nobody has confirmed in time counts as one that waits, for ever',
+    what: 'A read that was not confirmed in time counts as pending forever',
     file: 'packages/raft/src/calls/reads.ts',
     find: '      this.#open.delete(read);\n',
     replace: '      if (read.confirmed) this.#open.delete(read);\n',
@@ -45,7 +45,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'read-before-own-commit',
     of: 'H9',
-    what: 'A new leader answers before it knows what is committed',
+    what: 'A new leader answers before it knows the commit index',
     file: 'packages/raft/src/engine/reads.ts',
     find: '  if (core.commit < core.termStart) return false;\n',
     replace: '',
@@ -53,7 +53,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'read-before-apply',
     of: 'H9',
-    what: 'A read is answered before what it has to see was applied',
+    what: 'A read is answered before its read index is applied',
     file: 'packages/raft/src/calls/reads.ts',
     find: '    if (index <= this.#context.applied().index) this.#confirm(reads);\n    else this.#ahead.push({ index, reads });',
     replace: '    if (index >= 0) this.#confirm(reads);\n    else this.#ahead.push({ index, reads });',
@@ -61,7 +61,7 @@ export const reads: readonly Mutant[] = [
   {
     id: 'reply-to-another-read',
     of: 'H13',
-    what: 'Any answer is taken for the answer to what was asked last',
+    what: 'Any reply is treated as the reply to the latest request',
     file: 'packages/raft/src/engine/reads.ts',
     find: '  const asked = core.reads.remote.get(message.id);\n',
     replace:

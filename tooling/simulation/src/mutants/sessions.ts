@@ -8,7 +8,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'copies-applied',
     of: 'H7',
-    what: 'A number of a session that was applied before is applied again',
+    what: 'A sequence number that was already applied is applied again',
     file: TABLE,
     find: '  if (sequence === session.next) return NEXT;',
     replace: '  if (sequence <= session.next) return NEXT;',
@@ -16,7 +16,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'out-of-order-accepted',
     of: 'H7',
-    what: 'A number is accepted though lower ones are missing',
+    what: 'A sequence number is accepted although lower ones are missing',
     file: TABLE,
     find: '  if (sequence === session.next) return NEXT;',
     replace: '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT;\n  }',
@@ -24,7 +24,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'reply-of-another-number',
     of: 'H7',
-    what: 'What became of a command is kept under the number after its own',
+    what: 'The result of a command is stored under the next sequence number',
     file: 'packages/core/src/client-session/open-session.ts',
     find: '(this.next - sequence);',
     replace: '(this.next - sequence) - 1;',
@@ -32,7 +32,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'forgets-by-the-local-clock',
     of: 'H18',
-    what: 'A replica forgets a session when its own clock says so',
+    what: 'A replica expires a session by its own clock',
     file: TABLE,
     find: '      if (this.#time - idle.used <= SESSION_IDLE_MS) return;',
     replace: '      if (performance.now() % 50 > 1) return;',
@@ -40,7 +40,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'sent-again-under-a-new-number',
     of: 'H7',
-    what: 'A command that may have arrived is sent again under another number',
+    what: 'A command that may have arrived is resent under another sequence number',
     file: COMMANDS,
     find: '      request.copies = true;',
     replace:
@@ -49,7 +49,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'given-up-without-a-fill',
     of: 'H7',
-    what: 'The number of a command whose caller gave up is never used up',
+    what: 'The sequence number of an abandoned command is never filled',
     file: COMMANDS,
     find: '    request.commands = [];',
     replace:
@@ -58,7 +58,7 @@ export const sessions: readonly Mutant[] = [
   {
     id: 'forgotten-though-it-may-begin',
     of: 'H6',
-    what: 'A session that has not begun yet is taken for one that was forgotten',
+    what: 'A session that has not begun yet is treated as expired',
     file: COMMANDS,
     find: '    if (own !== null && (own.hasBegun || opening !== null)) {',
     replace: '    if (own !== null) {',

@@ -5,7 +5,7 @@ export const skips: readonly Mutant[] = [
   {
     id: 'skipped-by-a-majority',
     of: 'H47',
-    what: 'A leader has a command skipped when most members have told that their machines failed at it',
+    what: 'A leader skips a command when only a majority has reported that their machines failed at it',
     file: 'packages/raft/src/machine/command-skipper.ts',
     find: '    if (missing.length === 0) return null;',
     replace:
@@ -22,7 +22,7 @@ export const skips: readonly Mutant[] = [
   {
     id: 'skips-not-looked-for',
     of: 'H47',
-    what: 'A node that is started again applies its log without looking for what skips it',
+    what: 'A restarted node applies its log without looking for skips',
     file: 'packages/raft/src/machine/skips-in-log.ts',
     find: '    this.#read(parts, Math.max(after, 1), parts.log.last.index, done);',
     replace: '    this.#read(parts, parts.log.last.index + 0 * after, parts.log.last.index, done);',
@@ -30,7 +30,7 @@ export const skips: readonly Mutant[] = [
   {
     id: 'skipped-before-it-is-committed',
     of: 'H47',
-    what: 'A command is passed over when the log has a skip of it that may still be cut',
+    what: 'A command is skipped although its skip entry may still be truncated',
     file: 'packages/raft/src/machine/skips-in-log.ts',
     find: "    return found.at.index <= this.#consensus.commit ? found : 'wait';",
     replace: '    return found;',
@@ -38,7 +38,7 @@ export const skips: readonly Mutant[] = [
   {
     id: 'goes-on-after-a-skip',
     of: 'H47',
-    what: 'Whoever has applied a command that is skipped goes on after the skip',
+    what: 'A node that has applied a skipped command continues after the skip',
     file: 'packages/raft/src/machine/skips-in-log.ts',
     find: '    if (!isApplied || this.#consensus.termAt(index) !== term) return;',
     replace: '    if (!isApplied || this.#consensus.termAt(index) !== term || index > 0) return;',

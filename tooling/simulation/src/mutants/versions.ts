@@ -5,7 +5,7 @@ export const versions: readonly Mutant[] = [
   {
     id: 'raised-before-all-know',
     of: 'H43',
-    what: 'A version comes into force when a majority knows it',
+    what: 'A version comes into force when a majority supports it',
     file: 'packages/raft/src/machine/version-raiser.ts',
     find: '    return Math.min(...told);',
     replace: '    return told.sort((a, b) => b - a)[told.length >> 1] ?? 0;',
@@ -13,7 +13,7 @@ export const versions: readonly Mutant[] = [
   {
     id: 'raised-by-who-has-not-told',
     of: 'H43',
-    what: 'A member that has not told which version it knows is not asked for',
+    what: 'A member that has not reported its version is not waited for',
     file: 'packages/raft/src/machine/version-raiser.ts',
     find: '(this.#reports.present(key)?.machine ?? 0);',
     replace: '(this.#reports.present(key)?.machine ?? this.#version.known.newest);',
@@ -21,7 +21,7 @@ export const versions: readonly Mutant[] = [
   {
     id: 'version-left-out',
     of: 'H43',
-    what: 'A checkpoint says that the first version of the machine is in force',
+    what: 'A checkpoint always records the first machine version',
     file: 'packages/raft/src/checkpoints/capture.ts',
     find: 'machine: { signature: machine.signature, version },',
     replace: 'machine: { signature: machine.signature, version: 1 },',
@@ -29,7 +29,7 @@ export const versions: readonly Mutant[] = [
   {
     id: 'version-stays',
     of: 'H43',
-    what: 'An install leaves the version of the machine that is in force as it was',
+    what: 'An install leaves the machine version unchanged',
     file: 'packages/raft/src/machine/applier.ts',
     find: '    this.version.installed(root.machine.version);\n',
     replace: '    void root;\n',

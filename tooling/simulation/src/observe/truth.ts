@@ -25,7 +25,7 @@ import { type LogNow, Mirror } from './mirror.ts';
 import { lastOf, type Place, Skips } from './skips.ts';
 import type { ClientResponse, HealthySince, Sent, SettledNode, WatchMaker } from './watch.ts';
 
-const SKIPPED = 'what is skipped was applied by nobody';
+const SKIPPED = 'no node has applied a skipped command';
 
 /** A violated invariant. */
 export interface Violation {
@@ -295,7 +295,7 @@ export class Truth {
       this.clientSessions.committed(i, this.committed[i] ?? -1);
     }
     for (const { index: at } of this.skips.broken)
-      this.violate(SKIPPED, `entry ${at} is skipped, though somebody relies on its having been applied`);
+      this.violate(SKIPPED, `entry ${at} is skipped, although a state that applied it is relied on`);
   }
 
   applied(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void {

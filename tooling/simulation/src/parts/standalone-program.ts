@@ -41,7 +41,7 @@ export class StandaloneProgram {
   /** Waits for a call that must fail with this code. */
   refused<T = void>(what: string, code: ErrorCode, submit: (done: StoreCallback<T>) => void): SmaltiError {
     const { error } = this.ask(submit);
-    check(error?.code === code, `${what}: ${error?.code ?? 'nothing'} is told, and not ${code}`);
+    check(error?.code === code, `${what}: got ${error?.code ?? 'nothing'}, expected ${code}`);
     return error as SmaltiError;
   }
 

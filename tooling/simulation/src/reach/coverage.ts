@@ -55,9 +55,7 @@ export class Coverage {
       for (const { branch, why } of outdated) print(`outdated: ${branch} (${why})`);
     }
     const { seeds, newcomers, newestSeed } = this.#reach;
-    print(
-      `\n${newcomers} of ${seeds} seeds entered a branch that none before had, the last of them was ${newestSeed}`,
-    );
+    print(`\n${newcomers} of ${seeds} seeds covered a new branch; the last of them was ${newestSeed}`);
     const rows = [...shares, ['all', totalOf(shares.values())] as const];
     print(row('', ['branches', 'unreachable', 'entered', 'or reason', `${kept.seeds} seeds had`]));
     for (const [folder, share] of rows) print(rowOf(folder, share, kept.shares[folder]));
@@ -72,7 +70,7 @@ export class Coverage {
     const fallen = rows.filter(([folder, share]) => hasFallen(share, kept.shares[folder]));
     // A run with fewer or different seeds is not comparable.
     if (first !== 1 || seeds < kept.seeds || fallen.length === 0) return false;
-    print(`seeds reach less than they did, in: ${fallen.map(([folder]) => folder).join(', ')}`);
+    print(`coverage has dropped in: ${fallen.map(([folder]) => folder).join(', ')}`);
     return true;
   }
 }

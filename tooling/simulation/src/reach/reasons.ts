@@ -24,7 +24,7 @@ export function reasonsOf(text: string): readonly Reason[] {
   for (const line of text.split('\n')) {
     if (line.trim() === '') continue;
     if (!line.startsWith(' ')) why = line.trim();
-    else if (why === null) throw new Error(`no reason stands above: ${line.trim()}`);
+    else if (why === null) throw new Error(`no reason precedes: ${line.trim()}`);
     else reasons.push({ why, isSeldom: why.startsWith(SELDOM), branch: line.trim() });
   }
   return reasons;

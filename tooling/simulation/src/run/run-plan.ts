@@ -141,7 +141,7 @@ class Run {
     const { sim, truth } = this.#world;
     this.#world.begin();
     this.#look();
-    if (await this.#until('a cluster is born', READY_MS, () => this.#isReady())) {
+    if (await this.#until('a cluster is bootstrapped', READY_MS, () => this.#isReady())) {
       this.#began = sim.now;
       if (this.#plan.settings.poison !== undefined) this.#operator.begin();
       for (const name of this.#plan.workloads) keepUp(this.#clients, workloadOf(name));
@@ -166,7 +166,7 @@ class Run {
     this.#world.over = true;
     for (const member of closing) {
       this.#world.close(member, (inOrder) => {
-        if (!inOrder) truth.violate('liveness', `${member.id} does not close in order\n${this.#show()}`);
+        if (!inOrder) truth.violate('liveness', `${member.id} does not close cleanly\n${this.#show()}`);
       });
     }
     const isOver = (): boolean => closing.every(({ condition }) => condition === 'down');
@@ -182,11 +182,15 @@ class Run {
         (values) => {
           isOver = true;
           if (textOf(values) !== this.#values)
-            truth.violate('a successor has all', `${heir.id} founds a cluster that holds other values`);
+            truth.violate(
+              'a successor cluster has all the data',
+              `${heir.id} creates a cluster that holds other values`,
+            );
         },
-        (error: Error) => truth.violate('a successor has all', `${heir.id} founds none: ${error.message}`),
+        (error: Error) =>
+          truth.violate('a successor cluster has all the data', `${heir.id} founds none: ${error.message}`),
       );
-    await this.#until('another cluster is founded with what is left', READY_MS, () => isOver);
+    await this.#until('a new cluster is created from the surviving data', READY_MS, () => isOver);
   }
 
   /** Steps the simulation until the condition holds or a violation occurs. */
@@ -287,7 +291,7 @@ class Run {
       !(await this.#until('no call is open', this.#clients.timeoutMs + 3_500, () => this.#clients.open === 0))
     )
       return;
-    const known = 'every member has applied the same, and the others were told';
+    const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
     // With all faults healed, a duplicate of a node must be rejected.
     for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
@@ -296,20 +300,20 @@ class Run {
       !(await this.#until('every copy of a directory that is in use has stopped', LIVENESS_TIMEOUT_MS, alone))
     )
       return;
-    const raised = 'the version that every member knows is in force';
+    const raised = 'the version that every member supports is in force';
     if (!(await this.#until(raised, limitMs, () => this.#isRaised()))) return;
-    if (!(await this.#until('every member takes a write', limitMs, () => this.#haveWritten(healed)))) return;
+    if (!(await this.#until('every member accepts a write', limitMs, () => this.#haveWritten(healed))))
+      return;
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
     for (const { id } of this.#expected) this.#world.liars.get(id)?.guest.ask();
-    if (!(await this.#until('nothing is held for anybody', LIVENESS_TIMEOUT_MS, () => this.#isEmpty())))
-      return;
+    if (!(await this.#until('no resources are held', LIVENESS_TIMEOUT_MS, () => this.#isEmpty()))) return;
     for (const key of this.#clients.keys.all) {
       for (const member of this.#expected) this.#clients.read(key, member);
     }
     if (!(await this.#until('the last reads are answered', 5_000, () => this.#clients.open === 0))) return;
     const isWhole = (): boolean => this.#world.quiet?.isWhole !== false;
     if (!(await this.#until('the quiet group answers', LIVENESS_TIMEOUT_MS, isWhole))) return;
-    if (!(await this.#until('nobody is busy any more', limitMs, () => this.#isIdle()))) return;
+    if (!(await this.#until('no node is busy', limitMs, () => this.#isIdle()))) return;
     await this.#rest();
   }
 
@@ -331,7 +335,7 @@ class Run {
     const end = sim.now + REST_MS;
     await this.#drive(() => sim.now > end);
     // An automatic membership change may have started another catch-up in the meantime.
-    await this.#until('nobody is busy once more', LIVENESS_TIMEOUT_MS, () => this.#isIdle());
+    await this.#until('no node is busy after the last reads', LIVENESS_TIMEOUT_MS, () => this.#isIdle());
     let open = 0;
     for (const { id, live, checkpoints } of this.#expected) {
       if (live === null) continue;
@@ -369,7 +373,7 @@ class Run {
     this.#clients.poisons = false;
     const { sim } = this.#world;
     const done = (): boolean => sim.now > healed + POISON_MS && this.#operator.isDone;
-    return this.#until('an operator has dealt with what machines fail at', OPERATED_MS, done);
+    return this.#until('an operator has dealt with the poison commands', OPERATED_MS, done);
   }
 
   /** An open checkpoint may have to be abandoned first. Then the next one, and possibly one more, is created slowly. */
@@ -466,7 +470,7 @@ class Run {
       if (other.text !== first?.text)
         truth.violate(
           'equal states',
-          `${first?.id} and ${other.id} applied the same log, and hold other values`,
+          `${first?.id} and ${other.id} applied the same log, but hold different values`,
         );
     }
     const verdict = checkLinearizability(kvHistoryModel, withoutUnseen(this.#clients.history.history()), {

@@ -49,7 +49,7 @@ export class SessionWatch {
 
   #bounded(node: string, does: string, bytes: number, most: number): void {
     if (bytes <= most) return;
-    const what = `the session of ${node} ${does} ${bytes} bytes, and may ${most}`;
+    const what = `the session of ${node} ${does} ${bytes} bytes, but the limit is ${most}`;
     this.#world.truth.violate('byte budgets hold', what);
   }
 

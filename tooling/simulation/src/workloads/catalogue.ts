@@ -56,6 +56,6 @@ export const WORKLOADS: readonly Workload[] = [
 
 export function workloadOf(name: string): Workload {
   const workload = WORKLOADS.find((each) => each.name === name);
-  if (workload === undefined) throw new Error(`no workload is called ${name}`);
+  if (workload === undefined) throw new Error(`workload not found: ${name}`);
   return workload;
 }

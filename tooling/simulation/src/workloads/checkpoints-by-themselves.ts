@@ -50,7 +50,7 @@ export const checkpointsByThemselves: Workload = {
       random.pick(SCENARIOS)(random);
     } catch (error) {
       const { name, message } = error as Error;
-      truth.violate('checkpoints are kept by anybody', `${name}: ${message}`);
+      truth.violate('checkpoints work without a group', `${name}: ${message}`);
     }
   },
 };
@@ -104,7 +104,7 @@ function keep(random: SimRandom): void {
   judge(to.read(cut), header, after);
   judge(to.read(old), header, before);
   if (cutInto(new ChunkStore(nodeHasher), header, after) !== cut)
-    throw new Error('equal states have other names');
+    throw new Error('equal states have different roots');
 }
 
 /** Returns a test for the chunks now on a shelf. It holds only complete checkpoints, so their subtrees are present too. */
@@ -130,8 +130,8 @@ function judge(
       const item = expected[i] as SnapshotItem;
       return compareBytes(key, item.key) === 0 && compareBytes(value, item.value) === 0;
     });
-  if (!isSame) throw new Error(`${items.length} items were read, and others were cut`);
-  if (root.anchor.index !== anchor.index || root.time !== time) throw new Error('the root is another one');
+  if (!isSame) throw new Error(`the ${items.length} items that were read differ from those written`);
+  if (root.anchor.index !== anchor.index || root.time !== time) throw new Error('the root differs');
 }
 
 /** A reader must identify the invalid chunk of a buggy program's checkpoint, and a fetcher usually must too. */
@@ -150,12 +150,11 @@ function refuseCounterfeit(random: SimRandom): void {
     }
   };
   const read = blamed(() => shelf.read(root));
-  if (read !== wrong) throw new Error(`${what}: ${read} is blamed, and not ${wrong}`);
+  if (read !== wrong) throw new Error(`${what}: ${read} is blamed, not ${wrong}`);
   const fetched = blamed(() => new ChunkStore(nodeHasher).fetch(root, shelf, random, () => false));
-  if (fetched !== (looksRight ? null : wrong)) throw new Error(`${what}: ${fetched} is blamed as it comes`);
-  if (blamed(() => shelf.read(wrong)) !== wrong) throw new Error(`${what} is taken for a root`);
-  if (blamed(() => new ChunkStore(nodeHasher).read(root)) !== root)
-    throw new Error('a root is read that is not there');
+  if (fetched !== (looksRight ? null : wrong)) throw new Error(`${what}: ${fetched} is blamed on arrival`);
+  if (blamed(() => shelf.read(wrong)) !== wrong) throw new Error(`${what} is accepted as a root`);
+  if (blamed(() => new ChunkStore(nodeHasher).read(root)) !== root) throw new Error('a missing root is read');
 }
 
 /** Checks the checkpoint encodings against corrupted bytes. */

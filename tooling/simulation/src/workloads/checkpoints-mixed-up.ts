@@ -29,7 +29,7 @@ export const checkpointsMixedUp: Workload = {
     tryCopy(world, member, what)
       .catch(({ name, message }: Error) => {
         const text = `a copy of ${member.id} with a checkpoint ${what}: ${name}: ${message}`;
-        world.truth.violate('what does not belong there is refused', text);
+        world.truth.violate('a foreign checkpoint is refused', text);
       })
       .finally(() => {
         world.starting -= 1;

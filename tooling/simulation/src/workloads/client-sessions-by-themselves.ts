@@ -38,7 +38,7 @@ export const clientSessionsByThemselves: Workload = {
       readResults(random);
     } catch (error) {
       const { name, message } = error as Error;
-      truth.violate('client sessions serve anybody', `${name}: ${message}`);
+      truth.violate('client sessions work without a group', `${name}: ${message}`);
     }
   },
 };
@@ -70,14 +70,14 @@ class CountedOnce {
     }
     const [one, other] = [this.#table, this.#read];
     const isSame = areSame(itemsOf(one), itemsOf(other)) && one.replyBytes === other.replyBytes;
-    if (!isSame || one.size !== other.size) throw new Error('a table that was read goes on as another one');
+    if (!isSame || one.size !== other.size) throw new Error('a restored table behaves differently');
     return one;
   }
 
   #close(): void {
     const { key } = this.#client();
     for (const table of [this.#table, this.#read]) table.close(key, this.#stamp);
-    if (this.#table.get(key) !== undefined) throw new Error('a session that was closed is there');
+    if (this.#table.get(key) !== undefined) throw new Error('a closed session still exists');
   }
 
   /** Sends a client's next command, a duplicate of an earlier one, or one that is out of order. */
@@ -95,7 +95,7 @@ class CountedOnce {
     const name = `${session?.openedAt} ${sequence}`;
     const known = this.#replies.get(name);
     if (verdict.type === 'replied' && (known === undefined || compareBytes(known, verdict.reply.bytes) !== 0))
-      throw new Error(`number ${sequence} is answered with what became of another one`);
+      throw new Error(`sequence number ${sequence} is answered with the result of another one`);
     if (verdict.type !== 'next') return;
     if (known !== undefined) throw new Error(`number ${sequence} counts twice`);
     const bytes = random.bytes(random.below(60));
@@ -157,14 +157,15 @@ function refuseTables(items: readonly SnapshotItem[], random: SimRandom): void {
     ...(more.length > 0 && { 'with too many sessions': [head, ...more] }),
   };
   for (const [what, some] of Object.entries(wrong)) {
-    if (tableOrNull(some) !== null) throw new Error(`a table ${what} is taken`);
+    if (tableOrNull(some) !== null) throw new Error(`a table ${what} is accepted`);
   }
   for (let i = 0; i < 8; i++) {
     const at = random.below(items.length);
     const item = items[at] as SnapshotItem;
     const other = items.with(at, { ...item, value: changed(item.value, random) });
     const table = tableOrNull(other);
-    if (table !== null && !areSame(itemsOf(table), other)) throw new Error('a table is read as another one');
+    if (table !== null && !areSame(itemsOf(table), other))
+      throw new Error('a table is read back differently');
   }
 }
 

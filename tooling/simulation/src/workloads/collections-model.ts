@@ -37,14 +37,14 @@ export class CollectionsModel {
     follow(held, change as KvCommand, changed, time);
     this.#expire(key, time);
     const [expected, found] = [shown(this.#keys.get(key)), seen === undefined ? '' : textOf(seen)];
-    return found === expected ? null : `${change.op} left ${found} at ${key}, and not ${expected}`;
+    return found === expected ? null : `${change.op} left ${found} at ${key}, not ${expected}`;
   }
 
   #judgeStrings(change: KvStep, keys: readonly string[], seen: KvResult | undefined): string | null {
     if (change.op === 'mset') for (const [key, text] of change.items) this.#strings.set(key, text);
     if (change.op === 'del') for (const key of change.keys) this.#strings.delete(key);
     const [expected, found] = [keys.map((key) => this.#strings.get(key)).join(), seen && textOf(seen)];
-    return found === expected ? null : `${change.op} left ${found} from ${keys[0]} on, and not ${expected}`;
+    return found === expected ? null : `${change.op} left ${found} from ${keys[0]} on, not ${expected}`;
   }
 
   /** Removes expired members, and the collection itself if it is then empty. */
@@ -109,7 +109,7 @@ function follow(held: Held, change: KvCommand, result: KvResult | undefined, tim
       held.until = time + Number(change.in);
       return;
     default:
-      throw new Error(`the model knows no ${change.op}`);
+      throw new Error(`the model does not support ${change.op}`);
   }
 }
 

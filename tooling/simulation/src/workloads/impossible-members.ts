@@ -56,7 +56,7 @@ export const impossibleMembers: Workload = {
     const wanted = changes(clients, [...names]);
     if (wanted.length === 0) return;
     const wrong = (what: string): void =>
-      world.truth.violate('members that cannot be are refused', `${reason}: ${what}`);
+      world.truth.violate('invalid members are refused', `${reason}: ${what}`);
     group.members.change(wanted, { timeoutMs: TIMEOUT_MS }).then(
       () => wrong('it was done'),
       (error: unknown) => {

@@ -16,7 +16,7 @@ export const lonePrograms: Workload = {
     const { name, run } = drawComponentScenario(program.random);
     const work = async (): Promise<void> => run(program);
     work().catch((error: Error) =>
-      truth.violate('a part by itself keeps its word', `${name}: ${error.message}`),
+      truth.violate('a standalone component keeps its contract', `${name}: ${error.message}`),
     );
   },
 };

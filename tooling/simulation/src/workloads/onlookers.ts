@@ -50,12 +50,12 @@ const INSPECTIONS: readonly Inspection[] = [
     const wanted = group.status().applied.index + random.below(20);
     const { index } = await group.when.reaches(position, wanted, options);
     if (index < wanted)
-      world.truth.violate('whoever waits is told', `${position} is at ${index}, not ${wanted}`);
+      world.truth.violate('every waiter is notified', `${position} is at ${index}, not ${wanted}`);
   },
   async (group, { random, world }, options) => {
     const wanted = group.status().applied.index + random.below(5);
     const index = await group.at(wanted, (_, at) => at.index, options);
-    if (index !== wanted) world.truth.violate('whoever waits is told', `${index} was shown as ${wanted}`);
+    if (index !== wanted) world.truth.violate('every waiter is notified', `${index} was shown as ${wanted}`);
   },
   ({ when }, _, options) => some(when.leaders(options)),
   ({ when }, _, options) => some(when.roles(options)),

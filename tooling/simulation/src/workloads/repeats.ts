@@ -64,7 +64,7 @@ function repeated(clients: Clients, session: Session, known: Session[]): Send {
     const shown = new Set(given.map(({ results, first }) => JSON.stringify([first, results])));
     if (shown.size > 1)
       world.truth.violate(
-        'commands count once',
+        'commands are applied exactly once',
         `command ${commands[0]?.id} gave ${[...shown].join(' and ')}`,
       );
     const [result] = given;

@@ -41,7 +41,7 @@ export class StreamsModel {
     const expected = JSON.stringify([delivered, stream?.ids ?? [], stream?.pending.size ?? 0].map(String));
     return found === expected
       ? null
-      : `${change.op} delivered, kept and left pending ${found} at ${key}, and not ${expected}`;
+      : `${change.op} delivered, kept and left pending ${found} at ${key}, not ${expected}`;
   }
 }
 

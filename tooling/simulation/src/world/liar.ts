@@ -234,7 +234,7 @@ export class Liar {
   /** Builds well-formed entries of this cluster, with valid checksums, that a deposed leader might have written. */
   #phantomsOf(entries: readonly Entry[]): readonly Entry[] {
     const { framer } = this;
-    if (framer === null) throw new Error('nobody can make phantoms without a framer');
+    if (framer === null) throw new Error('phantom entries need a framer');
     return entries.flatMap((entry) => {
       const draft = { kind: entry.kind, payload: payloadOf(entry) };
       return framer.seal([draft], entry.index, Math.max(1, entry.term - 1) as Term, entry.stamp);

@@ -142,8 +142,8 @@ export class LiveCopy {
         events.unbonded(bond, reason);
         if (reason.code === 'ALREADY_BONDED' && !this.#stops)
           this.#world.truth.violate(
-            'who runs twice stops',
-            `${bond.peer.id} told the copy of ${this.#of.id} that the node lives, and the copy goes on`,
+            'a duplicate process stops',
+            `${bond.peer.id} notified the copy of ${this.#of.id} that the node is alive, but the copy keeps running`,
           );
       },
       refused: (refusal) => events.refused(refusal),

@@ -95,7 +95,7 @@ export class QuietGroup {
     ];
     if (wrong.length > 0)
       this.#world.truth.violate(
-        'a quiet group keeps what it has',
+        'a quiet group keeps its data',
         `${id} shows ${text}, which is wrong about ${wrong.join(', ')}`,
       );
   }

@@ -362,7 +362,7 @@ export class World {
     this.sim.schedule(NOTICED_MS, `end of ${member.id}`, () => {
       const takesPart = current() && member.live !== null && member.live.status().cluster !== null;
       if (takesPart)
-        this.truth.violate('mistakes are noticed', `${member.id} takes part with ${member.mistake}`);
+        this.truth.violate('invalid options are refused', `${member.id} runs with ${member.mistake}`);
     });
   }
 
@@ -500,7 +500,7 @@ export class World {
         // A damaged disk can serve bad data before its node detects the damage.
         const isWrong = this.liars.get(peer)?.isToBlame === true || this.confusionOf(peer).told > 0;
         if (!isWrong && !this.truth.mirror(peer).damaged)
-          this.truth.violate('nobody is blamed for nothing', `${member.id} blames ${peer}: ${reason}`);
+          this.truth.violate('no peer is blamed without cause', `${member.id} blames ${peer}: ${reason}`);
       },
       with: () => this.#loggerOf(member, current),
     };

@@ -58,8 +58,8 @@ export const othersCheckpoints: ComponentScenario = {
     const before = program.files;
     program.refused('a directory without checkpoints', opener, opening(program));
     const owner = await ownerOf(program);
-    check(owner === looker, `whoever looks whose checkpoints these are is told ${owner}, and not ${looker}`);
-    check(program.files === before, 'a directory without checkpoints stays as it is');
+    check(owner === looker, `inspecting the checkpoints reports the owner ${owner}, not ${looker}`);
+    check(program.files === before, 'a directory without checkpoints is unchanged');
   },
 };
 
@@ -78,7 +78,7 @@ export const ownCheckpoints: ComponentScenario = {
     const checkpoints = new KeptCheckpoints(program);
     checkpoints.keep();
     program.refused('checkpoints that are in use', 'STORAGE_LOCKED', opening(program));
-    check((await ownerOf(program)) === OWNER.node, 'checkpoints say whose they are while they are in use');
+    check((await ownerOf(program)) === OWNER.node, 'checkpoints report their owner while they are in use');
     checkpoints.close();
     const before = program.files;
     const owner = { ...OWNER, group: toGroupId('b2'.repeat(32)) };
@@ -88,7 +88,7 @@ export const ownCheckpoints: ComponentScenario = {
     node.disk.fail({ ...random.pick(DENIED), code: 'denied' });
     program.refused('checkpoints that may not be read', 'STORAGE_ACCESS', opening(program));
     node.disk.clearFaults();
-    check(program.files === before, 'checkpoints that are refused stay as they are');
+    check(program.files === before, 'refused checkpoints are unchanged');
     const path = node.disk.paths().find((each) => each.startsWith('manifest')) as string;
     node.disk.fail({ kind: 'read', path, code: 'denied' });
     program.refused('a manifest that may not be read', 'STORAGE_ACCESS', opening(program));

@@ -19,7 +19,7 @@ export const closedCheckpoints: ComponentScenario = {
     refusesAll(program, checkpoints, 'STORAGE_CLOSED');
     program.rest();
     program.call((done) => store.close(done));
-    check(closed === 1, `whoever closes a store of checkpoints is told ${closed} times`);
+    check(closed === 1, `closing a checkpoint store calls back ${closed} times`);
     checkpoints.open();
   },
 };
@@ -38,7 +38,7 @@ export const failedCheckpoints: ComponentScenario = {
     const isLate = random.chance(0.5);
     if (!isLate) listen();
     const error = checkpoints.keep();
-    check(error?.code === 'STORAGE_FAILED', `a checkpoint on a disk that fails is told ${error?.code}`);
+    check(error?.code === 'STORAGE_FAILED', `a checkpoint on a failing disk gets ${error?.code}`);
     if (isLate) listen();
     program.rest();
     check(faults.join() === 'STORAGE_FAILED', `whoever listens hears ${faults}`);
@@ -60,12 +60,9 @@ export const fullCheckpoints: ComponentScenario = {
     node.disk.fail({ kind: random.pick(['write', 'sync', 'allocate']), code: 'full' });
     if (random.chance(0.5)) node.disk.fail({ kind: 'truncate', code: 'full' });
     const error = checkpoints.keep();
-    check(
-      error === null || error.code === 'STORAGE_FULL',
-      `without room a checkpoint is told ${error?.code}`,
-    );
+    check(error === null || error.code === 'STORAGE_FULL', `a checkpoint on a full disk gets ${error?.code}`);
     node.disk.clearFaults();
-    check(checkpoints.keep() === null, 'with room again, a checkpoint is taken');
+    check(checkpoints.keep() === null, 'a checkpoint succeeds once there is space');
     checkpoints.look();
     program.restart(random.pick(['kill', 'power loss']));
     checkpoints.open();

@@ -18,5 +18,5 @@ export function refusesAll(
   program.refused(what, code, (done) => store.put(parts, done));
   program.refused(what, code, (done) => store.commit(manifest, done));
   program.refused(what, code, (done) => store.drop(kept[0]?.manifest.anchor ?? manifest.anchor, done));
-  check(store.manifests() === before, 'what is refused changes no checkpoints');
+  check(store.manifests() === before, 'a refused call changes no checkpoints');
 }

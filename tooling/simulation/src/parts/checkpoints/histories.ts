@@ -40,12 +40,12 @@ export const readWhileDropped: ComponentScenario = {
     for (const [name, bytes] of parts) {
       checkpoints.store.get(name, (_, found) => {
         answers += 1;
-        check(found === null || nodeHasher.equal(found, bytes), `part ${name} is given with other bytes`);
+        check(found === null || nodeHasher.equal(found, bytes), `part ${name} is returned with other bytes`);
       });
     }
     checkpoints.drop();
     program.rest();
-    check(answers === parts.length, 'whoever reads a part is told, though it is dropped');
+    check(answers === parts.length, 'a read of a part completes even if the part is dropped');
     node.disk.latency = latency;
     checkpoints.keep();
     checkpoints.look();

@@ -64,10 +64,7 @@ export class KeptCheckpoints {
     this.#store = this.#program.call(opening(this.#program)) as SnapshotStore;
     const found = this.#indices;
     const match = [this.#kept, this.#underWay ?? this.#kept].find((each) => indicesOf(each) === found);
-    check(
-      match !== undefined,
-      `after a start there are the checkpoints at ${found}, not ${indicesOf(this.#kept)}`,
-    );
+    check(match !== undefined, `after a start the checkpoints are at ${found}, not ${indicesOf(this.#kept)}`);
     this.#kept = match;
     this.#underWay = null;
     this.look();
@@ -108,10 +105,7 @@ export class KeptCheckpoints {
   /** Checks that all committed checkpoints are present and intact. */
   look(): void {
     const found = this.#indices;
-    check(
-      found === indicesOf(this.#kept),
-      `there are the checkpoints at ${found}, not ${indicesOf(this.#kept)}`,
-    );
+    check(found === indicesOf(this.#kept), `the checkpoints are at ${found}, not ${indicesOf(this.#kept)}`);
     for (const { manifest, parts } of this.#kept) {
       for (const [name, bytes] of parts) {
         const isThere = this.#read(name, bytes);
@@ -144,7 +138,7 @@ export class KeptCheckpoints {
   /** Returns false if the chunk is missing. */
   #read(name: PartName, bytes: Uint8Array): boolean {
     const found = this.#program.call<Uint8Array | null>((done) => this.store.get(name, done));
-    check(found === null || nodeHasher.equal(found, bytes), `part ${name} is given with other bytes`);
+    check(found === null || nodeHasher.equal(found, bytes), `part ${name} is returned with other bytes`);
     return found !== null;
   }
 }

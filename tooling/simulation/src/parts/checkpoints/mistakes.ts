@@ -29,10 +29,7 @@ export const checkpointMistakes: ComponentScenario = {
     // A name that shares a prefix with a real one, or is not a valid name.
     const known = manifestRoot(checkpoints);
     const names = [`${known.slice(0, 12)}${'0'.repeat(52)}`, known.toUpperCase(), known.slice(1)];
-    check(
-      !names.some((each) => store.has(each as PartName)),
-      'a store has no parts of names that nobody gave',
-    );
+    check(!names.some((each) => store.has(each as PartName)), 'a store has no parts under unknown names');
     const other = new Map([[name, bytes.slice(1)]]);
     program.refused('a part with the name of another', 'STORAGE_CORRUPT', (done) => store.put(other, done));
     check(!store.has(name), 'a part with the name of another is not stored');

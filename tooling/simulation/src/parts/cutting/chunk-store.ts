@@ -51,7 +51,7 @@ export class ChunkStore {
     const cutter = new CheckpointCutter({ header, sections, hasher: this.#hasher });
     while (cutter.result === null)
       for (const part of cutter.step(bytes)) this.#parts.set(part.name, part.bytes);
-    if (cutter.step(bytes).length > 0) throw new Error('there is more of a checkpoint that is whole');
+    if (cutter.step(bytes).length > 0) throw new Error('a complete checkpoint has more parts to fetch');
     return cutter.result;
   }
 
@@ -79,21 +79,21 @@ export class ChunkStore {
     const plan = new PartPlan({ root, hasher: this.#hasher, whole });
     const asked = new Set<PartName>();
     const bytesOf = (name: PartName): Uint8Array => from.#parts.get(name) ?? new Uint8Array(0);
-    if (plan.add(root, bytesOf(root))) throw new Error('a part was taken that nobody had asked for');
+    if (plan.add(root, bytesOf(root))) throw new Error('an unrequested part was accepted');
     while (!plan.done) {
       for (const name of plan.take(1 + random.below(8))) asked.add(name);
       if (plan.underWay !== asked.size)
-        throw new Error(`${plan.underWay} parts are under way of ${asked.size}`);
+        throw new Error(`${plan.underWay} parts are in flight, of ${asked.size}`);
       if (asked.size === 0) continue;
       const name = random.pick([...asked]);
       const bytes = bytesOf(name);
       if (random.chance(FAULT_PROBABILITY)) refuseChanged(plan, name, bytes);
       if (random.chance(FAULT_PROBABILITY)) plan.giveBack(name);
       else {
-        if (!plan.add(name, bytes)) throw new Error(`part ${name} was asked for, and is not taken`);
+        if (!plan.add(name, bytes)) throw new Error(`part ${name} was requested, but is not accepted`);
         this.#parts.set(name, bytes);
         if (random.chance(FAULT_PROBABILITY) && plan.add(name, bytes))
-          throw new Error(`part ${name} is taken twice`);
+          throw new Error(`part ${name} is accepted twice`);
       }
       asked.delete(name);
     }
@@ -111,5 +111,5 @@ function refuseChanged(plan: PartPlan, name: PartName, bytes: Uint8Array): void 
     if (error instanceof DamagedPart && error.part === name) return;
     throw error;
   }
-  throw new Error(`part ${name} was changed, and is taken`);
+  throw new Error(`part ${name} was corrupted, but is accepted`);
 }

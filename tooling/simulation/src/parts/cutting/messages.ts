@@ -41,13 +41,13 @@ export function exchangeMessages(root: PartName, random: SimRandom): void {
   const message = random.pick(messagesAbout(root, random));
   const bytes = codec.encode(message);
   const output = shown(message);
-  if (shown(codec.decode(bytes)) !== output) throw new Error(`${output} is heard as another message`);
+  if (shown(codec.decode(bytes)) !== output) throw new Error(`${output} is decoded as another message`);
   for (let i = 0; i < TIMES; i++) {
     const received = decodedOrNull(changed(bytes, random));
     if (received !== null && shown(codec.decode(codec.encode(received))) !== shown(received))
-      throw new Error(`${shown(received)} is heard, and cannot be said`);
+      throw new Error(`${shown(received)} is decoded, but cannot be encoded`);
   }
-  if (decodedOrNull(new Uint8Array(0)) !== null) throw new Error('nothing is heard as a message');
+  if (decodedOrNull(new Uint8Array(0)) !== null) throw new Error('empty input is decoded as a message');
   for (const invalid of invalidMessagesAbout(root)) {
     if (decodedOrNull(codec.encode(invalid)) !== null) throw new Error(`${shown(invalid)} is taken`);
   }

@@ -21,7 +21,7 @@ export const failedDisk: ComponentScenario = {
     if (isHeard) store.onFault(({ code }) => faults.push(code));
     node.disk.fail({ kind: random.pick(['write', 'sync']), times: Number.POSITIVE_INFINITY });
     const error = logs.append(random.pick([10, LONG]));
-    check(error?.code === 'STORAGE_FAILED', `a write to a disk that fails is told ${error?.code}`);
+    check(error?.code === 'STORAGE_FAILED', `a write to a failing disk gets ${error?.code}`);
     check(!isHeard || faults.join() === 'STORAGE_FAILED', `whoever listens hears ${faults}`);
     const [log] = logs.logs as readonly [GroupLog];
     refusesAll(program, log, 'STORAGE_FAILED');
@@ -57,10 +57,10 @@ export const fullDisk: ComponentScenario = {
       for (const fault of random.pick(LACKING)(nextSegment(program)))
         node.disk.fail({ ...fault, code: 'full' });
       const error = logs.append(LONG + random.below(LONG));
-      check(error === null || error.code === 'STORAGE_FULL', `without room a write is told ${error?.code}`);
+      check(error === null || error.code === 'STORAGE_FULL', `a write to a full disk gets ${error?.code}`);
       node.disk.clearFaults();
       if (random.chance(0.7))
-        check(logs.append(random.pick([10, LONG])) === null, 'with room again, a write is taken');
+        check(logs.append(random.pick([10, LONG])) === null, 'a write succeeds once there is space');
       if (random.chance(0.5)) continue;
       program.restart(random.pick(['kill', 'power loss']));
       logs.open();

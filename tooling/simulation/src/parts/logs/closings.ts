@@ -33,13 +33,10 @@ export const closedStore: ComponentScenario = {
     program.call((done) => store.close(done));
     check(
       reported.toSorted().join() === 'closed true,closed true,record true',
-      `a store that is closed tells ${reported}`,
+      `a closed store reports ${reported}`,
     );
     logs.open();
-    check(
-      String(logs.store.record?.bytes) === String(record),
-      'the record is there after its store was closed',
-    );
+    check(String(logs.store.record?.bytes) === String(record), 'the record survives closing its store');
   },
 };
 
@@ -49,7 +46,7 @@ function closeLog(program: StandaloneProgram, store: LogStore, log: GroupLog): v
   for (let times = 0; times < 2; times++) program.call((done) => log.close(done));
   refusesAll(program, log, 'STORAGE_CLOSED');
   const again = program.call<GroupLog>((done) => store.openGroup(groupOf(1), done));
-  check(again.last.index === last.index, 'a log that was closed is there when it is opened again');
+  check(again.last.index === last.index, 'a closed log is intact when it is opened again');
   program.call((done) => again.close(done));
 }
 
@@ -71,7 +68,7 @@ export const closedProbe: ComponentScenario = {
     program.rest();
     check(
       reported === 'room' || reported === 'STORAGE_CLOSED',
-      `whoever asks for room of a store that is closed is told ${reported}`,
+      `a space probe on a closed store gets ${reported}`,
     );
     logs.open();
   },

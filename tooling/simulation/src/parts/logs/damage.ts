@@ -99,7 +99,7 @@ export const damagedLogs: ComponentScenario = {
     const refusal = logs.openDamaged();
     const became = refusal === null ? 'kept' : 'refused';
     const isRight = outcome === 'either' || outcome === became;
-    check(isRight, `a log is ${became}, and was to be ${outcome}, as this is damaged: ${what}`);
+    check(isRight, `a log is ${became}, but should be ${outcome}, after damage to: ${what}`);
   },
 };
 

@@ -57,8 +57,8 @@ export const othersDirectory: ComponentScenario = {
     const before = program.files;
     program.refused('a directory with something else', opener, opening(program));
     const owner = await ownerOf(program);
-    check(owner === looker, `whoever looks whose directory it is is told ${owner}, and not ${looker}`);
-    check(program.files === before, 'a directory with something else stays as it is');
+    check(owner === looker, `inspecting the directory reports the owner ${owner}, not ${looker}`);
+    check(program.files === before, 'a directory with unrelated files is unchanged');
   },
 };
 
@@ -75,12 +75,12 @@ export const ownDirectory: ComponentScenario = {
   name: 'a directory that is not for everybody',
   run: async (program) => {
     const { random, node, ports } = program;
-    check((await ownerOf(program)) === 'nobody', "an empty directory is nobody's");
+    check((await ownerOf(program)) === 'nobody', 'an empty directory has no owner');
     const logs = new KeptLogs(program);
     logs.grow(1 + random.below(3));
     program.call((done) => logs.store.record?.replace(random.bytes(9), done));
     program.refused('a directory that is in use', 'STORAGE_LOCKED', opening(program));
-    check((await ownerOf(program)) === OWNER, 'a directory says whose it is while it is in use');
+    check((await ownerOf(program)) === OWNER, 'a directory reports its owner while it is in use');
     logs.close();
     const before = program.files;
     const other = toPeerId('another');
@@ -92,15 +92,15 @@ export const ownDirectory: ComponentScenario = {
       throw unwanted;
     };
     const reported = await program.promised(openWal({ ...ports, node: OWNER, options: SMALL, accept }));
-    check(reported.error === unwanted, `whoever does not want these logs is told ${reported.error?.code}`);
+    check(reported.error === unwanted, `a caller that rejects these logs gets ${reported.error?.code}`);
     node.disk.fail({ ...random.pick(DENIED), code: 'denied' });
     program.refused('a directory that may not be read', 'STORAGE_ACCESS', opening(program));
     node.disk.clearFaults();
-    check(program.files === before, 'a directory that is refused stays as it is');
+    check(program.files === before, 'a refused directory is unchanged');
     node.disk.fail({ kind: 'read', path: 'node-record', code: 'denied' });
     program.refused('a record that may not be read', 'STORAGE_ACCESS', opening(program));
     const opened = await program.promised(openWal({ ...ports, node: OWNER, options: SMALL }));
-    check(opened.value?.identity.node === OWNER, 'a directory is opened by whoever it belongs to');
+    check(opened.value?.identity.node === OWNER, 'a directory can be opened by its owner');
     program.call((done) => opened.value?.close(done));
     logs.open();
   },

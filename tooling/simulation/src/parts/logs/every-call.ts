@@ -22,12 +22,9 @@ export function refusesAll(program: StandaloneProgram, log: GroupLog, code: Erro
   }
   program.rest();
   const wanted = Object.keys(calls).map((name) => `${name} ${code}`);
-  check(
-    order.toSorted().join() === wanted.toSorted().join(),
-    `a log of which nothing is to be had tells ${order}`,
-  );
+  check(order.toSorted().join() === wanted.toSorted().join(), `an unusable log reports ${order}`);
   const isSame = log.last === last && log.base === base && log.hardState === hardState && log.bytes === bytes;
-  check(isSame, 'what is refused changes nothing of a log');
+  check(isSame, 'a refused call leaves a log unchanged');
 }
 
 /** Does the same for the log's store. */

@@ -84,7 +84,7 @@ export class KeptLogs {
     const words = allowed.map(allText).join('\n-- or --\n');
     check(
       match !== undefined,
-      `a log by itself is\n${text}\nafter a start, and what may be there is\n${words}`,
+      `after a start, a standalone log is\n${text}\nbut the allowed contents are\n${words}`,
     );
     this.#kept = match;
     this.#underWay = [];
@@ -104,7 +104,7 @@ export class KeptLogs {
       const { location } = this.#program.node.disk;
       const isNamed = error.code === 'STORAGE_CORRUPT' && error.details.location === location;
       check(isNamed, `a damaged log is refused with ${error.code}: ${error.message}`);
-      check(this.#program.files === before, 'a damaged log that is refused is left as it is');
+      check(this.#program.files === before, 'a damaged log that is refused is unchanged');
       return error;
     }
     this.#store = value as LogStore;
@@ -114,9 +114,9 @@ export class KeptLogs {
     const isWhole = text === this.#kept.map(entriesText).join('\n');
     const isDoubted = found.some(({ hardState }) => hardState.doubt);
     const isCut = isDoubted && text === this.#before.map(entriesText).join('\n');
-    check(isWhole || isCut, `a damaged log is believed to be\n${text}\nand was\n${allText(this.#kept)}`);
+    check(isWhole || isCut, `a damaged log is read as\n${text}\nbut was\n${allText(this.#kept)}`);
     const promises = found.map(promisesText).join();
-    check(promises === this.#kept.map(promisesText).join(), `a damaged log has promised ${promises}`);
+    check(promises === this.#kept.map(promisesText).join(), `a damaged log has the hard state ${promises}`);
     this.#kept = found;
     this.#before = found;
     return null;
@@ -133,7 +133,7 @@ export class KeptLogs {
     this.#underWay.push(after);
     submit(this.#logs[number] as GroupLog, change, (error) => {
       check(error === null, `a ${change.kind} is refused: ${error?.message}`);
-      check(this.#underWay.shift() === after, `a ${change.kind} is told out of order`);
+      check(this.#underWay.shift() === after, `a ${change.kind} completes out of order`);
       if (isWritten(change, content)) this.#before = this.#kept;
       if (isWritten(change, content) && change.kind !== 'prune') this.#doubtful = [];
       this.#kept = after;
@@ -172,7 +172,7 @@ export class KeptLogs {
   /** Waits until every change is durable. */
   complete(): void {
     const isDone = this.#program.sim.runUntilSync(() => this.#underWay.length === 0, 60_000);
-    check(isDone, 'every change of a log is told');
+    check(isDone, 'every change of a log completes');
   }
 
   /** Makes changes one at a time, waiting for each to be durable. */

@@ -20,7 +20,7 @@ export const logMistakes: ComponentScenario = {
     const { random } = program;
     const options = random.pick(BAD_OPTIONS);
     program.refused(`a store with ${JSON.stringify(options)}`, 'BAD_OPTION', opening(program, options));
-    check(program.files === '', 'a store that is refused for its options makes nothing');
+    check(program.files === '', 'a store that is refused for its options creates nothing');
     const logs = new KeptLogs(program);
     logs.grow(3 + random.below(5));
     const log = random.pick(logs.logs);
@@ -33,7 +33,7 @@ export const logMistakes: ComponentScenario = {
     const entries = drawEntries(random, base.index, 1, last.term);
     throws('to replace what was cut off', () => log.write({ truncateFrom: base.index, entries }, () => {}));
     throws('to open a log twice', () => logs.store.openGroup(log.group, () => {}));
-    check(log.last === last && log.base === base, 'a mistake changes nothing of a log');
+    check(log.last === last && log.base === base, 'an invalid call leaves a log unchanged');
     logs.grow(1);
     if (random.chance(0.5)) logs.close();
     program.restart('power loss');
@@ -48,7 +48,7 @@ function throws(what: string, work: () => void): void {
   } catch (error) {
     thrown = error;
   }
-  check(thrown instanceof InvariantError, `${what}: it is taken, or told as ${thrown}`);
+  check(thrown instanceof InvariantError, `${what}: it is accepted, or reported as ${thrown}`);
 }
 
 /** The maximum number of logs in a store. */
@@ -76,6 +76,6 @@ export const manyLogs: ComponentScenario = {
     program.call((done) => log?.write({ entries: drawEntries(program.random, 1, 2, 1) }, done));
     program.restart('power loss');
     const again = program.call(opening(program)) as LogStore;
-    check(again.groups.length === ROOM, `${again.groups.length} logs are there again, of ${ROOM}`);
+    check(again.groups.length === ROOM, `${again.groups.length} of ${ROOM} logs are found again`);
   },
 };

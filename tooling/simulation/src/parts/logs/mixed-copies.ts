@@ -39,7 +39,7 @@ export const mixedCopies: ComponentScenario = {
     const refusal = logs.openDamaged();
     check(
       refusal?.details.file === PROMISES,
-      `two votes in one term are taken, or said to be in ${refusal?.details.file}`,
+      `two votes in one term are accepted, or are reported in ${refusal?.details.file}`,
     );
   },
 };

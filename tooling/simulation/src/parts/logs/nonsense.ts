@@ -78,8 +78,8 @@ function refuses(program: StandaloneProgram, segment: number, at: number): void 
   const before = program.files;
   const { details } = program.refused('a log that makes no sense', 'STORAGE_CORRUPT', opening(program));
   const named = `${details.file} ${details.offset}`;
-  check(named === `${segmentPath(segment)} ${SECTOR * at}`, `what makes no sense is said to be at ${named}`);
-  check(program.files === before, 'a log that is refused is left as it is');
+  check(named === `${segmentPath(segment)} ${SECTOR * at}`, `the invalid data is reported at ${named}`);
+  check(program.files === before, 'a refused log is unchanged');
 }
 
 /** A buggy program has appended invalid records with valid checksums. */
@@ -161,9 +161,6 @@ export const strangePromises: ComponentScenario = {
     for (const at of changed) overwrite(program, PROMISES, at, bytes);
     const refusal = logs.openDamaged();
     const isRight = changed.length === 2 ? refusal?.details.file === PROMISES : refusal === null;
-    check(
-      isRight,
-      `with ${changed.length} senseless copies of its promises a log is told ${refusal?.message}`,
-    );
+    check(isRight, `with ${changed.length} invalid copies of its hard state a log gets ${refusal?.message}`);
   },
 };

@@ -63,7 +63,8 @@ export class Plugins {
         const cluster = this.#world.member(id).live?.status().cluster ?? null;
         return cluster === null ? null : new Framer(cluster, nodeHasher);
       },
-      violated: (what) => this.#world.truth.violate('what a session may not do is refused', `${id}: ${what}`),
+      violated: (what) =>
+        this.#world.truth.violate('forbidden calls of a session are refused', `${id}: ${what}`),
     });
     this.#unruly.set(id, made);
     return made;
@@ -84,7 +85,7 @@ export class Plugins {
         // With poison commands, some nodes have applied a command that the others skip, until they reach the skip.
         const isExcused = settings.poison !== undefined || member === null;
         if (isExcused || this.#wrong.has(member.id) || this.#wrong.has(peer)) return;
-        truth.violate('replicas are alike at every mark', `${member.id} and ${peer} differ at ${index}`);
+        truth.violate('replicas are equal at every mark', `${member.id} and ${peer} differ at ${index}`);
       },
       noteOf: (marks): KvCommand => {
         this.#notes += 1;

@@ -163,7 +163,7 @@ export class Unruly {
       const refusal = refusalOf(error);
       // Any request may fail with a disk error.
       if (refused.some((each) => each === refusal) || refusal?.startsWith('STORAGE_')) return;
-      this.violated(`${what}: ${refusal ?? 'nothing'} is said, and not ${refused.join(' or ')}`);
+      this.violated(`${what}: got ${refusal ?? 'nothing'}, expected ${refused.join(' or ')}`);
     };
     const before = placeOf(cx);
     this.counts.attempts += 1;
@@ -174,7 +174,7 @@ export class Unruly {
       judge(error);
     }
     if (!refused.some((each) => each === null) && placeOf(cx) !== before)
-      this.violated(`${what}: it was refused, and ${before} has become ${placeOf(cx)}`);
+      this.violated(`${what}: it was refused, but ${before} has become ${placeOf(cx)}`);
   }
 
   /** Checks that the context of an ended session is unusable. */
@@ -182,9 +182,10 @@ export class Unruly {
     if (this.#dead.length === 0) return;
     try {
       this.#hooks.random.pick(this.#dead)();
-      this.violated('what a session was given is of use after its end');
+      this.violated('the context of a session is usable after its end');
     } catch (error) {
-      if (refusalOf(error) !== 'CONTEXT_REVOKED') this.violated(`a dead context says ${refusalOf(error)}`);
+      if (refusalOf(error) !== 'CONTEXT_REVOKED')
+        this.violated(`a revoked context throws ${refusalOf(error)}`);
     }
   }
 
