@@ -34,7 +34,7 @@ test('a Markdown table shows the details of a system beside its ratio', () => {
 
 test('a terminal table aligns its figures, and omits empty columns', () => {
   expect(textTable({ ...result('ms', 2_000, 500) })).toMatchInlineSnapshot(`
-    "        system     time       min to max  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
+    "        system     time          min to max  p50 ms  p99 ms  CPU µs / key  of the load        smalti is  note
       line  smalti   2.00 s    2.00 s to 2.00 s   0.500    12.3          51.2         4.00                   about smalti
             etcd    0.500 s  0.500 s to 0.500 s   0.500    12.3           151         5.00  0.250 × as fast  about etcd"
   `);

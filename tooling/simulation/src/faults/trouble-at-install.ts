@@ -40,7 +40,7 @@ export const troubleAtInstall: Fault = {
       if (left === 0 || !world.budget.rot(member.id)) return;
       left -= 1;
       world.tell(`${member.id} is about to install a checkpoint: ${what}`);
-      INSTALL_FAULTS[what as keyof typeof TROUBLES](member, world, root);
+      INSTALL_FAULTS[what as keyof typeof INSTALL_FAULTS](member, world, root);
     };
     world.traps.fetchers.add(inject);
     return () => {
