@@ -43,7 +43,7 @@ const SWEEP_THRESHOLD = 1024;
 /** The size of the buffers from which envelopes are allocated. */
 const ENVELOPES_BYTES = 16 * 1024;
 
-/** A command that must be prepared is given up when this many leaders were lost before they appended it, in case it was the cause. */
+/** A command that must be prepared is not sent again once this many leaders were lost before they confirmed it, in case it was the cause. */
 const MAX_LOST_LEADERS = 2;
 
 /** Creates a caller's error from its command's outcome and id. */
@@ -286,11 +286,15 @@ export class Commands {
       if (request.kind.type === 'feed' || request.state === 'queued') continue;
       request.copies = true;
       lost.push(request);
-      if (request.unprepared && request.state === 'sent' && ++request.lostLeaders === MAX_LOST_LEADERS)
-        suspects.push(request);
+      // A reconnect or a checkpoint install recalls requests too, so each term counts once.
+      if (!request.unprepared || request.state !== 'sent' || request.lostTerm === request.term) continue;
+      request.lostTerm = request.term;
+      if (++request.lostLeaders === MAX_LOST_LEADERS) suspects.push(request);
     }
     this.back(lost);
-    for (const request of suspects) this.#giveUp(request, unknownOutcome(idOf(request), null));
+    // The caller keeps waiting. It gets the result if an earlier copy was logged, and otherwise learns from the fill that none was.
+    for (const request of suspects)
+      if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(idOf(request), null));
   }
 
   /** Assigns a request's sequence number when it is first dequeued. @returns the payloads of its entries. */
@@ -487,16 +491,24 @@ export class Commands {
   /** Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a fill. */
   #giveUp(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
-    if (request.kind.type !== 'session' || !(session instanceof OwnSession) || request.state === 'done') {
+    if (!this.#replaceWithFill(request)) {
       this.fail(request, error);
       return;
     }
-    if (error.outcome === 'unknown') session.keep(sequence);
+    if (error.outcome === 'unknown') (session as OwnSession).keep(sequence);
+    this.#tell(request, error, null);
+  }
+
+  /** Makes a request only consume its sequence number. Returns false unless it is pending and has a number of a handle's own session. */
+  #replaceWithFill(request: Request): boolean {
+    const { session, sequence } = request;
+    if (request.kind.type !== 'session' || !(session instanceof OwnSession) || request.state === 'done')
+      return false;
     request.envelopes = [encodeEnvelope({ type: 'fill', ...session.placeOf(sequence) })];
     request.commands = [];
     this.#admission.shrink(request.calls?.share ?? null, request.bytes - ENVELOPE_BYTES);
     request.bytes = ENVELOPE_BYTES;
-    this.#tell(request, error, null);
+    return true;
   }
 
   /** Drops a finished session, and sends a close request if the group may have it. */

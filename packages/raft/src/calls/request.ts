@@ -74,6 +74,8 @@ export class Request implements Waiter {
   unprepared = false;
   /** The number of leaders that were lost after they may have begun to prepare the command. */
   lostLeaders = 0;
+  /** The term of the last of those leaders. */
+  lostTerm = 0 as Term;
   /** True once the caller has received a result or an error. */
   told = false;
   /** The term in which it was sent or placed. */

@@ -6,6 +6,7 @@ import { CommandRun } from './command-run.ts';
 import type { CommandStats } from './command-stats.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { Protocol } from './reply.ts';
+import type { ScriptWindow } from './script-window.ts';
 import type { SlowLog } from './slow-log.ts';
 import type { Answered } from './steps.ts';
 import { Transaction } from './transaction.ts';
@@ -188,5 +189,6 @@ export interface ServerFacts {
   readonly gateway: Gateway;
   readonly httpWarning: HttpWarning;
   readonly writeBatcher: WriteBatcher;
+  readonly scriptWindow: ScriptWindow;
   readonly access: Access;
 }

@@ -21,6 +21,7 @@ import { HttpWarning } from './http-warning.ts';
 import { DEFAULT_RESP_LIMITS, type RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { RespConnection } from './resp-connection.ts';
+import { ScriptWindow } from './script-window.ts';
 import { SlowLog } from './slow-log.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 import { WriteBatcher } from './write-batcher.ts';
@@ -48,6 +49,7 @@ export class RespServer implements ServerFacts {
   readonly clients = new Map<number, ConnectionState>();
   readonly monitors = new Set<ConnectionState>();
   readonly stats = new CommandStats();
+  readonly scriptWindow = new ScriptWindow();
   readonly slowLog = new SlowLog();
   readonly httpWarning: HttpWarning;
   readonly access: Access;

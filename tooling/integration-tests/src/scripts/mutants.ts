@@ -123,4 +123,14 @@ export const MUTANTS: readonly ScriptMutant[] = [
     scenario: 'a script that two leaders were lost to is not sent to a third',
     symptom: /brought down 3 leaders/,
   },
+  {
+    id: 'logged-script-given-up',
+    of: 'scripts',
+    what: 'A script that two leaders were lost to fails at once, although it may be in the log',
+    file: 'packages/raft/src/calls/commands.ts',
+    find: 'if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome',
+    replace: 'this.#giveUp(request, unknownOutcome',
+    scenario: 'a script that was logged gets its reply, although two leaders were lost',
+    symptom: /the outcome is unknown/,
+  },
 ];

@@ -242,6 +242,20 @@ async function bursts(cluster: ScriptCluster, load: Load, count: number): Promis
   }
 }
 
+/** Starts five nodes, and returns a follower that lets the others win the elections. */
+async function withReluctantMember(seed: number) {
+  const cluster = await new ScriptCluster(seed, 5).loaded();
+  const { id } = cluster.others(await cluster.untilLeader())[0] ?? { id: '' };
+  cluster.kill(id);
+  const { group } = await cluster.boot(id, { preference: 'reluctant' });
+  await cluster.converge();
+  return { cluster, group, id };
+}
+
+function outcomeOf(call: Promise<unknown>): Promise<string> {
+  return call.then(() => 'applied').catch((error: SmaltiError) => error.outcome);
+}
+
 export const SCENARIOS = {
   'scripts, transactions, plain writes and resent scripts form one history, and none starves': async (
     seed,
@@ -274,18 +288,29 @@ export const SCENARIOS = {
   },
 
   'a script that two leaders were lost to is not sent to a third': async (seed) => {
-    const cluster = await new ScriptCluster(seed, 5).loaded();
-    const { id } = cluster.others(await cluster.untilLeader())[0] ?? { id: '' };
-    cluster.kill(id);
-    const { group } = await cluster.boot(id, { preference: 'reluctant' });
-    await cluster.converge();
+    const { cluster, group } = await withReluctantMember(seed);
     const sent = group.execute(script('suspect', 'isolates its leader'), { timeoutMs: 30_000 });
-    const outcome = await cluster.sim.complete(
-      sent.then(() => 'applied').catch((error: SmaltiError) => error.outcome),
-    );
+    const outcome = await cluster.sim.complete(outcomeOf(sent));
     await cluster.sim.runFor(10_000);
     check(cluster.isolated.length <= 2, `the script brought down ${cluster.isolated.length} leaders`);
-    check(outcome === 'unknown', `the outcome is ${outcome}`);
+    check(outcome === 'not-applied', `the outcome is ${outcome}`);
+  },
+
+  'a script that was logged gets its reply, although two leaders were lost': async (seed) => {
+    const { cluster, group, id } = await withReluctantMember(seed);
+    const sent = outcomeOf(group.execute(script('innocent', 'returns'), { timeoutMs: 30_000 }));
+    // Each leader receives the script, but neither its confirmation nor its entries reach the sender.
+    for (let lost = 0, previous = ''; lost < 2; lost++) {
+      const leader = (): string => group.status().leader ?? previous;
+      if (lost > 0) await cluster.until('the sender knows the next leader', () => leader() !== previous);
+      previous = leader();
+      cluster.sim.network.cutOneWay(previous, id);
+      await cluster.sim.runFor(100);
+      cluster.kill(previous);
+    }
+    const outcome = await cluster.sim.complete(sent);
+    check(outcome === 'applied', `the outcome is ${outcome}`);
+    check(textAt(cluster.member(id).machine, 'innocent') === '1', 'the script did not run exactly once');
   },
 } satisfies Record<string, (seed: number) => Promise<void>>;
 

@@ -51,9 +51,8 @@ export const sessions: readonly Mutant[] = [
     of: 'H7',
     what: 'The sequence number of an abandoned command is never filled',
     file: COMMANDS,
-    find: '    request.commands = [];',
-    replace:
-      "    if (request.state === 'queued') {\n      this.fail(request, error);\n      return;\n    }\n    request.commands = [];",
+    find: '    if (!this.#replaceWithFill(request)) {',
+    replace: "    if (request.state === 'queued' || !this.#replaceWithFill(request)) {",
   },
   {
     id: 'forgotten-though-it-may-begin',

@@ -3,7 +3,7 @@ import type { Gateway, Refusal } from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
 import type { Answered } from '../steps.ts';
-import type { Call, Render } from './command.ts';
+import { ALL_BYTES, type Call, type Render } from './command.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
@@ -24,14 +24,17 @@ export function submit(call: Call, given: KvCommand, render: Render = asItIs): n
     return null;
   }
   const { connection } = call;
-  const { gateway } = connection.server;
+  const { gateway, scriptWindow } = connection.server;
   if (!connection.isServed) return LOADING;
   const numbered = call.number !== undefined;
   // Each command is admitted by itself, before it joins a batch: a refused SET must not fail the DEL beside it.
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
+  const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
+  if (leaveWindow !== null && scriptWindow.isFull) call.weigh(ALL_BYTES);
   const answered: Answered = (error, result) => {
     gateway.release(verdict);
+    leaveWindow?.();
     // `-OOM` promises that a client's number is not used up, which is untrue once the command is in the log.
     if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
       answer(call, failure(`ERR ${result.message}`));
@@ -40,6 +43,10 @@ export function submit(call: Call, given: KvCommand, render: Render = asItIs): n
   if (numbered || !connection.run.take(verdict.command, call.words, answered))
     connection.submit(verdict.command, answered, call.number);
   return null;
+}
+
+function hasScript(command: KvCommand): boolean {
+  return command.op === 'transaction' ? command.steps.some(({ op }) => op === 'eval') : command.op === 'eval';
 }
 
 /** A refused command was not sent, so a number that the client gave it is not used up. */
