@@ -29,7 +29,7 @@ afterAll(async () => {
   rmSync(home, { recursive: true });
 });
 
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 const range = (length: number) => Array.from({ length }, (_, i) => i);
 
 async function take<T>(from: AsyncIterable<T>, count = Number.POSITIVE_INFINITY): Promise<T[]> {
@@ -42,7 +42,7 @@ async function take<T>(from: AsyncIterable<T>, count = Number.POSITIVE_INFINITY)
 describe.each<[string, Collections]>([
   ['member', member],
   ['client', client],
-])('a %s of a real node', PATIENT, (side, smalti) => {
+])('a %s of a real node', LONG_TIMEOUT, (side, smalti) => {
   it('keeps reads and writes in call order', async () => {
     const cell = smalti.cell<number>(`${side} order`);
     const calls = range(1_500).map((i) => [cell.set(i), cell.get()] as const);
@@ -68,7 +68,7 @@ describe.each<[string, Collections]>([
   });
 });
 
-describe('a client', PATIENT, () => {
+describe('a client', LONG_TIMEOUT, () => {
   it.each([[{}], [{ password: 'wrong' }]])('is denied with the options %j', async (options) => {
     await expect(connectSmalti(address, options)).rejects.toMatchObject({ code: 'DENIED' });
   });
@@ -106,7 +106,7 @@ describe('a client', PATIENT, () => {
   });
 });
 
-describe('the HTTP port', PATIENT, () => {
+describe('the HTTP port', LONG_TIMEOUT, () => {
   async function statusOf(path: string, headers: Record<string, string>): Promise<number | undefined> {
     const sent = request(`http://${address}${path}`, {
       agent: false,

@@ -27,17 +27,17 @@ const SEPARATE_TURN_TIMEOUT_MS = 1_800_000;
 async function turn(
   { measure }: Contender,
   size: Size,
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<ReadonlyMap<string, Measured>> {
   let late = false;
   const timer = setTimeout(() => {
     late = true;
     giveUp();
-  }, patienceMs);
+  }, timeoutMs);
   try {
     return await measure(size);
   } catch (error) {
-    throw late ? new Error(`not within ${patienceMs / 1_000} s: ${(error as Error).message}`) : error;
+    throw late ? new Error(`not within ${timeoutMs / 1_000} s: ${(error as Error).message}`) : error;
   } finally {
     clearTimeout(timer);
   }
@@ -49,7 +49,7 @@ export async function runRow(
   rounds: number,
   size: Size,
   report: (progress: string) => void,
-  patienceMs = row.apart ? SEPARATE_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
+  timeoutMs = row.apart ? SEPARATE_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
 ): Promise<RowRun> {
   const contenders = row.contenders.filter((contender) => missing(contender).length === 0);
   const given = new Map<string, ReadonlyMap<string, Measured>[]>(contenders.map(({ name }) => [name, []]));
@@ -61,7 +61,7 @@ export async function runRow(
       const { name } = contender;
       report(`${row.name}, round ${round} of ${rounds}: ${name}`);
       try {
-        given.get(name)?.push(await turn(contender, size, patienceMs));
+        given.get(name)?.push(await turn(contender, size, timeoutMs));
       } catch (error) {
         failed[name] = (failed[name] ?? 0) + 1;
         failures.push(`${row.name}, round ${round}: ${name}: ${(error as Error).message}`);

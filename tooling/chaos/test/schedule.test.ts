@@ -22,7 +22,7 @@ function rounds(
 }
 
 const namesOf = (all: readonly Round[]) =>
-  all.flatMap(({ strikes }) => strikes.map(({ nemesis }) => nemesis));
+  all.flatMap(({ injections }) => injections.map(({ nemesis }) => nemesis));
 const seeds = Array.from({ length: 30 }, (_, i) => String(i));
 
 describe('the schedule of a seed', () => {
@@ -52,8 +52,8 @@ describe('the schedule of a seed', () => {
 
   it('sometimes combines faults in one round, and only compatible ones', () => {
     let together = 0;
-    for (const { strikes } of seeds.flatMap((seed) => rounds(seed, 40))) {
-      const names = strikes.map(({ nemesis }) => nemesis);
+    for (const { injections } of seeds.flatMap((seed) => rounds(seed, 40))) {
+      const names = injections.map(({ nemesis }) => nemesis);
       if (names.length > 1) together++;
       for (const [i, a] of names.entries())
         for (const b of names.slice(i + 1)) expect(goTogether(a, b)).toBe(true);
@@ -64,8 +64,8 @@ describe('the schedule of a seed', () => {
   it('fills a disk less and less often, unless nothing else is enabled', () => {
     let since = Number.POSITIVE_INFINITY;
     let atLeast = 0;
-    for (const { calmMs, holdMs, strikes } of rounds('3', 400)) {
-      if (strikes.some(({ nemesis }) => nemesis === 'disk-full')) {
+    for (const { calmMs, holdMs, injections } of rounds('3', 400)) {
+      if (injections.some(({ nemesis }) => nemesis === 'disk-full')) {
         expect(since).toBeGreaterThanOrEqual(atLeast);
         atLeast = Math.max(60_000, 2 * atLeast);
         since = 0;
@@ -83,7 +83,7 @@ describe('the schedule of a seed', () => {
       expect(holdMs).toBeLessThanOrEqual(STEADY.holdMs[1]);
     }
     const seen = new Set(
-      all.flatMap(({ strikes }) => strikes.map(({ nemesis, variant }) => `${nemesis} ${variant}`)),
+      all.flatMap(({ injections }) => injections.map(({ nemesis, variant }) => `${nemesis} ${variant}`)),
     );
     for (const name of NEMESES)
       for (const variant of VARIANTS[name]) expect(seen).toContain(`${name} ${variant}`);

@@ -147,7 +147,7 @@ export class ClusterNode {
   }
 
   /** Resolves when `/readyz` reports that the node is in its group. */
-  async ready(patienceMs?: number): Promise<void> {
+  async ready(limitMs?: number): Promise<void> {
     await until(
       `${this.id} is ready`,
       async () => {
@@ -156,7 +156,7 @@ export class ClusterNode {
         if (status !== 200 || !body.includes('"ready"')) throw new Error(body);
         return true;
       },
-      patienceMs,
+      limitMs,
     );
   }
 }

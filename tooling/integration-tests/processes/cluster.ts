@@ -114,8 +114,8 @@ export class Cluster implements AsyncDisposable {
     return this.nodes.filter((node) => node !== than);
   }
 
-  async ready(patienceMs?: number): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.ready(patienceMs)));
+  async ready(timeoutMs?: number): Promise<void> {
+    await Promise.all(this.nodes.map((node) => node.ready(timeoutMs)));
   }
 
   /** Returns the node that reports itself as leader. If a deposed leader still does too, returns the newer one. */

@@ -9,14 +9,14 @@ export class DashboardDriver {
     this.page = page;
   }
 
-  async says(title: string, patienceMs?: number): Promise<void> {
+  async says(title: string, timeoutMs?: number): Promise<void> {
     let last = '';
     const probe = async (): Promise<boolean> => {
       last = await textOf(this.page.locator('#state'));
       if (last !== title) throw new Error(`it says: ${last}`);
       return true;
     };
-    await until(`the page says: ${title}`, probe, patienceMs);
+    await until(`the page says: ${title}`, probe, timeoutMs);
   }
 
   node(id: string): Locator {

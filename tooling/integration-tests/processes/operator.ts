@@ -71,7 +71,7 @@ export class Operator {
   }
 
   /** Resolves when the first node queried reports exactly these roles, such as `n1 voter, n2 learner`. */
-  async sees(roles: string, patienceMs?: number): Promise<MembersOutput> {
+  async sees(roles: string, timeoutMs?: number): Promise<MembersOutput> {
     let last = '';
     const probe = async (): Promise<MembersOutput | false> => {
       const output = await this.members();
@@ -79,7 +79,7 @@ export class Operator {
       if (last !== roles) throw new Error(last);
       return output;
     };
-    return until(`members are ${roles}`, probe, patienceMs);
+    return until(`members are ${roles}`, probe, timeoutMs);
   }
 
   get #living(): ClusterNode[] {

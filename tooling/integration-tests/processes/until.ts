@@ -11,9 +11,9 @@ const EVERY_MS = 25;
 export async function until<T>(
   what: string,
   probe: () => Promise<T | false | null | undefined> | T | false | null | undefined,
-  patienceMs = WAIT_TIMEOUT_MS,
+  timeoutMs = WAIT_TIMEOUT_MS,
 ): Promise<T> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   let last: unknown = 'nothing was seen';
   for (;;) {
     try {
@@ -24,7 +24,7 @@ export async function until<T>(
     }
     if (performance.now() > deadline) {
       const seen = last instanceof Error ? last.message : String(last);
-      throw new Error(`not within ${patienceMs} ms: ${what} (${seen})`, { cause: last });
+      throw new Error(`not within ${timeoutMs} ms: ${what} (${seen})`, { cause: last });
     }
     await pause(EVERY_MS);
   }

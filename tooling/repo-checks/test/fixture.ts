@@ -94,24 +94,24 @@ const files: Readonly<Record<string, string>> = {
 const rest = { root: { name: 'house' }, catalogs: new Map() };
 
 /** Returns the valid repository with some files added or replaced. */
-export function house(changed: Readonly<Record<string, string>> = {}): Repository {
+export function sampleRepo(changed: Readonly<Record<string, string>> = {}): Repository {
   const all = Object.entries({ ...files, ...changed });
   return { ...rest, packages, files: all.map(([path, text]) => ({ path, text })) };
 }
 
 /** Returns the valid repository with some fields of a package's manifest changed. */
-export function houseWith(folder: string, fields: Partial<Manifest>): Repository {
+export function sampleRepoWithManifest(folder: string, fields: Partial<Manifest>): Repository {
   const changed = packages.map((each) =>
     each.folder === folder ? { folder, manifest: { ...each.manifest, ...fields } } : each,
   );
-  return { ...rest, packages: changed, files: house().files };
+  return { ...rest, packages: changed, files: sampleRepo().files };
 }
 
 /** Returns the valid repository with one more package. */
-export function houseAnd(folder: string): Repository {
+export function sampleRepoWithPackage(folder: string): Repository {
   return {
     ...rest,
     packages: [...packages, published(folder, { peerDependencies: core, devDependencies: core })],
-    files: house().files,
+    files: sampleRepo().files,
   };
 }

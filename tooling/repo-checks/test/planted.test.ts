@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { format, type Repository } from '../src/repository.ts';
-import { house, houseAnd, houseWith } from './fixture.ts';
+import { sampleRepo, sampleRepoWithManifest, sampleRepoWithPackage } from './fixture.ts';
 
 function found(repository: Repository): string[] {
   return Object.entries(checks).flatMap(([name, check]) =>
@@ -16,7 +16,7 @@ const declared = 'libraries that are imported are declared';
 const ports = 'time, randomness and timers come through ports';
 
 it('finds nothing in a repository that obeys every rule', () => {
-  expect(found(house())).toEqual([]);
+  expect(found(sampleRepo())).toEqual([]);
 });
 
 describe.each([
@@ -43,7 +43,7 @@ describe.each([
   ['the platform', 'packages/platform-node/src/clock.ts', ['@smalti/raft']],
 ])('%s', (_, path, targets) => {
   it.each(targets)('may not import %s', (target) => {
-    expect(found(house({ [path]: `import '${target}';` }))).toContainEqual(
+    expect(found(sampleRepo({ [path]: `import '${target}';` }))).toContainEqual(
       expect.stringContaining(`${zones} | ${path}:1:`),
     );
   });
@@ -60,7 +60,7 @@ describe('an import in any form is detected', () => {
     `export const x = require('@smalti/raft');`,
   ])('%s', (code) => {
     const path = 'packages/storage-wal/src/wal.ts';
-    expect(found(house({ [path]: `\n${code}` }))).toContainEqual(
+    expect(found(sampleRepo({ [path]: `\n${code}` }))).toContainEqual(
       expect.stringContaining(`${zones} | ${path}:2:`),
     );
   });
@@ -68,7 +68,9 @@ describe('an import in any form is detected', () => {
   it('and one whose target is computed is refused', () => {
     const path = 'packages/storage-wal/src/wal.ts';
     const code = 'export const load = (name: string) => import(name);';
-    expect(found(house({ [path]: code }))).toEqual([expect.stringContaining(`${declared} | ${path}:1:`)]);
+    expect(found(sampleRepo({ [path]: code }))).toEqual([
+      expect.stringContaining(`${declared} | ${path}:1:`),
+    ]);
   });
 });
 
@@ -81,14 +83,14 @@ describe('packages', () => {
     ['packages/raft/test/group.test.ts', `import '@smalti/core/src/term.ts';`],
     ['packages/raft/test/group.test.ts', `import '/packages/core/src/term.ts';`],
   ])('are imported by their entry points: %s, %s', (path, code) => {
-    expect(found(house({ [path]: code }))).toContainEqual(
+    expect(found(sampleRepo({ [path]: code }))).toContainEqual(
       expect.stringContaining(`${entryPoints} | ${path}:1:`),
     );
   });
 
   it('keep their sources away from their tests', () => {
     const path = 'packages/platform-node/src/clock.ts';
-    expect(found(house({ [path]: `import '../test/helper.ts';` }))).toContainEqual(
+    expect(found(sampleRepo({ [path]: `import '../test/helper.ts';` }))).toContainEqual(
       expect.stringContaining(`${entryPoints} | ${path}:1: leaves src`),
     );
   });
@@ -99,11 +101,15 @@ describe('packages', () => {
     // A development dependency is missing once the package is installed.
     ['packages/storage-memory/src/memory.ts', `import 'vitest';`],
   ])('declare what they import: %s, %s', (path, code) => {
-    expect(found(house({ [path]: code }))).toEqual([expect.stringContaining(`${declared} | ${path}:1:`)]);
+    expect(found(sampleRepo({ [path]: code }))).toEqual([
+      expect.stringContaining(`${declared} | ${path}:1:`),
+    ]);
   });
 
   it('do not depend on each other in a cycle', () => {
-    const cyclic = houseWith('packages/core', { devDependencies: { '@smalti/simulator': 'workspace:^' } });
+    const cyclic = sampleRepoWithManifest('packages/core', {
+      devDependencies: { '@smalti/simulator': 'workspace:^' },
+    });
     expect(found(cyclic)).toContainEqual(
       expect.stringMatching(/dependencies form a cycle: .*@smalti\/core -> @smalti\/simulator/),
     );
@@ -111,7 +117,7 @@ describe('packages', () => {
 
   it('have no import cycles between files, and in raft not even for types', () => {
     const typed = `import type { Group } from '../group/group.ts';`;
-    const cyclic = house({ 'packages/raft/src/catch-up/host.ts': typed });
+    const cyclic = sampleRepo({ 'packages/raft/src/catch-up/host.ts': typed });
     expect(found(cyclic)).toContainEqual(
       expect.stringMatching(
         /imports form a cycle: (host.ts -> group.ts -> host|group.ts -> host.ts -> group).ts/,
@@ -121,13 +127,13 @@ describe('packages', () => {
       'packages/core/src/index.ts': `export { term } from './term.ts';`,
       'packages/core/src/term.ts': `export { term } from './index.ts';`,
     };
-    expect(found(house(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
+    expect(found(sampleRepo(elsewhere))).toEqual([expect.stringContaining('imports form a cycle')]);
     const forTypes = { ...elsewhere, 'packages/core/src/term.ts': `import type { Term } from './index.ts';` };
-    expect(found(house(forTypes))).toEqual([]);
+    expect(found(sampleRepo(forTypes))).toEqual([]);
   });
 
   it('have a row in the table', () => {
-    expect(found(houseAnd('packages/new-thing'))).toEqual([
+    expect(found(sampleRepoWithPackage('packages/new-thing'))).toEqual([
       expect.stringContaining('packages/new-thing: has no row in the table'),
     ]);
   });
@@ -155,7 +161,7 @@ describe('behind a port', () => {
     'crypto.getRandomValues(new Uint8Array(1))',
     'process.hrtime()',
   ])('%s', (code) => {
-    expect(found(house({ [path]: `\n\n${code};` }))).toEqual([
+    expect(found(sampleRepo({ [path]: `\n\n${code};` }))).toEqual([
       expect.stringContaining(`${ports} | ${path}:3: uses `),
     ]);
   });
@@ -163,13 +169,13 @@ describe('behind a port', () => {
   it.each(['core', 'wire', 'raft', 'storage-wal', 'storage-memory', 'simulator', 'transport-memory'])(
     'holds for %s',
     (name) => {
-      const repository = house({ [`packages/${name}/src/file.ts`]: 'Date.now();' });
+      const repository = sampleRepo({ [`packages/${name}/src/file.ts`]: 'Date.now();' });
       expect(found(repository)).toEqual([expect.stringContaining(ports)]);
     },
   );
 
   it.each(['clock.setTimeout(1)', 'new Date(0)', 'Math.max(1, 2)', 'random.now()'])('%s is not', (code) => {
-    expect(found(house({ [path]: code }))).toEqual([]);
+    expect(found(sampleRepo({ [path]: code }))).toEqual([]);
   });
 });
 
@@ -181,7 +187,7 @@ describe('style', () => {
     'refuses the name %s',
     (name) => {
       const path = `packages/core/src/${name}`;
-      expect(found(house({ [path]: '' }))).toEqual([expect.stringContaining(`${names} | ${path}`)]);
+      expect(found(sampleRepo({ [path]: '' }))).toEqual([expect.stringContaining(`${names} | ${path}`)]);
     },
   );
 
@@ -194,7 +200,9 @@ describe('style', () => {
     `const a = 1; export { a };`,
   ])('refuses an index with %s', (code) => {
     const path = 'packages/core/src/index.ts';
-    expect(found(house({ [path]: code }))).toContainEqual(expect.stringContaining(`${indexes} | ${path}:1:`));
+    expect(found(sampleRepo({ [path]: code }))).toContainEqual(
+      expect.stringContaining(`${indexes} | ${path}:1:`),
+    );
   });
 });
 
@@ -202,8 +210,8 @@ describe('manifests', () => {
   const manifests = 'manifests are alike';
 
   it('leave the contracts in the range that plugins ask for', () => {
-    expect(found(houseWith('packages/core', { version: '0.1.7' }))).toEqual([]);
-    expect(found(houseWith('packages/core', { version: '0.2.0' }))).toEqual([
+    expect(found(sampleRepoWithManifest('packages/core', { version: '0.1.7' }))).toEqual([]);
+    expect(found(sampleRepoWithManifest('packages/core', { version: '0.2.0' }))).toEqual([
       expect.stringContaining(`${manifests} | packages/core/package.json: version is not 0.1.x`),
     ]);
   });
@@ -228,7 +236,7 @@ describe('manifests', () => {
     ['@smalti/core', { devDependencies: {} }],
   ])('refuses a wrong %s: %j', (field, fields) => {
     const folder = 'packages/storage-memory';
-    expect(found(houseWith(folder, fields))).toContainEqual(
+    expect(found(sampleRepoWithManifest(folder, fields))).toContainEqual(
       expect.stringMatching(new RegExp(`^${manifests} \\| ${folder}/package.json: .*${field}`)),
     );
   });
@@ -236,8 +244,8 @@ describe('manifests', () => {
 
 it('finds a descriptor whose version differs from its package, but ignores examples', () => {
   const path = 'packages/storage-memory/src/store.ts';
-  expect(found(house({ [path]: "export const descriptor = { version: '0.0.9' };" }))).toEqual([
+  expect(found(sampleRepo({ [path]: "export const descriptor = { version: '0.0.9' };" }))).toEqual([
     expect.stringContaining(`${path}: the version in this file differs`),
   ]);
-  expect(found(house({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
+  expect(found(sampleRepo({ [path]: "/** Example: `{ version: '1.0.0' }` */" }))).toEqual([]);
 });

@@ -4,13 +4,13 @@ import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
 import { checkPublished } from '../src/manifests.ts';
 import { format } from '../src/repository.ts';
-import { houseAnd } from './fixture.ts';
+import { sampleRepoWithPackage } from './fixture.ts';
 
 const FOLDER = 'packages/one';
 
 /** Returns the findings for a package with these files. */
 async function found(...paths: readonly string[]): Promise<readonly string[]> {
-  const one = houseAnd(FOLDER).packages.find(({ folder }) => folder === FOLDER);
+  const one = sampleRepoWithPackage(FOLDER).packages.find(({ folder }) => folder === FOLDER);
   if (one === undefined) throw new Error('there is one');
   const root = mkdtempSync(join(tmpdir(), 'smalti-published-'));
   try {

@@ -19,14 +19,14 @@ const sources = {
   'packages/raft/test/group.test.ts': `import '../src/group.ts';`,
   'packages/raft/test/processes/kill.test.ts': `import '../../src/group.ts';`,
 };
-const house: Repository = {
+const sampleRepo: Repository = {
   root: { name: 'house' },
   catalogs: new Map(),
   packages,
   files: Object.entries(sources).map(([path, text]) => ({ path, text })),
 };
 const touchedBy = (...changed: readonly string[]) =>
-  touchedTests(house, changed).map(({ path, distance }) => `${path.split('/').at(-1)} ${distance}`);
+  touchedTests(sampleRepo, changed).map(({ path, distance }) => `${path.split('/').at(-1)} ${distance}`);
 
 describe('a change affects', () => {
   it('tests that import it, also in other packages, nearest first, and no process tests', () => {

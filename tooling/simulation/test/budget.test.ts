@@ -16,11 +16,11 @@ describe('faults that destroy the data of a voter', () => {
   });
 
   it('spare a majority when they make a file unreadable', () => {
-    const struck = ids.filter((target) => {
+    const injected = ids.filter((target) => {
       // The fraction refers to the node's files other than its checkpoints.
-      const particulars = { target, where: 0.528, after: 0, times: 1, restarts: false };
-      return unreadableFile.strike(world, particulars) !== null;
+      const params = { target, where: 0.528, after: 0, times: 1, restarts: false };
+      return unreadableFile.inject(world, params) !== null;
     });
-    expect([ids.length, struck.length]).toEqual([5, 2]);
+    expect([ids.length, injected.length]).toEqual([5, 2]);
   });
 });

@@ -11,33 +11,33 @@ function worldOf() {
   const world = new World(draw(1).settings, []);
   const { disk } = world.member('n1').sim;
   const usualMs = world.settings.syncMs[1];
-  const strike = (): (() => void) => slowDisk.strike(world, { target: 'n1', mostMs: SLOW_MS }) ?? (() => {});
+  const inject = (): (() => void) => slowDisk.inject(world, { target: 'n1', mostMs: SLOW_MS }) ?? (() => {});
   const longest = (): number => {
     const sync = { sequence: 1, kind: 'sync', path: 'a', offset: 0, length: 0 } as const;
     return Math.max(...Array.from({ length: 200 }, () => disk.latency(sync)));
   };
-  return { world, usualMs, strike, longest };
+  return { world, usualMs, inject, longest };
 }
 
 describe('a slow disk', () => {
   it('is slow, and then back to normal', () => {
-    const { usualMs, strike, longest } = worldOf();
-    const end = strike();
+    const { usualMs, inject, longest } = worldOf();
+    const end = inject();
     expect(longest()).toBeGreaterThan(SLOW_MS / 2);
     end();
     expect(longest()).toBeLessThanOrEqual(usualMs);
   });
 
   it('is back to normal once all its faults have ended, in any order', () => {
-    const { usualMs, strike, longest } = worldOf();
-    const ends = [strike(), strike()];
+    const { usualMs, inject, longest } = worldOf();
+    const ends = [inject(), inject()];
     for (const end of ends) end();
     expect(longest()).toBeLessThanOrEqual(usualMs);
   });
 
   it('is back to normal after healing, and stays so', () => {
-    const { world, usualMs, strike, longest } = worldOf();
-    const ends = [strike(), strike()];
+    const { world, usualMs, inject, longest } = worldOf();
+    const ends = [inject(), inject()];
     heal(world);
     expect(longest()).toBeLessThanOrEqual(usualMs);
     for (const end of ends) end();

@@ -12,11 +12,11 @@ describe('third-party sync strategies', () => {
     const plugins = { first: true, choose: 'first' } as const;
     const settings = { ...plan.settings, founding: 'first', plugins, quiet: false } as const;
     const faults = Array.from({ length: 3 }, (_, i) => [
-      { at: 1_000 * i, fault: 'wiped disk', particulars: { target: `n${(i % 5) + 1}` }, forMs: 0 },
+      { at: 1_000 * i, fault: 'wiped disk', params: { target: `n${(i % 5) + 1}` }, forMs: 0 },
       {
         at: 1_000 * i + 100,
         fault: 'unruly way',
-        particulars: { target: `n${(i % 5) + 1}`, mood: 'asks for what is refused' },
+        params: { target: `n${(i % 5) + 1}`, misbehavior: 'asks for what is refused' },
         forMs: 900,
       },
     ]).flat();
@@ -68,7 +68,7 @@ describe('a misbehaving strategy', () => {
     const session = strategy.createSession(host, cursor(2, 20), 30 as never, []);
     session.poll(host);
     expect(unruly.counts.attempts).toBe(0);
-    unruly.mood = 'asks for what is refused';
+    unruly.misbehavior = 'asks for what is refused';
     for (let i = 0; i < 200; i++) session.poll(host);
     expect(new Set(violated).size).toBeGreaterThan(10);
     expect(violated).toContain('to commit above the ceiling: got nothing, expected SYNC_REFUSED');
@@ -87,7 +87,7 @@ describe('a misbehaving strategy', () => {
     } as never);
     const host = lenientHost() as never;
     const session = strategy.createSession(host, cursor(2, 20), 30 as never, []);
-    unruly.mood = 'throws at a message';
+    unruly.misbehavior = 'throws at a message';
     expect(() => session.receive('hi' as never, toPeerId('n2'), host)).toThrow('planted');
     session.poll(host);
     expect(violated).toEqual(['a session throws at a message, and is polled once more']);
@@ -112,7 +112,7 @@ it('a group keeps its guarantees while a rolling restart adds, changes and remov
     ['n1', 'n2', 'n3'].map((target, i) => ({
       at: 600 + 450 * (3 * round + i),
       fault: 'other strategies',
-      particulars: { target, added },
+      params: { target, added },
       forMs: 0,
     })),
   );

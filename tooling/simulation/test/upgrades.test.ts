@@ -13,7 +13,7 @@ function upgraded(seed: number, atOnce = false): Promise<Outcome> {
     (target, i): PlannedFault => ({
       at: 500 + i * 1_500,
       fault: 'kill',
-      particulars: { target },
+      params: { target },
       forMs: 300,
     }),
   );

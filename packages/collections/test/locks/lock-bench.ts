@@ -12,7 +12,7 @@ import {
 import { backend } from '../backend.ts';
 
 /** The default one-way latency between a process and the group, in milliseconds. */
-const WAY_MS = 2;
+const ONE_WAY_MS = 2;
 const AGAIN_MS = 20;
 const BORN = 1_000_000;
 
@@ -53,7 +53,7 @@ export class LockBench {
       isCut: false,
       fails: null,
       end: new AbortController(),
-      wayMs: WAY_MS,
+      wayMs: ONE_WAY_MS,
       backlogMs: 0,
       knowsTime: true,
       warnings: [],

@@ -152,16 +152,16 @@ describe('a job from take()', () => {
     const { sim } = bench;
     const queue = queueOf(a);
     await sim.complete(queue.put('later', { delayMs: 5_000 }));
-    const told: string[] = [];
+    const reported: string[] = [];
     const waits = ['first', 'second', 'third'].map(async (name) => {
       const job = await queue.take();
-      told.push(`${name} ${job?.value} ${Math.round(sim.now / 1_000)}`);
+      reported.push(`${name} ${job?.value} ${Math.round(sim.now / 1_000)}`);
       await job?.done();
     });
     await sim.runFor(2_000);
     await sim.complete(queue.put('now'));
     await sim.runFor(4_000);
-    expect(told).toEqual(['first now 2', 'second later 5']);
+    expect(reported).toEqual(['first now 2', 'second later 5']);
     await sim.complete(queue.put('last'));
     await sim.complete(Promise.all(waits));
   });

@@ -156,10 +156,10 @@ describe('once', () => {
   it('keeps the first value, and resolves all waiters', async () => {
     const { collections } = bench();
     const once = collections.once<string>('winner');
-    const told = Promise.all([once.wait(), collections.once('winner').wait()]);
+    const reported = Promise.all([once.wait(), collections.once('winner').wait()]);
     expect(await once.set('ada')).toMatchObject({ exchanged: true, current: 'ada' });
     expect(await once.set('bob')).toMatchObject({ exchanged: false, current: 'ada' });
-    expect(await told).toEqual(['ada', 'ada']);
+    expect(await reported).toEqual(['ada', 'ada']);
     expect(await once.wait()).toBe('ada');
   });
 

@@ -10,7 +10,7 @@ describe('a watcher receives every later change, in order', () => {
   it('of a map', async () => {
     const map = bench().collections.map('m');
     await map.set('before', 0);
-    const told = take(map.watch(), 5);
+    const reported = take(map.watch(), 5);
     await map.set('a', 1);
     await map.extend([
       ['b', 2],
@@ -18,7 +18,7 @@ describe('a watcher receives every later change, in order', () => {
     ]);
     await map.delete('b');
     await map.clear();
-    expect(await told).toEqual([
+    expect(await reported).toEqual([
       { type: 'set', position, at: 2, key: 'a', value: 1 },
       { type: 'set', position, at: 3, key: 'b', value: 2 },
       { type: 'set', position, at: 3, key: 'a', value: 3 },
@@ -29,12 +29,12 @@ describe('a watcher receives every later change, in order', () => {
 
   it('of a set', async () => {
     const set = bench().collections.set('s');
-    const told = take(set.watch(), 4);
+    const reported = take(set.watch(), 4);
     await set.add(['a', 'ü']);
     await set.add('a');
     await set.delete('a');
     await set.clear();
-    expect(await told).toEqual([
+    expect(await reported).toEqual([
       { type: 'add', position, at: 1, value: 'a' },
       { type: 'add', position, at: 1, value: 'ü' },
       { type: 'delete', position, at: 3, value: 'a' },
@@ -44,13 +44,13 @@ describe('a watcher receives every later change, in order', () => {
 
   it('of a priority queue', async () => {
     const queue = bench().collections.priorityQueue('q');
-    const told = take(queue.watch(), 4);
+    const reported = take(queue.watch(), 4);
     await queue.set('a', 1, 'x');
     await queue.updatePriority('a', 2);
     await queue.updateValue('a', 'y');
     await queue.popMin();
     const entry = { key: 'a', priority: 2, value: 'x' };
-    expect(await told).toEqual([
+    expect(await reported).toEqual([
       { type: 'set', position, at: 1, entry: { ...entry, priority: 1 } },
       { type: 'set', position, at: 2, entry },
       { type: 'set', position, at: 3, entry: { ...entry, value: 'y' } },
@@ -61,17 +61,17 @@ describe('a watcher receives every later change, in order', () => {
   it('of a cell, and of no other type under its name', async () => {
     const { collections } = bench();
     const cell = collections.cell('c');
-    const told = take(cell.watch(), 4);
+    const reported = take(cell.watch(), 4);
     await cell.set(1);
     await cell.compareExchange(1, 2);
     await cell.clear();
     await collections.set('c').add('a');
     await collections.set('c').clear();
-    expect((await told).filter(({ type }) => type === 'set')).toEqual([
+    expect((await reported).filter(({ type }) => type === 'set')).toEqual([
       { type: 'set', position, at: 1, value: 1 },
       { type: 'set', position, at: 2, value: 2 },
     ]);
-    expect((await told).slice(2)).toEqual([
+    expect((await reported).slice(2)).toEqual([
       { type: 'clear', position, at: 3 },
       { type: 'clear', position, at: 5 },
     ]);
@@ -88,11 +88,11 @@ describe('a watcher receives every later change, in order', () => {
 describe('a watcher receives the whole content', () => {
   it('if the collection was replaced', async () => {
     const { collections, machine } = bench();
-    const told = take(collections.vec('v').watch(), 1);
+    const reported = take(collections.vec('v').watch(), 1);
     await collections.vec('other').extend([1, 2]);
     const rename = { op: 'rename', key: 'other', to: 'v', when: 'always' } as const;
     machine.apply(rename, { time: 1_001, at: { index: 2 } });
-    expect(await told).toEqual([{ type: 'lagged', position, at: 1, state: [1, 2] }]);
+    expect(await reported).toEqual([{ type: 'lagged', position, at: 1, state: [1, 2] }]);
   });
 
   // A client reads ahead of its watcher.
@@ -156,9 +156,9 @@ describe('a watcher that starts at a position', () => {
 
   it('waits until this process has reached that position', async () => {
     const cell = bench().collections.cell('c');
-    const told = take(cell.watch({ from: 2 }), 1);
+    const reported = take(cell.watch({ from: 2 }), 1);
     for (const value of [1, 2, 3]) await cell.set(value);
-    expect(await told).toEqual([{ type: 'set', position, at: 3, value: 3 }]);
+    expect(await reported).toEqual([{ type: 'set', position, at: 3, value: 3 }]);
   });
 });
 
@@ -178,8 +178,8 @@ it.skipIf(backend.isClient)('a thousand watchers of one collection decode each c
   const all = Array.from({ length: 1_000 }, () => open().watch());
   const next = async (): Promise<number> => {
     const before = decoded;
-    const told = await Promise.all(all.map((each) => each.next()));
-    expect(new Set(told.map(({ value }) => JSON.stringify(value))).size).toBe(1);
+    const reported = await Promise.all(all.map((each) => each.next()));
+    expect(new Set(reported.map(({ value }) => JSON.stringify(value))).size).toBe(1);
     return decoded - before;
   };
   const first = next();

@@ -118,13 +118,13 @@ export async function until(
   what: string,
   holds: () => Promise<boolean>,
   everyMs = 5,
-  patienceMs = 60_000,
+  timeoutMs = 60_000,
 ): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   const before = givenUp;
   while (!(await holds().catch(() => false))) {
     if (before !== givenUp) throw new Error(`given up: ${what}`);
-    if (performance.now() > deadline) throw new Error(`not within ${patienceMs} ms: ${what}`);
+    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, everyMs));
   }
 }

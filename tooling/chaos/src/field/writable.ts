@@ -6,10 +6,10 @@ const ATTEMPT_MS = 1_000;
 const PAUSE_MS = 50;
 
 /** Returns the milliseconds until any node acknowledged a write, or null on timeout. */
-export async function writable(subjects: readonly Subject[], patienceMs: number): Promise<number | null> {
+export async function writable(subjects: readonly Subject[], timeoutMs: number): Promise<number | null> {
   const began = performance.now();
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), patienceMs);
+  const timer = setTimeout(() => late.abort(), timeoutMs);
   const attempts = subjects.map((subject) => untilWritten(subject, late.signal));
   try {
     await Promise.any(attempts);

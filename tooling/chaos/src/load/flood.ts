@@ -19,9 +19,9 @@ export async function flood(
   what: string,
   subjects: readonly Subject[],
   condition: () => boolean,
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<void> {
-  const deadline = performance.now() + patienceMs;
+  const deadline = performance.now() + timeoutMs;
   const isOver = (): boolean => condition() || performance.now() > deadline;
   await Promise.all(
     subjects.map(async (subject) => {
@@ -31,7 +31,7 @@ export async function flood(
       }
     }),
   );
-  if (!condition()) throw new Error(`timed out after ${patienceMs} ms of large writes: ${what}`);
+  if (!condition()) throw new Error(`timed out after ${timeoutMs} ms of large writes: ${what}`);
 }
 
 /** Returns false if the node does not accept the writes now. */

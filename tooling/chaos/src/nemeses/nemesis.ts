@@ -5,7 +5,7 @@ import type { Injection } from '../plan/schedule.ts';
 /** A fault that can be injected into a cluster. */
 export interface Nemesis {
   /** Injects the fault. Wrong cluster behaviour is added to `field.faults`; an error means that the injection failed. */
-  inject(field: Field, strike: Injection): Promise<ActiveFault>;
+  inject(field: Field, injection: Injection): Promise<ActiveFault>;
 }
 
 /** An injected fault and the way to undo it. */

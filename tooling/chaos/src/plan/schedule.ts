@@ -13,7 +13,7 @@ export interface Injection {
 export interface Round {
   readonly number: number;
   readonly calmMs: number;
-  readonly strikes: readonly Injection[];
+  readonly injections: readonly Injection[];
   readonly holdMs: number;
 }
 
@@ -97,12 +97,12 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     elapsed += holdMs + calmMs;
     // Clock faults come first and process faults last, so that victims can still be queried when needed.
     names.sort((a, b) => ORDER.indexOf(KINDS[a]) - ORDER.indexOf(KINDS[b]));
-    const strikes = names.map((nemesis) => ({
+    const injections = names.map((nemesis) => ({
       nemesis,
       variant: random.pick(VARIANTS[nemesis]),
       picks: Array.from({ length: 8 }, () => random.next()),
     }));
-    yield { number, calmMs, strikes, holdMs };
+    yield { number, calmMs, injections, holdMs };
   }
 }
 
@@ -114,8 +114,8 @@ export function goTogether(a: NemesisName, b: NemesisName): boolean {
 }
 
 /** Formats a round as one line. */
-export function describeRound({ number, calmMs, strikes, holdMs }: Round): string {
-  const what = strikes.map(({ nemesis, variant }) => `${nemesis} (${variant})`).join(' + ');
+export function describeRound({ number, calmMs, injections, holdMs }: Round): string {
+  const what = injections.map(({ nemesis, variant }) => `${nemesis} (${variant})`).join(' + ');
   return `round ${number}: ${what} for ${seconds(holdMs)}, after ${seconds(calmMs)} of calm`;
 }
 

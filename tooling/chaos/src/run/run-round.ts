@@ -17,13 +17,13 @@ export async function runRound(field: Field, round: Round): Promise<RoundReport>
   const done: { nemesis: NemesisName; what: string }[] = [];
   const activeFaults: ActiveFault[] = [];
   try {
-    for (const strike of round.strikes) {
+    for (const injection of round.injections) {
       try {
-        const fault = await TABLE[strike.nemesis].inject(field, strike);
+        const fault = await TABLE[injection.nemesis].inject(field, injection);
         activeFaults.push(fault);
-        done.push({ nemesis: strike.nemesis, what: fault.what });
+        done.push({ nemesis: injection.nemesis, what: fault.what });
       } catch (error) {
-        const what = `${strike.nemesis} (${strike.variant}) could not be injected: ${(error as Error).message}`;
+        const what = `${injection.nemesis} (${injection.variant}) could not be injected: ${(error as Error).message}`;
         field.faults.push(what);
       }
     }

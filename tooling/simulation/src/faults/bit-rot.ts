@@ -16,10 +16,10 @@ export const bitRot: Fault = {
     where: random.next(),
     bit: random.below(8),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
-    const where = Number(particulars.where);
+    const where = Number(params.where);
     const isAwake = (where * 1_299_709) % 1 < AWAKE;
     if (member.sim.running && !isAwake) world.powerLoss(member);
     world.truth.mirror(member.id).damaged = true;
@@ -28,7 +28,7 @@ export const bitRot: Fault = {
     const path = fileAt(disk, where, isOfLog);
     const offset = path === undefined ? null : writtenAt(disk, path, (where * 7919) % 1);
     if (path !== undefined && offset !== null) {
-      disk.corrupt(path, offset, 1 << Number(particulars.bit));
+      disk.corrupt(path, offset, 1 << Number(params.bit));
       world.tell(`a bit of ${path} turns over, at ${offset}`);
     }
     world.boot(member);

@@ -5,7 +5,7 @@ export const blackout: Fault = {
   name: 'blackout',
   weight: 0.5,
   draw: (random) => ({ apartMs: Math.round(random.between(0, 500)) }),
-  strike: (world, { apartMs }) => {
+  inject: (world, { apartMs }) => {
     for (const member of world.members) if (member.sim.running && !member.asleep) world.powerLoss(member);
     const order = world.random.shuffle(world.members);
     for (const [i, member] of order.entries()) {

@@ -5,9 +5,9 @@ export const clockDrift: Fault = {
   name: 'clock drift',
   lasts: [1_000, 10_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), drift: random.between(-0.5, 0.5) }),
-  strike: (world, particulars) => {
-    const { wall } = targetOf(world, particulars).sim;
-    wall.drift = Number(particulars.drift);
+  inject: (world, params) => {
+    const { wall } = targetOf(world, params).sim;
+    wall.drift = Number(params.drift);
     return () => {
       wall.drift = 0;
     };

@@ -7,8 +7,8 @@ export const clockJump: Fault = {
     target: drawTarget(random, nodes),
     byMs: Math.round(random.between(-3_600_000, 3_600_000)),
   }),
-  strike: (world, particulars) => {
-    targetOf(world, particulars).sim.wall.offset += Number(particulars.byMs);
+  inject: (world, params) => {
+    targetOf(world, params).sim.wall.offset += Number(params.byMs);
     return nothing;
   },
 };

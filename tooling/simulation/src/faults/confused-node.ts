@@ -5,9 +5,9 @@ export const confusedNode: Fault = {
   name: 'confused node',
   lasts: [500, 5_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), share: random.pick([0.05, 0.5]) }),
-  strike: (world, particulars) => {
-    const confusion = world.confusionOf(targetOf(world, particulars).id);
-    confusion.share = Number(particulars.share);
+  inject: (world, params) => {
+    const confusion = world.confusionOf(targetOf(world, params).id);
+    confusion.share = Number(params.share);
     return () => {
       confusion.share = 0;
     };

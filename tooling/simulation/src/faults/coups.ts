@@ -11,7 +11,7 @@ export const coups: Fault = {
     reignMs: Math.round(random.between(0, 150)),
     exileMs: Math.round(random.between(200, 1_500)),
   }),
-  strike: (world, { reignMs, exileMs }) => {
+  inject: (world, { reignMs, exileMs }) => {
     const { network } = world.sim;
     const exiled = new Set<string>();
     let term = Math.max(0, ...world.truth.leaders.keys());

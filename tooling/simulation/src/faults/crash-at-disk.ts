@@ -12,9 +12,9 @@ export const crashAtDisk: Fault = {
     ending: random.pick(['power loss', 'kill']),
     downMs: Math.round(random.between(20, 2_000)),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
-    const { after, stage, ending, downMs } = particulars;
+  inject: (world, params) => {
+    const member = targetOf(world, params);
+    const { after, stage, ending, downMs } = params;
     world.traps.atDisk(member.id, Number(after), stage as 'applied', ending as 'kill', () => {
       world.sim.schedule(Number(downMs), 'restart', () => {
         if (!member.heldDown) world.boot(member);

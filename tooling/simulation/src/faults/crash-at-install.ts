@@ -10,7 +10,7 @@ export const crashAtInstall: Fault = {
     ending: random.pick(['power loss', 'kill']),
     downMs: Math.round(random.between(20, 2_000)),
   }),
-  strike: (world, { step, ending, downMs }) => {
+  inject: (world, { step, ending, downMs }) => {
     world.traps.atInstall(step as InstallStep, ending as 'kill', (member) => {
       world.sim.schedule(Number(downMs), 'restart', () => {
         if (!member.heldDown) world.boot(member);

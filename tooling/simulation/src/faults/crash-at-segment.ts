@@ -12,15 +12,15 @@ export const crashAtSegment: Fault = {
     stage: random.pick(['submitted', 'applied']),
     downMs: Math.round(random.between(20, 1_000)),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (!member.sim.running) return null;
     const end = member.sim.disk.onOperation(({ kind, offset, path }, stage) => {
       const isHead = kind === 'write' && offset === 0 && SEGMENT.test(path);
       if (stage !== 'submitted' || !isHead || member.live === null) return;
       end();
       world.tell(`${member.id} begins ${path}`);
-      const { after, stage: at, downMs } = particulars;
+      const { after, stage: at, downMs } = params;
       world.traps.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () => {
         world.sim.schedule(Number(downMs), 'restart', () => {
           if (!member.heldDown) world.boot(member);

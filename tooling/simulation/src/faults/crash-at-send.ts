@@ -11,9 +11,9 @@ export const crashAtSend: Fault = {
     ending: random.pick(['power loss', 'kill']),
     downMs: Math.round(random.between(20, 2_000)),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
-    const { after, ending, downMs } = particulars;
+  inject: (world, params) => {
+    const member = targetOf(world, params);
+    const { after, ending, downMs } = params;
     world.traps.atSend(member.id, Number(after), ending as 'kill', () => {
       world.sim.schedule(Number(downMs), 'restart', () => {
         if (!member.heldDown) world.boot(member);

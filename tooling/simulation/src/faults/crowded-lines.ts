@@ -18,7 +18,7 @@ export const crowdedLines: Fault = {
     target: random.pick(nodes),
     bytesPerMs: Math.round(random.between(3, 25)),
   }),
-  strike: (world, { target, bytesPerMs }) => {
+  inject: (world, { target, bytesPerMs }) => {
     const { network } = world.sim;
     const thin = new Set<string>();
     // Reuses an existing random value, so that the rest of the plan is unaffected.

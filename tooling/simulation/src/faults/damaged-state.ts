@@ -14,13 +14,13 @@ export const damagedState: Fault = {
   name: 'damaged state',
   lasts: [2_000, 10_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), bit: random.below(8) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (world.settings.checkpoints === undefined || member.lost) return null;
     let over = false;
     const look = (): void => {
       if (over) return;
-      if (!damage(world, member, Number(particulars.bit)))
+      if (!damage(world, member, Number(params.bit)))
         world.sim.schedule(POLL_INTERVAL_MS, 'look for a state', look);
     };
     look();

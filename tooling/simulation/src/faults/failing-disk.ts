@@ -10,9 +10,9 @@ function failing(name: string, kinds: readonly DiskOperationKind[], most: number
       kind: random.pick(kinds),
       after: random.below(most),
     }),
-    strike: (world, particulars) => {
-      const member = targetOf(world, particulars);
-      const { kind, after } = particulars;
+    inject: (world, params) => {
+      const member = targetOf(world, params);
+      const { kind, after } = params;
       // The store treats an unreadable chunk as lost.
       if (kind === 'read' && !world.budget.rot(member.id)) return null;
       member.excused = true;

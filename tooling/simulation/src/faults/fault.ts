@@ -21,7 +21,7 @@ export interface Fault {
    * @returns a function that undoes it, called at the latest when the cluster heals; null if the fault does not apply
    * now.
    */
-  strike(world: World, particulars: FaultParams): (() => void) | null;
+  inject(world: World, params: FaultParams): (() => void) | null;
 }
 
 /** Picks a random node, with a bias towards the leader. */

@@ -8,8 +8,8 @@ export const flapping: Fault = {
     target: drawTarget(random, nodes),
     everyMs: Math.round(random.between(30, 700)),
   }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
     const { network } = world.sim;
     let over = false;
     let cut = false;
@@ -24,7 +24,7 @@ export const flapping: Fault = {
     const flap = (): void => {
       if (over) return;
       set(!cut);
-      world.sim.schedule(Number(particulars.everyMs), 'flap', flap);
+      world.sim.schedule(Number(params.everyMs), 'flap', flap);
     };
     flap();
     return () => {

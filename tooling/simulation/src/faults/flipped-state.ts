@@ -5,12 +5,12 @@ export const flippedState: Fault = {
   name: 'flipped state',
   weight: 1.5,
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), bits: 1 + random.below(2 ** 31) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     const { machine, id, live } = member;
     if (machine === null || live === null || world.settings.checkpoints === undefined) return null;
     if (!world.budget.mayFlip(id)) return null;
-    machine.flip(Number(particulars.bits));
+    machine.flip(Number(params.bits));
     // Snapshots captured before the flip are still correct.
     world.truth.checkpoints.flip(id, live.status().applied.index);
     return nothing;

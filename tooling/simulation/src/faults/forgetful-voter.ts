@@ -7,9 +7,9 @@ export const forgetfulVoter: Fault = {
   name: 'forgetful voter',
   weight: 0.7,
   draw: drawForgetting,
-  strike: (world, particulars) => {
-    const voter = forgetterOf(world, particulars);
+  inject: (world, params) => {
+    const voter = forgetterOf(world, params);
     if (voter === null) return null;
-    return forgetCommit(world, voter, particulars, () => rotTail(world, voter, 0, 8, 1));
+    return forgetCommit(world, voter, params, () => rotTail(world, voter, 0, 8, 1));
   },
 };

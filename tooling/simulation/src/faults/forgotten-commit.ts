@@ -14,9 +14,9 @@ export function drawForgetting(random: SimRandom, nodes: readonly string[]): Fau
  * Picks the voter that will lose an entry: the first in the given order. Null unless all voters are up and its disk may
  * be lost.
  */
-export function forgetterOf(world: World, particulars: FaultParams): Member | null {
+export function forgetterOf(world: World, params: FaultParams): Member | null {
   const { voters } = world;
-  const [first] = followersOf(world, particulars);
+  const [first] = followersOf(world, params);
   const isAble = voters.length > 2 && voters.every((id) => world.member(id).live !== null);
   return first !== undefined && isAble && world.budget.spend(first) ? world.member(first) : null;
 }
@@ -37,11 +37,11 @@ function followersOf({ leader, voters }: World, { order }: FaultParams): readonl
 export function forgetCommit(
   world: World,
   voter: Member,
-  particulars: FaultParams,
+  params: FaultParams,
   forget: () => void,
 ): () => void {
   const { sim, truth, voters } = world;
-  const behind = followersOf(world, particulars)
+  const behind = followersOf(world, params)
     .filter((id) => id !== voter.id)
     .slice(0, Math.floor(voters.length / 2));
   if (behind.length === 0 || world.leader === voter) return nothing;
@@ -69,7 +69,7 @@ export function forgetCommit(
     forget();
     world.boot(voter);
     sim.network.partition([[voter.id, ...behind]]);
-    sim.schedule(Number(particulars.forMs), 'together again', end);
+    sim.schedule(Number(params.forMs), 'together again', end);
   };
   look();
   return end;

@@ -11,13 +11,13 @@ export const fullDisk: Fault = {
     // Reuses an existing random value, so that the rest of the plan is unaffected.
     return { target, spare, copyOnWrite: spare % 2 === 1 };
   },
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     const { disk } = member.sim;
     // A node that starts on a full disk may exit with an error; a running node may not.
     member.wasFull = true;
-    disk.capacity = disk.used + Number(particulars.spare);
-    disk.copyOnWrite = particulars.copyOnWrite === true;
+    disk.capacity = disk.used + Number(params.spare);
+    disk.copyOnWrite = params.copyOnWrite === true;
     return () => {
       disk.capacity = Number.POSITIVE_INFINITY;
     };

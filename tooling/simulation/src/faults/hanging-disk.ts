@@ -5,8 +5,8 @@ export const hangingDisk: Fault = {
   name: 'hanging sync',
   lasts: [200, 4_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     const { disk } = member.sim;
     disk.hangSyncs();
     member.hangs = true;

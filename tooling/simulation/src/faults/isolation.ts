@@ -6,8 +6,8 @@ export const isolation: Fault = {
   weight: 1.5,
   lasts: [200, 5_000],
   draw: (random, nodes) => ({ target: random.chance(0.5) ? 'leader' : drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
     const { network } = world.sim;
     network.partition([[id]]);
     return () => network.partition([]);

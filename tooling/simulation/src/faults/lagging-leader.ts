@@ -12,7 +12,7 @@ export const laggingLeader: Fault = {
   name: 'lagging leader',
   lasts: [3_500, 6_000],
   draw: () => ({}),
-  strike: (world) => {
+  inject: (world) => {
     const { leader, sim } = world;
     if (leader === null || !leader.sim.running) return null;
     const { network } = sim;

@@ -12,7 +12,7 @@ export const lateDisk: Fault = {
     togetherMs: Math.round(random.between(50, 400)),
     awayMs: Math.round(random.between(1_000, 2_500)),
   }),
-  strike: (world, { order, togetherMs, awayMs }) => {
+  inject: (world, { order, togetherMs, awayMs }) => {
     const { leader, sim, voters } = world;
     const follower = (order as readonly string[])
       .map((id) => world.member(id))

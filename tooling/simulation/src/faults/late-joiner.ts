@@ -22,7 +22,7 @@ export const lateJoiner: Fault = {
     restarts: random.chance(0.5),
     returns: random.chance(0.3),
   }),
-  strike: (world, { target, lateMs, pauseMs, restarts, returns }) => {
+  inject: (world, { target, lateMs, pauseMs, restarts, returns }) => {
     const member = newcomer(world, String(target));
     if (member === null) return null;
     const late = (conditions: { readonly delay?: readonly [number, number] }): void => {

@@ -23,7 +23,7 @@ export const liar: Fault = {
   weight: 2,
   lasts: [2_000, 10_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), lie: random.pick(DRAWN_LIES) }),
-  strike: (world, particulars) => letLie(world, targetOf(world, particulars), particulars.lie as Lie),
+  inject: (world, params) => letLie(world, targetOf(world, params), params.lie as Lie),
 };
 
 /** Makes the node's sync providers lie. @returns a function that stops it, or null if the node is not participating. */

@@ -5,8 +5,8 @@ export const liveCopy: Fault = {
   name: 'live copy',
   weight: 0.5,
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.live?.status().voter !== true) return null;
     world.copy(member);
     return nothing;

@@ -5,7 +5,7 @@ export const loss: Fault = {
   name: 'loss',
   lasts: [500, 4_000],
   draw: (random) => ({ share: random.between(0.0005, 0.01) }),
-  strike: (world, { share }) => {
+  inject: (world, { share }) => {
     const { network } = world.sim;
     network.set({ loss: Number(share) });
     return () => network.set({ loss: 0 });

@@ -9,14 +9,14 @@ export const misdirectedWrite: Fault = {
     sectors: 1 + random.below(40),
     back: random.chance(0.5),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || !world.budget.spend(member.id)) return null;
     // From now on, any data on that disk may be missing or overwritten.
     world.truth.mirror(member.id).damaged = true;
     member.excused = true;
-    const by = Number(particulars.sectors) * 512;
-    member.sim.disk.misdirect(particulars.back === true ? -by : by);
+    const by = Number(params.sectors) * 512;
+    member.sim.disk.misdirect(params.back === true ? -by : by);
     return nothing;
   },
 };

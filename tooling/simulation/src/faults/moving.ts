@@ -10,7 +10,7 @@ export const moving: Fault = {
   name: 'moving members',
   lasts: [2_000, 15_000],
   draw: (random, nodes) => ({ order: random.shuffle(nodes), pauseMs: random.between(0, 1_000) }),
-  strike: (world, { order, pauseMs }) => {
+  inject: (world, { order, pauseMs }) => {
     const waiting = (order as readonly string[]).map((id) => world.member(id));
     let over = false;
     let rested = 0;

@@ -11,7 +11,7 @@ export const noRoomToCatchUp: Fault = {
     copyOnWrite: random.chance(0.5),
     fullMs: Math.round(random.between(100, 3_000)),
   }),
-  strike: (world, { spare, copyOnWrite, fullMs }) => {
+  inject: (world, { spare, copyOnWrite, fullMs }) => {
     let over = false;
     let free = (): void => {};
     const look = (): void => {

@@ -8,9 +8,9 @@ export const oldProgram: Fault = {
   name: 'old program',
   lasts: [500, 6_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
+  inject: (world, params) => {
     const { programs, settings } = world;
-    const member = targetOf(world, particulars);
+    const member = targetOf(world, params);
     const { id } = member;
     // In runs with poison commands, the operator already manages the programs of the failed nodes.
     if (!programs.raised || settings.poison !== undefined || member.live === null || programs.isOld(id))

@@ -16,8 +16,8 @@ export const olderDirectory: Fault = {
   name: 'older directory',
   weight: 0.7,
   draw: drawForgetting,
-  strike: (world, particulars) => {
-    const voter = forgetterOf(world, particulars);
+  inject: (world, params) => {
+    const voter = forgetterOf(world, params);
     if (voter === null) return null;
     const copy = voter.sim.disk.clone();
     const { key } = world.truth.mirror(voter.id);
@@ -28,7 +28,7 @@ export const olderDirectory: Fault = {
     let over = false;
     whenKnown(world, voter, () => {
       if (over || world.truth.mirror(voter.id).key !== key) return;
-      end = forgetCommit(world, voter, particulars, () => {
+      end = forgetCommit(world, voter, params, () => {
         world.tell(`the directory of ${voter.id} is put back from a copy`);
         voter.sim.disk.putBack(copy);
         world.truth.mirror(voter.id).damaged = true;

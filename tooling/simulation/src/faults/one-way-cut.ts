@@ -10,11 +10,11 @@ export const oneWayCut: Fault = {
     other: random.pick(nodes),
     hears: random.chance(0.5),
   }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
-    const other = String(particulars.other);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
+    const other = String(params.other);
     if (id === other) return null;
-    const [from, to] = particulars.hears === true ? [other, id] : [id, other];
+    const [from, to] = params.hears === true ? [other, id] : [id, other];
     world.sim.network.cutOneWay(from, to);
     return () => world.sim.network.heal(id, other);
   },

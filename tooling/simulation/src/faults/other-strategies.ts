@@ -8,10 +8,10 @@ export const otherStrategies: Fault = {
     target: drawTarget(random, nodes),
     added: random.pick([[], ...ADDED_STRATEGIES.map((each) => [each]), ['relay/1', 'archive/1']]),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.live === null || member.heldDown) return null;
-    member.addedStrategies = particulars.added as readonly AddedStrategy[];
+    member.addedStrategies = params.added as readonly AddedStrategy[];
     world.kill(member);
     world.boot(member);
     return nothing;

@@ -6,8 +6,8 @@ export const pause: Fault = {
   weight: 1.5,
   lasts: [50, 4_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     const { process } = member.sim;
     if (!process.alive || process.paused) return null;
     process.pause();

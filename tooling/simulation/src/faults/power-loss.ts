@@ -6,8 +6,8 @@ export const powerLoss: Fault = {
   weight: 2,
   lasts: [50, 4_000],
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (!member.sim.running) return null;
     member.heldDown = true;
     world.powerLoss(member);

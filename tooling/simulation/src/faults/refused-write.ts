@@ -20,12 +20,12 @@ export const refusedWrite: Fault = {
     stage: random.pick(['submitted', 'applied']),
     downMs: Math.round(random.between(20, 1_000)),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (!member.sim.running) return null;
     const { disk } = member.sim;
-    const kind = particulars.kind as 'write' | 'sync';
-    const { what, after, stage: at, downMs } = particulars;
+    const kind = params.kind as 'write' | 'sync';
+    const { what, after, stage: at, downMs } = params;
     const end = disk.onOperation((operation, stage) => {
       // A segment's header is written first; then the second file names the segment.
       const isHead = operation.offset === 0;

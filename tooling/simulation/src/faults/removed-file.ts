@@ -8,12 +8,12 @@ const OF_LOGS = 0.7;
 export const removedFile: Fault = {
   name: 'removed file',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), where: random.next() }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
     if (member.sim.running) world.powerLoss(member);
     world.truth.mirror(member.id).damaged = true;
-    const where = Number(particulars.where);
+    const where = Number(params.where);
     const isOfLog = (where * 104_729) % 1 < OF_LOGS;
     const { disk } = member.sim;
     const path = fileAt(disk, where, isOfLog);

@@ -5,7 +5,7 @@ export const reordering: Fault = {
   name: 'reordering',
   lasts: [500, 6_000],
   draw: (random) => ({ share: random.between(0.01, 0.3) }),
-  strike: (world, { share }) => {
+  inject: (world, { share }) => {
     world.disorder.late = Number(share);
     return () => {
       world.disorder.late = 0;

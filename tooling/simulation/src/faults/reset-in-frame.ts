@@ -8,11 +8,11 @@ export const resetInFrame: Fault = {
     other: random.pick(nodes),
     at: random.between(0.05, 0.95),
   }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
-    const other = String(particulars.other);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
+    const other = String(params.other);
     if (id === other) return null;
-    world.sim.network.resetInFrame(id, other, Number(particulars.at));
+    world.sim.network.resetInFrame(id, other, Number(params.at));
     return nothing;
   },
 };

@@ -4,9 +4,9 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 export const reset: Fault = {
   name: 'reset',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), other: random.pick(nodes) }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
-    const other = String(particulars.other);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
+    const other = String(params.other);
     if (id === other) return null;
     world.sim.network.reset(id, other);
     return nothing;

@@ -20,7 +20,7 @@ export const returningLeader: Fault = {
   name: 'returning leader',
   lasts: [15_000, 30_000],
   draw: () => ({}),
-  strike: (world) => {
+  inject: (world) => {
     // Two instances of this scenario would interfere with each other.
     if (plotted.has(world)) return null;
     plotted.add(world);

@@ -5,7 +5,7 @@ export const ring: Fault = {
   name: 'ring',
   lasts: [500, 5_000],
   draw: (random, nodes) => ({ order: random.shuffle(nodes) }),
-  strike: (world, { order }) => {
+  inject: (world, { order }) => {
     const { voters } = world;
     const ids = (order as readonly string[]).filter((id) => voters.includes(id));
     const apart: [string, string][] = [];

@@ -15,12 +15,12 @@ export const rottenPart: Fault = {
     where: random.next(),
     restarts: random.chance(0.5),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || member.heldDown) return null;
     if (packsOf(member.sim.disk).length === 0 || !world.budget.rot(member.id)) return null;
-    if (!rot(member, bitsOfPack(member.sim.disk, Number(particulars.where)))) return null;
-    if (particulars.restarts === true && member.sim.running) {
+    if (!rot(member, bitsOfPack(member.sim.disk, Number(params.where)))) return null;
+    if (params.restarts === true && member.sim.running) {
       world.kill(member);
       world.boot(member);
     }

@@ -18,11 +18,11 @@ export const rottenTail: Fault = {
     byte: random.below(SECTOR),
     bit: random.below(8),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
     if (member.sim.running) world.powerLoss(member);
-    const { back, byte, bit } = particulars;
+    const { back, byte, bit } = params;
     rotTail(world, member, Number(back), Number(byte), Number(bit));
     world.boot(member);
     return nothing;

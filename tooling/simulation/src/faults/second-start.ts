@@ -11,8 +11,8 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 export const secondStart: Fault = {
   name: 'second start',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.condition !== 'up') return null;
     startAgain(world, member);
     return nothing;

@@ -8,12 +8,12 @@ export const slowDisk: Fault = {
     target: drawTarget(random, nodes),
     mostMs: Math.round(random.between(5, 400)),
   }),
-  strike: (world, particulars) => {
-    const { disk } = targetOf(world, particulars).sim;
+  inject: (world, params) => {
+    const { disk } = targetOf(world, params).sim;
     const { random, latency } = world;
     disk.latency = ({ kind }) =>
       kind === 'sync' || kind === 'syncDirectory'
-        ? random.between(1, Number(particulars.mostMs))
+        ? random.between(1, Number(params.mostMs))
         : random.between(0.01, 2);
     // The previous latency may come from another instance of this fault, which may have ended since.
     return () => {

@@ -5,11 +5,10 @@ export const slowLeader: Fault = {
   name: 'slow leader',
   lasts: [16_000, 22_000],
   draw: (random) => ({ target: 'leader', syncMs: Math.round(random.between(250, 450)) }),
-  strike: (world, particulars) => {
-    const { disk } = targetOf(world, particulars).sim;
+  inject: (world, params) => {
+    const { disk } = targetOf(world, params).sim;
     const { latency } = world;
-    disk.latency = (operation) =>
-      operation.kind === 'sync' ? Number(particulars.syncMs) : latency(operation);
+    disk.latency = (operation) => (operation.kind === 'sync' ? Number(params.syncMs) : latency(operation));
     return () => {
       disk.latency = latency;
     };

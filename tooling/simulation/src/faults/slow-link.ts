@@ -5,8 +5,8 @@ export const slowLink: Fault = {
   name: 'slow link',
   lasts: [4_000, 12_000],
   draw: (random, nodes) => ({ target: random.pick(nodes), bytesPerMs: Math.round(random.between(1, 10)) }),
-  strike: (world, particulars) => {
-    const id = String(particulars.target);
+  inject: (world, params) => {
+    const id = String(params.target);
     const leader = world.leader?.id;
     if (leader === undefined || leader === id) return nothing;
     const { network } = world.sim;
@@ -14,7 +14,7 @@ export const slowLink: Fault = {
       network.setDirection(leader, id, conditions);
       network.setDirection(id, leader, conditions);
     };
-    both({ bytesPerMs: Number(particulars.bytesPerMs) });
+    both({ bytesPerMs: Number(params.bytesPerMs) });
     return () => both({});
   },
 };

@@ -8,7 +8,7 @@ export const slowMajority: Fault = {
   name: 'slow majority',
   lasts: [4_000, 12_000],
   draw: (random) => ({ syncMs: Math.round(random.between(20, 120)) }),
-  strike: (world, { syncMs }) => {
+  inject: (world, { syncMs }) => {
     const { random, latency } = world;
     const mostMs = Number(syncMs);
     const slow = world.members.filter(({ id }) => id !== world.leader?.id);

@@ -9,12 +9,12 @@ export const slowPeer: Fault = {
     mostMs: Math.round(random.between(20, 400)),
     bytesPerMs: Math.round(random.between(20, 500)),
   }),
-  strike: (world, particulars) => {
-    const { id } = targetOf(world, particulars);
+  inject: (world, params) => {
+    const { id } = targetOf(world, params);
     const { network } = world.sim;
     const conditions = {
-      delay: [5, Number(particulars.mostMs)],
-      bytesPerMs: Number(particulars.bytesPerMs),
+      delay: [5, Number(params.mostMs)],
+      bytesPerMs: Number(params.bytesPerMs),
     } as const;
     const both = (set: typeof conditions | object): void => {
       for (const other of world.ids) {

@@ -8,7 +8,7 @@ export const stutter: Fault = {
     forMs: Math.round(random.between(280, 400)),
     everyMs: Math.round(random.between(700, 2_500)),
   }),
-  strike: (world, { forMs, everyMs }) => {
+  inject: (world, { forMs, everyMs }) => {
     const { sim } = world;
     let over = false;
     const stand = (): void => {

@@ -22,7 +22,7 @@ export const surrounded: Fault = {
       isEmpty: random.chance(0.5),
     };
   },
-  strike: (world, { order, lies, awayMs, isEmpty }) => {
+  inject: (world, { order, lies, awayMs, isEmpty }) => {
     const member = followerOf(world, order as readonly string[]);
     if (member === null) return null;
     const ends = world.members.flatMap((other, i) => {

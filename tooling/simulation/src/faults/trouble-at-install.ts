@@ -34,7 +34,7 @@ export const troubleAtInstall: Fault = {
     what: random.pick(Object.keys(INSTALL_FAULTS)),
     times: 1 + random.below(4),
   }),
-  strike: (world, { what, times }) => {
+  inject: (world, { what, times }) => {
     let left = Number(times);
     const inject = (member: Member, root: PartName): void => {
       if (left === 0 || !world.budget.rot(member.id)) return;

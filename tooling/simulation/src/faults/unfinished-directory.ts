@@ -13,11 +13,11 @@ export const unfinishedDirectory: Fault = {
     stage: random.pick(['submitted', 'applied']),
     ending: random.pick(['power loss', 'kill']),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
     world.wipe(member);
-    const { after, stage, ending } = particulars;
+    const { after, stage, ending } = params;
     world.traps.atDisk(member.id, Number(after), stage as DiskStage, ending as 'kill', () => {
       world.sim.schedule(20, 'restart', () => {
         if (!member.heldDown) world.boot(member);

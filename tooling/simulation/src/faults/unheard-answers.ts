@@ -9,7 +9,7 @@ export const unheardAnswers: Fault = {
   weight: 1.5,
   lasts: [100, 900],
   draw: (random, nodes) => ({ target: random.pick(nodes) }),
-  strike: (world, { target }) => {
+  inject: (world, { target }) => {
     const { leader, ids } = world;
     const node = world.member(String(target));
     if (leader === null || leader === node || node.live === null) return null;

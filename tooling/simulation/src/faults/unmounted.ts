@@ -8,8 +8,8 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 export const unmounted: Fault = {
   name: 'unmounted volume',
   draw: (random, nodes) => ({ target: random.chance(0.4) ? 'n1' : drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     const isMember = world.truth.inForce.every(({ configuration }) =>
       membersOf(configuration).some(({ id, address }) => id === member.id && address === member.address),
     );

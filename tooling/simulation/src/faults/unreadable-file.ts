@@ -13,9 +13,9 @@ export const unreadableFile: Fault = {
     times: 1 + random.below(4),
     restarts: random.chance(0.7),
   }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
-    const { where, after, times, restarts } = particulars;
+  inject: (world, params) => {
+    const member = targetOf(world, params);
+    const { where, after, times, restarts } = params;
     if (member.lost || member.heldDown) return null;
     const { disk } = member.sim;
     const isOfCheckpoint = (Number(where) * 7919) % 1 < OF_CHECKPOINTS;

@@ -10,17 +10,17 @@ export const unrulyWay: Fault = {
   lasts: [1_000, 6_000],
   draw: (random, nodes) => ({
     target: random.chance(EVERYWHERE) ? 'everybody' : drawTarget(random, nodes),
-    mood: random.pick(MISBEHAVIORS),
+    misbehavior: random.pick(MISBEHAVIORS),
   }),
-  strike: (world, particulars) => {
+  inject: (world, params) => {
     const { plugins, ids } = world;
     if (plugins === null) return null;
-    const targets = particulars.target === 'everybody' ? ids : [targetOf(world, particulars).id];
+    const targets = params.target === 'everybody' ? ids : [targetOf(world, params).id];
     const unruly = targets.map((id) => plugins.of(id));
-    const mood = particulars.mood as Misbehavior;
-    for (const each of unruly) each.mood = mood;
+    const misbehavior = params.misbehavior as Misbehavior;
+    for (const each of unruly) each.misbehavior = misbehavior;
     return () => {
-      for (const each of unruly) if (each.mood === mood) each.mood = null;
+      for (const each of unruly) if (each.misbehavior === misbehavior) each.misbehavior = null;
     };
   },
 };

@@ -5,8 +5,8 @@ export const wipe: Fault = {
   name: 'wiped disk',
   weight: 0.5,
   draw: (random, nodes) => ({ target: drawTarget(random, nodes) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.lost || !world.budget.spend(member.id)) return null;
     world.wipe(member);
     return nothing;

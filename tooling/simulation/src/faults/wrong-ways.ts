@@ -5,10 +5,10 @@ import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 export const wrongWays: Fault = {
   name: 'wrong ways',
   draw: (random, nodes) => ({ target: drawTarget(random, nodes), mistake: random.pick(ALL_MISTAKES) }),
-  strike: (world, particulars) => {
-    const member = targetOf(world, particulars);
+  inject: (world, params) => {
+    const member = targetOf(world, params);
     if (member.live === null || member.heldDown) return null;
-    member.mistake = particulars.mistake as Mistake;
+    member.mistake = params.mistake as Mistake;
     world.kill(member);
     world.boot(member);
     return nothing;

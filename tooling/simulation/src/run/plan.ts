@@ -26,7 +26,7 @@ export interface PlannedFault {
   /** Milliseconds after the cluster was ready. */
   readonly at: number;
   readonly fault: string;
-  readonly particulars: FaultParams;
+  readonly params: FaultParams;
   /** Milliseconds until the fault is undone; 0 if there is nothing to undo. */
   readonly forMs: number;
 }
@@ -80,7 +80,7 @@ function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readon
   return targets.map((target, i) => ({
     at: Math.round((i + random.next()) * everyMs),
     fault: 'kill',
-    particulars: { target },
+    params: { target },
     forMs: Math.round(random.between(50, 1_000)),
   }));
 }
@@ -95,9 +95,9 @@ function drawLongFaults(
 ): readonly PlannedFault[] {
   if (!random.chance(SLOW)) return [];
   const fault = random.pick(LONG_FAULTS);
-  const particulars = fault.draw(random, nodes);
+  const params = fault.draw(random, nodes);
   const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
-  return [{ at: Math.round(random.between(0, lengthMs / 2)), fault: fault.name, particulars, forMs }];
+  return [{ at: Math.round(random.between(0, lengthMs / 2)), fault: fault.name, params, forMs }];
 }
 
 /** The share of runs that begin with a slow leader, and the time for which no other fault interferes. */
@@ -112,7 +112,7 @@ function withSlowLeader(plan: Plan): Plan {
   const slow = {
     at: SLOW_LEADER_AT_MS,
     fault: slowLeader.name,
-    particulars: slowLeader.draw(random, []),
+    params: slowLeader.draw(random, []),
     forMs,
   };
   return {
@@ -135,7 +135,7 @@ function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: n
     return Array.from({ length: 1 + random.below(STAGED_TIMES) }, () => {
       const forMs = Math.round(random.between(...(fault.lasts ?? [0, 0])));
       const at = Math.round(random.between(0, Math.max(0, lengthMs - forMs)));
-      return { at, fault: fault.name, particulars: fault.draw(random, nodes), forMs };
+      return { at, fault: fault.name, params: fault.draw(random, nodes), forMs };
     });
   });
 }
@@ -157,7 +157,7 @@ function drawOften(
   return Array.from({ length: times }, (_, i) => ({
     at: Math.round(((i + random.next()) * lengthMs) / times),
     fault,
-    particulars: paramsOf(random, nodes),
+    params: paramsOf(random, nodes),
     forMs: Math.round(random.between(...lasts)),
   }));
 }
@@ -351,9 +351,9 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   ) {
     const fault = pick(on, random.between(0, total));
     if (fault === undefined) break;
-    const particulars = fault.draw(random, ids);
+    const params = fault.draw(random, ids);
     const forMs = fault.lasts === undefined ? 0 : Math.round(random.between(...fault.lasts));
-    faults.push({ at: Math.round(at), fault: fault.name, particulars, forMs });
+    faults.push({ at: Math.round(at), fault: fault.name, params, forMs });
   }
   const workloads = WORKLOADS.filter(({ always = false, onlyIf }) =>
     onlyIf === undefined ? random.chance(0.6) || always : onlyIf(settings),

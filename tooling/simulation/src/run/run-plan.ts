@@ -151,11 +151,11 @@ class Run {
     }
     this.#judge();
     // Skip nodes with damaged disks: what they lack is unknown, and they may not have noticed.
-    const heir = this.#expected.find(
+    const successor = this.#expected.find(
       ({ id }) => !truth.mirror(id).damaged && !truth.checkpoints.rotten.has(id),
     );
     await this.#close();
-    if (heir !== undefined && this.#plan.settings.succeeds === true) await this.#succeed(heir);
+    if (successor !== undefined && this.#plan.settings.succeeds === true) await this.#succeed(successor);
     return this.#outcome();
   }
 
@@ -174,21 +174,24 @@ class Run {
   }
 
   /** Recovers a new cluster from one surviving node, and checks that no data is missing. */
-  async #succeed(heir: Member): Promise<void> {
+  async #succeed(successor: Member): Promise<void> {
     const { truth } = this.#world;
     let isOver = truth.violation !== null;
     if (!isOver)
-      this.#world.succeed(heir).then(
+      this.#world.succeed(successor).then(
         (values) => {
           isOver = true;
           if (textOf(values) !== this.#values)
             truth.violate(
               'a successor cluster has all the data',
-              `${heir.id} creates a cluster that holds other values`,
+              `${successor.id} creates a cluster that holds other values`,
             );
         },
         (error: Error) =>
-          truth.violate('a successor cluster has all the data', `${heir.id} founds none: ${error.message}`),
+          truth.violate(
+            'a successor cluster has all the data',
+            `${successor.id} founds none: ${error.message}`,
+          ),
       );
     await this.#until('a new cluster is created from the surviving data', READY_MS, () => isOver);
   }
@@ -255,15 +258,13 @@ class Run {
     sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
   }
 
-  #strike({ fault, particulars, forMs }: PlannedFault): void {
+  #strike({ fault, params, forMs }: PlannedFault): void {
     const { sim } = this.#world;
-    const undo = faultOf(fault).strike(this.#world, particulars);
+    const undo = faultOf(fault).inject(this.#world, params);
     if (undo === null) return;
     this.#faults[fault] = (this.#faults[fault] ?? 0) + 1;
-    const target = particulars.target === 'leader' ? ` (${this.#world.leader?.id})` : '';
-    this.#world.tell(
-      `${fault} ${JSON.stringify(particulars)}${target}${forMs > 0 ? ` for ${forMs} ms` : ''}`,
-    );
+    const target = params.target === 'leader' ? ` (${this.#world.leader?.id})` : '';
+    this.#world.tell(`${fault} ${JSON.stringify(params)}${target}${forMs > 0 ? ` for ${forMs} ms` : ''}`);
     const end = (): void => {
       if (!this.#open.delete(end)) return;
       undo();

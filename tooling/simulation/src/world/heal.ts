@@ -21,7 +21,7 @@ export function heal(world: World): void {
     const liar = liars.get(member.id);
     if (liar !== undefined) liar.lie = null;
     world.confusionOf(member.id).share = 0;
-    if (world.plugins !== null) world.plugins.of(member.id).mood = null;
+    if (world.plugins !== null) world.plugins.of(member.id).misbehavior = null;
     if (member.sim.process.paused) member.sim.resume();
     for (const other of ids) if (other !== member.id) network.setDirection(member.id, other, {});
     // A store does not recover from a disk failure. The disk is repaired, and the operator restarts the node as its

@@ -66,7 +66,7 @@ export class HealthTracker {
   #isSound({ id, live, sim, hangs }: Member): boolean {
     const { disk } = sim;
     const { now } = this.#world.sim;
-    if (this.#world.plugins?.of(id).mood != null) this.#unruly.set(id, now);
+    if (this.#world.plugins?.of(id).misbehavior != null) this.#unruly.set(id, now);
     if (now - (this.#unruly.get(id) ?? -PAUSE_MS) < PAUSE_MS) return false;
     const isWhole = disk.capacity === NEVER && disk.plannedFaults === 0;
     return live !== null && !hangs && isWhole && disk.latency === this.#world.latency;

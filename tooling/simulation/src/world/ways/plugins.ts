@@ -72,7 +72,7 @@ export class Plugins {
 
   /** True if any node's providers are misbehaving. */
   get serveBadly(): boolean {
-    return [...this.#unruly.values()].some(({ mood }) => mood === 'serves badly');
+    return [...this.#unruly.values()].some(({ misbehavior }) => misbehavior === 'serves badly');
   }
 
   #hooksOf(member: Member | null): WitnessHooks {

@@ -102,9 +102,9 @@ export interface UnrulyHooks {
   violated(what: string): void;
 }
 
-/** Wraps a node's sync strategies, which behave normally until `mood` is set. */
+/** Wraps a node's sync strategies, which behave normally until `misbehavior` is set. */
 export class Unruly {
-  mood: Misbehavior | null = null;
+  misbehavior: Misbehavior | null = null;
   /** The number of attempts made and of sessions ended. */
   readonly counts = { attempts: 0, endings: 0 };
   readonly #hooks: UnrulyHooks;
@@ -117,7 +117,7 @@ export class Unruly {
     this.#hooks = hooks;
   }
 
-  /** Wraps a strategy so that it follows this node's `mood`. */
+  /** Wraps a strategy so that it follows this node's `misbehavior`. */
   of<Machine extends AnyStateMachine, Message>(
     strategy: StateSync<Machine, Message>,
   ): StateSync<Machine, Message> {
@@ -126,12 +126,12 @@ export class Unruly {
       messages: (version) => loose(strategy.messages(version)),
       createProvider: (cx) => this.#provider(strategy.createProvider(cx) as never) as never,
       createSession: (cx, ...given) => {
-        if (this.mood === 'makes no session') return never({ poll: 'none' });
-        if (this.mood === 'makes a session later') return never(Promise.reject(new Error('planted')));
-        if (this.mood === 'throws instead of a session') throw new Error('planted');
-        if (this.mood === 'makes a session without room')
+        if (this.misbehavior === 'makes no session') return never({ poll: 'none' });
+        if (this.misbehavior === 'makes a session later') return never(Promise.reject(new Error('planted')));
+        if (this.misbehavior === 'throws instead of a session') throw new Error('planted');
+        if (this.misbehavior === 'makes a session without room')
           return asyncSession(async () => cx.verified, { maxQueued: 0 });
-        if (this.mood === 'makes a hasty session') return hasty() as never;
+        if (this.misbehavior === 'makes a hasty session') return hasty() as never;
         return new UnrulySession(this, strategy.createSession(cx, ...given) as never) as never;
       },
     };
@@ -190,7 +190,7 @@ export class Unruly {
   }
 
   #provider(honest: SyncProvider<AnyStateMachine, unknown>): SyncProvider<AnyStateMachine, unknown> {
-    const misbehaves = (): boolean => this.mood === 'serves badly';
+    const misbehaves = (): boolean => this.misbehavior === 'serves badly';
     const badly = <T>(honestly: () => T): T =>
       this.#hooks.random.pick([
         () => never(undefined),
@@ -236,7 +236,7 @@ export class Unruly {
   }
 }
 
-/** A session that behaves normally unless its node has a `mood`. */
+/** A session that behaves normally unless its node has a `misbehavior`. */
 class UnrulySession implements Session {
   readonly #unruly: Unruly;
   readonly #honest: Session;
@@ -259,16 +259,16 @@ class UnrulySession implements Session {
   poll(cx: Context): SessionPoll {
     this.#lives('polled');
     this.#cx = cx;
-    const { mood } = this.#unruly;
-    if (mood === null) return this.#honest.poll(cx);
-    // The mood may have passed by then.
+    const { misbehavior } = this.#unruly;
+    if (misbehavior === null) return this.#honest.poll(cx);
+    // The misbehavior may have ended by then.
     cx.wakeAfter(cx.timing.heartbeatMs);
-    if (mood in ENDINGS) return this.#endBy(mood as keyof typeof ENDINGS, cx);
-    if (mood === 'sleeps') return 'pending';
-    if (mood === 'reports alone') return this.#report(cx);
-    if (mood === 'is never content' && this.#again++ < AGAIN) return 'again';
+    if (misbehavior in ENDINGS) return this.#endBy(misbehavior as keyof typeof ENDINGS, cx);
+    if (misbehavior === 'sleeps') return 'pending';
+    if (misbehavior === 'reports alone') return this.#report(cx);
+    if (misbehavior === 'is never content' && this.#again++ < AGAIN) return 'again';
     const now = cx.clock.now();
-    if (mood === 'asks for what is refused' && now >= this.#triedAt + TRIED_EVERY_MS) {
+    if (misbehavior === 'asks for what is refused' && now >= this.#triedAt + TRIED_EVERY_MS) {
       this.#triedAt = now;
       this.#lease ??= cx.snapshots?.lease(null, now + LEASE_MS) ?? null;
       this.#unruly.tries(cx);
@@ -278,7 +278,7 @@ class UnrulySession implements Session {
 
   receive(message: unknown, sender: PeerId, cx: Context): void {
     this.#lives('told');
-    if (this.#unruly.mood === 'throws at a message') {
+    if (this.#unruly.misbehavior === 'throws at a message') {
       this.#end = 'throws at a message';
       throw new Error('planted');
     }
@@ -305,21 +305,21 @@ class UnrulySession implements Session {
       cx === null ? [bye] : [bye, () => cx.verified, () => cx.log.last, () => cx.wakeAfter(0)],
       this.#lease,
     );
-    if (this.#unruly.mood === 'throws when it ends') throw new Error('planted');
+    if (this.#unruly.misbehavior === 'throws when it ends') throw new Error('planted');
   }
 
   #shown(cx: Context): Context {
-    return this.#unruly.mood === 'loses what is to be written' ? lossy(cx) : cx;
+    return this.#unruly.misbehavior === 'loses what is to be written' ? lossy(cx) : cx;
   }
 
   #lives(what: string): void {
     if (this.#end !== null) this.#unruly.violated(`a session ${this.#end}, and is ${what} once more`);
   }
 
-  #endBy(mood: keyof typeof ENDINGS, cx: Context): SessionPoll {
-    this.#end = mood;
+  #endBy(misbehavior: keyof typeof ENDINGS, cx: Context): SessionPoll {
+    this.#end = misbehavior;
     this.#unruly.counts.endings += 1;
-    return ENDINGS[mood](cx);
+    return ENDINGS[misbehavior](cx);
   }
 
   /** Reports false progress: bytes that never arrive, from unknown peers. */
