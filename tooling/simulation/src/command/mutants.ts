@@ -12,15 +12,15 @@ const AT_ONCE = 2;
 /** Test files that take longer than this are skipped. */
 const TEST_MS = 60_000;
 
-const USAGE = `sim:mutants: plants each known bug in the product's source, one at a time, and lets seeds look for it, and tests for
-what the first ${FIRST_SEEDS} seeds do not find.
+const USAGE = `sim:mutants: plants each known bug in the product's source, one at a time, and runs seeds to catch it.
+A bug that survives ${FIRST_SEEDS} seeds goes to the tests, and then to further seeds.
 
-  --only ID,ID   these alone
-  --seeds N      at most N seeds each (default ${MAX_SEEDS})
-  --no-tests     seeds alone
-  --list         say what there is
+  --only ID,ID   plant only these bugs
+  --seeds N      run at most N seeds for each bug (default ${MAX_SEEDS})
+  --no-tests     run only seeds
+  --list         list the bugs
 
-Exits with 0 if every one was caught, with 1 if not, with 2 if the flags are wrong.
+Exits with 0 if every bug was caught, with 1 if not, and with 2 for invalid flags.
 `;
 
 type Print = (line: string) => void;
@@ -105,7 +105,7 @@ function flagsOf(args: readonly string[]) {
     const wanted = values.only?.split(',') ?? null;
     const unknown = wanted?.filter((id) => !MUTANTS.some((each) => each.id === id)) ?? [];
     if (unknown.length > 0)
-      return `--only: no mutant is called ${unknown.join(', ')}; --list says what there is`;
+      return `--only: no mutant is called ${unknown.join(', ')}; --list prints their names`;
     const chosen = MUTANTS.filter(({ id }) => wanted === null || wanted.includes(id));
     const tests = values['no-tests'] !== true;
     return { help: values.help === true, list: values.list === true, seeds, tests, chosen };
