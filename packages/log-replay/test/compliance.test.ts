@@ -1,4 +1,5 @@
 import { type Lie, registerCases, type StateSyncFactory, stateSyncSuite } from '@smalti/compliance';
+import { oneIn } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 import { type LogReplayMessage, logReplay } from '../src/index.ts';
 
@@ -27,4 +28,4 @@ function output<T extends LogReplayMessage['type']>(
   return (message) => [message.type === type ? change(message as never) : message];
 }
 
-registerCases({ describe, it }, 'log replay', stateSyncSuite(factory));
+registerCases({ describe, it }, 'log replay', oneIn(2, stateSyncSuite(factory)));

@@ -1,4 +1,5 @@
 import { registerCases, type StateSyncFactory, stateSyncSuite } from '@smalti/compliance';
+import { oneIn } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 import { type SnapshotSyncMessage, snapshotSync } from '../src/index.ts';
 
@@ -8,4 +9,4 @@ const factory: StateSyncFactory<SnapshotSyncMessage> = {
   heldBytes: 256 * 1024,
 };
 
-registerCases({ describe, it }, 'snapshot sync', stateSyncSuite(factory));
+registerCases({ describe, it }, 'snapshot sync', oneIn(2, stateSyncSuite(factory)));
