@@ -1,5 +1,6 @@
 import {
   type Anchor,
+  type CheckpointRoot,
   DamagedPart,
   type Hasher,
   isNameOf,
@@ -95,6 +96,11 @@ export class MissingParts {
 
   get anchor(): Anchor {
     return this.#anchor;
+  }
+
+  /** The checkpoint's root, or null until it has arrived. */
+  get root(): CheckpointRoot | null {
+    return this.#plan.root;
   }
 
   get bytes(): PlanBytes {

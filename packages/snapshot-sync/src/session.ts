@@ -8,6 +8,7 @@ import {
   type SyncFarewell,
   type SyncSession,
 } from '@smalti/core';
+import type { ArchiveFetcher } from './archive-fetcher.ts';
 import type { SessionContext } from './context.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import type { SnapshotSyncMessage } from './messages.ts';
@@ -30,6 +31,7 @@ const MAX_REFUSALS = 3;
 export class SnapshotSyncSession implements SyncSession<AnyStateMachine, SnapshotSyncMessage> {
   readonly #settings: Settings;
   readonly #fetcher: PartFetcher;
+  readonly #archive: ArchiveFetcher | null;
   readonly #leases: LeaseKeeper;
   readonly #moves: Moves;
   readonly #reports = new Reports();
@@ -43,11 +45,12 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   #progress = 0;
   #failure: SmaltiError | null = null;
 
-  constructor(settings: Settings, cx: SessionContext) {
+  constructor(settings: Settings, cx: SessionContext, archive: ArchiveFetcher | null) {
     const nonce = 1 + Math.floor(cx.random.next() * (Number.MAX_SAFE_INTEGER - 1));
     this.#settings = settings;
     this.#began = cx.clock.now();
     this.#fetcher = new PartFetcher(settings, nonce, cx);
+    this.#archive = archive;
     this.#leases = new LeaseKeeper(nonce, settings.leaseMs);
     this.#moves = new Moves(this.#began);
   }
@@ -85,6 +88,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
 
   /** Releases the leases on peers however the session ends. Usually the engine ends it right after the install. */
   close(closeContext: SyncFarewell<SnapshotSyncMessage>): void {
+    this.#archive?.close();
     this.#leases.release(closeContext);
   }
 
@@ -126,6 +130,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     this.#reconsider(missingParts, cx);
     if (this.#phase !== 'installing') {
       missingParts.fill();
+      this.#archive?.poll(missingParts, cx);
       this.#fetcher.poll(missingParts, cx);
       missingParts.flush();
       if (missingParts.bytes.added > 0 || this.#fetcher.busy.length > 0) this.#phase = 'fetching';
@@ -144,7 +149,10 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (this.#phase === 'installing') return;
     const { anchor, clock, timing } = cx;
     const now = clock.now();
-    const unserved = this.#fetcher.unservedMs(now);
+    const unserved = Math.min(
+      this.#fetcher.unservedMs(now),
+      this.#archive?.idleMs(now) ?? Number.POSITIVE_INFINITY,
+    );
     const younger = anchor !== null && anchor.at.index > missingParts.anchor.at.index;
     if (
       younger &&

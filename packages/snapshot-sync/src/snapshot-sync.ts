@@ -1,6 +1,8 @@
-import type { AnyStateMachine, StateSync } from '@smalti/core';
+import type { AnyStateMachine, PartArchive, StateSync } from '@smalti/core';
+import { ArchiveBackoff } from './archive-backoff.ts';
+import { ArchiveFetcher } from './archive-fetcher.ts';
 import { messageCodec, type SnapshotSyncMessage } from './messages.ts';
-import { type SnapshotSyncOptions, settingsOf } from './options.ts';
+import { type Settings, type SnapshotSyncOptions, settingsOf } from './options.ts';
 import { SnapshotSyncProvider } from './provider.ts';
 import { SnapshotSyncSession } from './session.ts';
 
@@ -23,7 +25,14 @@ import { SnapshotSyncSession } from './session.ts';
 export function snapshotSync(
   options: SnapshotSyncOptions = {},
 ): StateSync<AnyStateMachine, SnapshotSyncMessage> {
-  const settings = settingsOf(options);
+  return strategyOf(settingsOf(options), null);
+}
+
+function strategyOf(
+  settings: Settings,
+  archive: PartArchive | null,
+): StateSync<AnyStateMachine, SnapshotSyncMessage> {
+  const backoff = new ArchiveBackoff();
   return {
     descriptor: {
       name: '@smalti/snapshot-sync',
@@ -37,6 +46,12 @@ export function snapshotSync(
     installs: true,
     messages: () => messageCodec,
     createProvider: () => new SnapshotSyncProvider(settings),
-    createSession: (context) => new SnapshotSyncSession(settings, context),
+    createSession: (context) =>
+      new SnapshotSyncSession(
+        settings,
+        context,
+        archive && new ArchiveFetcher(archive, backoff, settings.windowBytes),
+      ),
+    withArchive: (given) => strategyOf(settings, given),
   };
 }

@@ -206,7 +206,10 @@ export class BenchJoiner<M extends TypedMessage> {
       leader: () => this.#bench.leader,
       sendTo: (peer, message) => this.#bench.send(this.id, peer, message),
       broadcast: () => [],
-      start: () => {},
+      start: (work) => {
+        const wake = (): void => this.wake();
+        void work(new AbortController().signal).then(wake, wake);
+      },
       wakeAfter: (ms) => this.#wakeAfter(ms),
       verify: (frames) => this.#verify(frames),
       append: (entries, done) => this.#append(entries, this.answer(done)),

@@ -169,6 +169,12 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
     advice:
       'Try another node. If it happens again, the node stops: test its memory and disk, and check that the state machine is deterministic.',
   },
+  ARCHIVE_FAILED: {
+    about: 'checkpoints',
+    meaning: 'A request to the checkpoint archive failed. The group keeps working without it.',
+    advice:
+      'Check the location, the credentials and the permissions that the message names. A node retries by itself.',
+  },
 
   BAD_OPTION: {
     about: 'starting',

@@ -70,6 +70,7 @@ export type ErrorCode =
   | 'REPLY_GONE'
   | 'CHECKPOINT_FAILED'
   | 'DIVERGED'
+  | 'ARCHIVE_FAILED'
   | 'PLUGIN_MISMATCH'
   | 'ALREADY_BORN'
   | 'TWO_BOOTSTRAPS'

@@ -9,6 +9,7 @@ export const CONTRACTS = Object.freeze({
   transport: 1,
   'state-sync': 1,
   discovery: 1,
+  'checkpoint-archive': 1,
   'ticket-validator': 1,
 });
 export type ContractName = keyof typeof CONTRACTS;

@@ -1,3 +1,4 @@
+import type { PartArchive } from '../archive/part-archive.ts';
 import type { Codec } from '../codec/codec.ts';
 import type { Entry } from '../entry/entry.ts';
 import type { SmaltiError } from '../errors/smalti-error.ts';
@@ -72,6 +73,12 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
     leaderCommit: Index,
     entries: readonly Entry[],
   ): StateSyncSession<Machine, Message>;
+
+  /**
+   * Returns this strategy with a checkpoint archive as an additional source of parts. A node that has an archive calls it once at startup.
+   * The result must have the same name, signature and wire versions.
+   */
+  withArchive?(archive: PartArchive): StateSync<Machine, Message>;
 }
 
 /** An alias of {@link SyncProvider}, under the name that mosaik's state sync contract uses. */

@@ -96,6 +96,10 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'protects a directory: with fewer marks an older copy would pass for the newest': ['raft/mark-record'],
   'bounds the search for the log of a program that changed its strategies without namedBy, which no run does':
     ['raft/hidden-log'],
+  'bounds the use of a checkpoint archive, which no run has': [
+    'snapshot-sync/archive-backoff',
+    'snapshot-sync/archive-fetcher',
+  ],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'bounds the preparation of commands, which only the scenarios of scripts have': [
     'raft/prepared-round',

@@ -1,0 +1,47 @@
+import type { PluginDescriptor } from '../plugin/descriptor.ts';
+
+/** An object in a listing. */
+export interface ArchiveObject {
+  readonly key: string;
+  /** The size of the object. */
+  readonly bytes: number;
+}
+
+/** A range of an object, in bytes. `length` is at least 1. */
+export interface ByteRange {
+  readonly offset: number;
+  readonly length: number;
+}
+
+/**
+ * An object store outside the cluster, such as an S3 bucket. The leader uploads checkpoints to it, and nodes that catch up read from it.
+ * The plugin only stores objects: layout, verification, timeouts, retries and retention are the caller's job.
+ *
+ * A key consists of segments of `A-Z a-z 0-9 _ -`, joined by `/`. No key is a folder of another key. Calls may overlap, also from several
+ * nodes, but all puts of one key carry the same bytes. Objects have at most about 8 MiB.
+ *
+ * A failed call rejects with a `SmaltiError` whose code is `ARCHIVE_FAILED`. Set `retryable` for outages and throttling, but not for wrong
+ * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted rejects with any error.
+ */
+export interface CheckpointArchive {
+  readonly descriptor: PluginDescriptor;
+  /** The name of the archive in messages and in the status, such as `s3://bucket/prefix`. */
+  readonly location: string;
+  /**
+   * Stores or replaces an object. It is durable when the call resolves. Readers see all of it or none, also after a failure. The caller
+   * does not modify `bytes` afterwards.
+   */
+  put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
+  /**
+   * Reads an object, or a range of it. A range is cut off at the end of the object. Resolves with null only if the archive is reachable and
+   * has no such key. The caller owns the result.
+   */
+  get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null>;
+  /**
+   * Yields the objects whose keys start with `prefix`, in ascending order, including all whose put has resolved. Each page must continue
+   * after the previous page's last key in the archive's current contents. A listing that cannot be completed throws.
+   */
+  list(prefix: string, signal: AbortSignal): AsyncIterable<ArchiveObject>;
+  /** Deletes an object. Succeeds if there is no such key. */
+  delete(key: string, signal: AbortSignal): Promise<void>;
+}

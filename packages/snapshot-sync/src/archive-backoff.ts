@@ -1,0 +1,35 @@
+const MIN_BACKOFF_MS = 5_000;
+const MAX_BACKOFF_MS = 300_000;
+/** The archive is suspended after this many failures in a row. */
+const MAX_FAILURES = 3;
+
+/** Suspends the use of a failing archive, for longer each time. All sessions of a node share one, so a new session does not start over. */
+export class ArchiveBackoff {
+  #failures = 0;
+  #backoffMs = MIN_BACKOFF_MS;
+  #until = Number.NEGATIVE_INFINITY;
+
+  isSuspended(now: number): boolean {
+    return now < this.#until;
+  }
+
+  succeeded(): void {
+    this.#failures = 0;
+  }
+
+  /** Counts a failure. Returns true if the archive should be suspended. */
+  failed(): boolean {
+    this.#failures += 1;
+    return this.#failures >= MAX_FAILURES;
+  }
+
+  /** Returns the duration of the suspension, in milliseconds. */
+  suspend(now: number): number {
+    if (now - this.#until > MAX_BACKOFF_MS) this.#backoffMs = MIN_BACKOFF_MS;
+    const ms = this.#backoffMs;
+    this.#until = now + ms;
+    this.#backoffMs = Math.min(MAX_BACKOFF_MS, 2 * ms);
+    this.#failures = 0;
+    return ms;
+  }
+}

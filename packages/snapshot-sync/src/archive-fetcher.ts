@@ -1,0 +1,224 @@
+import {
+  type ArchivedParts,
+  type ClusterId,
+  type PartArchive,
+  type PartName,
+  type PartRead,
+  SmaltiError,
+} from '@smalti/core';
+import type { ArchiveBackoff } from './archive-backoff.ts';
+import type { SessionContext } from './context.ts';
+import type { MissingParts } from './missing-parts.ts';
+
+const MAX_READS = 8;
+const MAX_READ_BYTES = 1024 * 1024;
+/** Parts go to peers after this long without a response, or after two election timeouts if that is longer. */
+const MIN_TIMEOUT_MS = 2_000;
+/** Peers are held back for at most this long while the index loads, even if it makes progress. */
+const MAX_HOLD_MS = 10_000;
+/** An archive that delivers less than this during `RATE_PERIOD_MS` of reading is suspended. */
+const MIN_BYTES_PER_SECOND = 1024 * 1024;
+const RATE_PERIOD_MS = 5_000;
+
+/** A request to the archive. `outcome` is set when it settles, and handled in the next poll. */
+interface Task<T> {
+  readonly startedAt: number;
+  readonly abort: AbortController;
+  outcome: { readonly value: T } | { readonly error: unknown } | null;
+}
+
+/**
+ * Fetches parts from the checkpoint archive. It is polled before the `PartFetcher` and takes every wanted part that the archive has, so
+ * peers are asked only for the rest. A part that the archive fails to deliver in time goes back to the peers.
+ */
+export class ArchiveFetcher {
+  readonly #archive: PartArchive;
+  readonly #backoff: ArchiveBackoff;
+  readonly #readBytes: number;
+  /** The checkpoint for which the index was requested. */
+  #root: PartName | null = null;
+  #opening: Task<ArchivedParts> | null = null;
+  /** When the index last made progress, or null if it has since the last poll. */
+  #openingProgressAt: number | null = null;
+  #parts: ArchivedParts | null = null;
+  /** The parts that were taken from the plan, but not requested yet. */
+  readonly #queue = new Set<PartName>();
+  readonly #reads = new Map<PartRead, Task<readonly (Uint8Array | null)[]>>();
+  /** The parts that the archive failed to deliver. Only peers are asked for them. */
+  readonly #failed = new Set<PartName>();
+  #deliveredAt = Number.NEGATIVE_INFINITY;
+  #polledAt = 0;
+  /** The time with reads in flight in the current rate period, and the bytes that they delivered. */
+  #period = { ms: 0, bytes: 0 };
+
+  /** @param windowBytes the session's memory limit. The responses in flight, gaps included, use at most a quarter of it. */
+  constructor(archive: PartArchive, backoff: ArchiveBackoff, windowBytes: number) {
+    this.#archive = archive;
+    this.#backoff = backoff;
+    this.#readBytes = Math.min(MAX_READ_BYTES, windowBytes / 4 / MAX_READS);
+  }
+
+  /** Returns the milliseconds since the archive last delivered a part. */
+  idleMs(now: number): number {
+    return now - this.#deliveredAt;
+  }
+
+  poll(missingParts: MissingParts, cx: SessionContext): void {
+    const now = cx.clock.now();
+    if (this.#root !== missingParts.anchor.root) {
+      this.close();
+      this.#root = missingParts.anchor.root;
+      this.#parts = null;
+    }
+    this.#finishOpening(missingParts, cx);
+    this.#finishReads(missingParts, cx);
+    // The root comes from a peer, and names the cluster.
+    if (missingParts.root === null || this.#backoff.isSuspended(now)) return;
+    for (const name of this.#failed) if (!missingParts.needs(name)) this.#failed.delete(name);
+    if (this.#parts === null) this.#open(missingParts.root.cluster, missingParts, cx);
+    else this.#read(this.#parts, missingParts, cx);
+  }
+
+  /** Aborts all requests. */
+  close(): void {
+    for (const task of [this.#opening, ...this.#reads.values()]) task?.abort.abort();
+    this.#opening = null;
+    this.#reads.clear();
+    this.#queue.clear();
+  }
+
+  /** Loads the index, and withholds all wanted parts from peers while that makes progress. */
+  #open(cluster: ClusterId, missingParts: MissingParts, cx: SessionContext): void {
+    const now = cx.clock.now();
+    if (this.#opening === null) {
+      if (missingParts.wanted === 0) return;
+      const { root } = missingParts.anchor;
+      const progress = (): void => {
+        this.#openingProgressAt = null;
+      };
+      progress();
+      this.#opening = start(cx, (signal) => this.#archive.open(cluster, root, signal, progress));
+    }
+    this.#openingProgressAt ??= now;
+    const until = Math.min(this.#openingProgressAt + timeoutMs(cx), this.#opening.startedAt + MAX_HOLD_MS);
+    if (now < until) {
+      this.#take(missingParts, () => true);
+      cx.wakeAfter(until - now);
+    } else this.#releaseQueue(missingParts);
+  }
+
+  #finishOpening(missingParts: MissingParts, cx: SessionContext): void {
+    const outcome = this.#opening?.outcome ?? null;
+    if (outcome === null) return;
+    this.#opening = null;
+    this.#releaseQueue(missingParts);
+    if ('value' in outcome) this.#parts = outcome.value;
+    else this.#suspend(messageOf(outcome.error), missingParts, cx);
+  }
+
+  #read(parts: ArchivedParts, missingParts: MissingParts, cx: SessionContext): void {
+    this.#take(missingParts, (name) => !this.#failed.has(name) && parts.has(name));
+    const free = missingParts.full ? 0 : MAX_READS - this.#reads.size;
+    if (free > 0 && this.#queue.size > 0) {
+      for (const read of parts.plan(this.#queue, this.#readBytes).slice(0, free)) {
+        for (const name of read.names) this.#queue.delete(name);
+        const task = start(cx, (signal) => read.run(signal));
+        this.#reads.set(read, task);
+      }
+    }
+    const [oldest] = this.#reads.values();
+    if (oldest !== undefined) cx.wakeAfter(Math.max(1, oldest.startedAt + timeoutMs(cx) - cx.clock.now()));
+  }
+
+  #finishReads(missingParts: MissingParts, cx: SessionContext): void {
+    const now = cx.clock.now();
+    if (this.#reads.size > 0) this.#period.ms += now - this.#polledAt;
+    this.#polledAt = now;
+    for (const [read, { startedAt, abort, outcome }] of this.#reads) {
+      if (outcome === null && now - startedAt < timeoutMs(cx)) continue;
+      this.#reads.delete(read);
+      if (outcome === null) {
+        abort.abort();
+        this.#fail(read.names, `timed out after ${timeoutMs(cx)} ms`, missingParts, cx);
+      } else if ('error' in outcome) this.#fail(read.names, outcome.error, missingParts, cx);
+      else this.#keep(read, outcome.value, missingParts, cx);
+    }
+    if (this.#period.ms < RATE_PERIOD_MS) return;
+    const rate = Math.round((1_000 * this.#period.bytes) / this.#period.ms);
+    this.#period = { ms: 0, bytes: 0 };
+    if (rate < MIN_BYTES_PER_SECOND) this.#suspend(`it delivers only ${rate} bytes/s`, missingParts, cx);
+  }
+
+  #keep(
+    { names }: PartRead,
+    parts: readonly (Uint8Array | null)[],
+    missingParts: MissingParts,
+    cx: SessionContext,
+  ): void {
+    const bad: PartName[] = [];
+    for (const [i, name] of names.entries()) {
+      const bytes = parts[i] ?? null;
+      if (bytes === null || missingParts.arrived(name, bytes) === 'damaged') bad.push(name);
+      else this.#period.bytes += bytes.length;
+    }
+    if (bad.length < names.length) {
+      this.#deliveredAt = cx.clock.now();
+      this.#backoff.succeeded();
+    }
+    if (bad.length > 0) this.#fail(bad, `part ${bad[0]} is corrupt or missing`, missingParts, cx);
+  }
+
+  #fail(names: readonly PartName[], error: unknown, missingParts: MissingParts, cx: SessionContext): void {
+    for (const name of names) {
+      this.#failed.add(name);
+      missingParts.back(name);
+    }
+    const reason = messageOf(error);
+    const isPermanent = error instanceof SmaltiError && !error.retryable;
+    if (isPermanent || this.#backoff.failed()) this.#suspend(reason, missingParts, cx);
+    else cx.logger.warn('a read from the archive failed: fetching its parts from peers', { reason });
+  }
+
+  #suspend(reason: string, missingParts: MissingParts, cx: SessionContext): void {
+    const retryAfterMs = this.#backoff.suspend(cx.clock.now());
+    cx.logger.warn('the archive is not usable: fetching from peers', { reason, retryAfterMs });
+    for (const { names } of this.#reads.keys()) for (const name of names) missingParts.back(name);
+    this.#releaseQueue(missingParts);
+    this.#period = { ms: 0, bytes: 0 };
+    this.close();
+  }
+
+  #take(missingParts: MissingParts, may: (name: PartName) => boolean): void {
+    const all = Number.POSITIVE_INFINITY;
+    for (const name of missingParts.pick(all, all, may)) this.#queue.add(name);
+  }
+
+  #releaseQueue(missingParts: MissingParts): void {
+    for (const name of this.#queue) missingParts.back(name);
+    this.#queue.clear();
+  }
+}
+
+/** Starts a task. It ends when it is aborted, even if `work` ignores the signal, because the runtime limits a session's pending tasks. */
+function start<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
+  const task: Task<T> = { startedAt: cx.clock.now(), abort: new AbortController(), outcome: null };
+  const { signal } = task.abort;
+  const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
+  const run = async (): Promise<void> => {
+    try {
+      task.outcome = { value: await work(signal) };
+    } catch (error) {
+      task.outcome = { error };
+    }
+  };
+  cx.start(() => Promise.race([run(), aborted]), 'archive');
+  return task;
+}
+
+function timeoutMs(cx: SessionContext): number {
+  return Math.max(MIN_TIMEOUT_MS, 2 * cx.timing.electionMs);
+}
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
