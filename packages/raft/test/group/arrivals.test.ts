@@ -95,7 +95,7 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
   expect(released).toBe(1);
 });
 
-it('late messages on a replaced bond are ignored, as is a second greeting', () => {
+it('late messages on a replaced bond are ignored, as is a second hello', () => {
   const heard: string[] = [];
   const hear = (what: string) => () => heard.push(what);
   const bonds = new Bonds();

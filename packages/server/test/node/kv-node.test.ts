@@ -153,7 +153,7 @@ describe('KvNode, alone in its group', () => {
     },
   );
 
-  it('refuses a value that is too long for a command, and goes on', async () => {
+  it('refuses a value that is too long for a command, and continues', async () => {
     const node = await start();
     await online(node);
     const redis = redisOf(node);

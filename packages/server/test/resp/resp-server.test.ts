@@ -152,11 +152,14 @@ describe('RespServer', () => {
     ['Watch', "-ERR wrong number of arguments for 'watch' command\r\n"],
     ['CLIENT REPLY OFF', "-ERR unknown subcommand 'REPLY'. Try CLIENT HELP.\r\n"],
     ['client Reply skip', "-ERR unknown subcommand 'Reply'. Try CLIENT HELP.\r\n"],
-  ])('carries out nothing after a refused %s: it would mean something else', async (line, refusal) => {
-    client.send(`SET a 1\r\n${line}\r\nSET a 2\r\nFLUSHALL\r\n`);
-    expect(await client.rest()).toBe(`+OK\r\n${refusal}`);
-    expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value: '1' });
-  });
+  ])(
+    'executes nothing after a refused %s, because later commands would change their meaning',
+    async (line, refusal) => {
+      client.send(`SET a 1\r\n${line}\r\nSET a 2\r\nFLUSHALL\r\n`);
+      expect(await client.rest()).toBe(`+OK\r\n${refusal}`);
+      expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value: '1' });
+    },
+  );
 
   it.each([
     [
@@ -169,7 +172,7 @@ describe('RespServer', () => {
       'CLIENT TRACKING ON',
       'SELECT 0',
     ],
-  ])('goes on after %s and others, whose refusal changes nothing', async (...lines) => {
+  ])('continues after %s and other commands whose refusal changes nothing', async (...lines) => {
     client.send([...lines, 'SET a 2', 'QUIT', ''].join('\r\n'));
     expect((await client.rest()).endsWith('\r\n+OK\r\n+OK\r\n+OK\r\n')).toBe(true);
   });
@@ -182,13 +185,13 @@ describe('RespServer', () => {
     request('Post', 'x') + request('FLUSHALL'),
     // A TLS session ticket, whose contents another server chose.
     '\x16\x03\x01\x02\x00\x01\r\nFLUSHALL\r\n',
-  ])('carries out nothing that a page in a browser sends: %j', async (text) => {
+  ])('executes nothing that a web page sends: %j', async (text) => {
     client.send(`SET a 1\r\n${text}`);
     expect(await client.rest()).toMatch(/^\+OK\r\n(?:-[^\r]+\r\n){1,2}$/);
     expect(group.applied).toBe(1);
   });
 
-  it('tells the operator of HTTP requests, and does not fill the log with them', async () => {
+  it('logs HTTP requests without flooding the log', async () => {
     for (let i = 0; i < 3; i++) {
       const page = new RawClient(port);
       page.send('POST / HTTP/1.1\r\n');
@@ -199,7 +202,7 @@ describe('RespServer', () => {
     expect(warnings).toEqual([[expect.stringContaining('sent an HTTP request'), { client: '127.0.0.1' }]]);
   });
 
-  it('answers a pipeline in order, whatever takes longer', async () => {
+  it('answers a pipeline in order, even if some commands take longer', async () => {
     client.send(
       [
         request('SET', 'a', '1'),
@@ -218,14 +221,14 @@ describe('RespServer', () => {
     );
   });
 
-  it('keeps bytes as they are', async () => {
+  it('is binary-safe', async () => {
     const bytes = Array.from({ length: 256 }, (_, i) => String.fromCharCode(i)).join('');
     const reply = `+OK\r\n$256\r\n${bytes}\r\n:1\r\n`;
     const asked = request('SET', bytes, bytes) + request('GET', bytes) + request('EXISTS', bytes);
     expect(await client.ask(asked, reply)).toBe(reply);
   });
 
-  it('speaks RESP3 once it was asked to', async () => {
+  it('switches to RESP3 on request', async () => {
     const hello = await client.ask('HELLO 3\r\n', '%7\r\n');
     expect(hello).toBe('%7\r\n');
     client.send('GET a\r\nCONFIG GET save\r\nCLIENT GETNAME\r\nINFO keyspace\r\nQUIT\r\n');
@@ -244,12 +247,12 @@ describe('RespServer', () => {
       `*2\r\n$3\r\nGET\r\n$2000000000\r\n`,
       '-ERR Protocol error: an argument of 2000000000 bytes is longer than maxCommandBytes, 1000000\r\n',
     ],
-  ])('says what is wrong with %j, after the replies before it, and closes', async (garbage, reply) => {
+  ])('reports the error in %j after the earlier replies, and closes', async (garbage, reply) => {
     client.send(`SET a 1\r\n${garbage}PING\r\n`);
     expect(await client.rest()).toBe(`+OK\r\n${reply}`);
   });
 
-  it('names the limit to a client whose value is too long, and serves it on', async () => {
+  it('names the limit to a client whose value is too long, and keeps serving it', async () => {
     const long = request('SET', 'a', 'v'.repeat(1_000_001));
     const refusal = '-ERR an argument of 1000001 bytes is longer than maxCommandBytes, 1000000\r\n';
     client.send(request('SET', 'a', '1') + long + request('GET', 'a'));
@@ -274,7 +277,7 @@ describe('RespServer', () => {
     other.socket.destroy();
   });
 
-  it('answers all that was sent by a client that sends no more', async () => {
+  it('answers all requests of a client that has closed its sending side', async () => {
     client.socket.end(request('INCR', 'n').repeat(1_000));
     expect((await client.rest()).endsWith(':999\r\n:1000\r\n')).toBe(true);
   });
@@ -293,20 +296,20 @@ describe('RespServer', () => {
     [new SmaltiError('GROUP_CLOSED', 'bye', { outcome: 'unknown' }), '-UNKNOWN GROUP_CLOSED bye\r\n'],
     [new SmaltiError('STOPPED', 'disk', { outcome: 'unknown' }), '-UNKNOWN STOPPED disk\r\n'],
     [new SmaltiError('MACHINE_FAILED', 'bug', { outcome: 'unknown' }), '-UNKNOWN MACHINE_FAILED bug\r\n'],
-  ])('H6: tells %s from another outcome', async (error, reply) => {
+  ])('H6: distinguishes %s from other outcomes', async (error, reply) => {
     group.failures.push(error);
     const expected = `${reply}$-1\r\n`;
     expect(await client.ask('INCR a\r\nGET a\r\n', expected)).toBe(expected);
   });
 
-  it('says that it is loading while there is no group, and answers what needs none', async () => {
+  it('replies that it is loading while there is no group, and answers commands that need none', async () => {
     service.group = null;
     client.send('PING\r\nGET a\r\nINFO persistence\r\nQUIT\r\n');
     const text = await client.rest();
     expect(text).toMatch(/^\+PONG\r\n-LOADING [^\r]+\r\n\$\d+\r\n# Persistence\r\nloading:1\r\n/);
   });
 
-  it('has a command wait for the log to be open, and those after it', async () => {
+  it('holds a command, and those after it, until the log is open', async () => {
     let open = (): void => {};
     service.group = null;
     service.opened = () => new Promise((resolve) => (open = resolve));
@@ -317,7 +320,7 @@ describe('RespServer', () => {
     expect(await client.rest()).toBe('+PONG\r\n:1\r\n:2\r\n+PONG\r\n+OK\r\n');
   });
 
-  it('starts no more than so many requests of one client, and all in the end', async () => {
+  it('limits the requests in flight per client, and eventually runs all', async () => {
     group.held = true;
     client.send(request('INCR', 'n').repeat(1_000));
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -342,7 +345,7 @@ describe('RespServer', () => {
     );
   });
 
-  it('holds no value twice for a client that asks for many at once, and does not read', async () => {
+  it('holds no value twice for a client that requests many at once and does not read', async () => {
     const command = { op: 'append', key: 'k', value: 'v'.repeat(1_000_000) } as const;
     group.machine.apply(command, { time: 0 });
     client.socket.pause();
@@ -356,13 +359,13 @@ describe('RespServer', () => {
     expect(process.memoryUsage().heapUsed - before).toBeLessThan(500_000_000);
   });
 
-  it('refuses a client too many', async () => {
+  it('refuses a client beyond the limit', async () => {
     const clients = Array.from({ length: 5 }, () => new RawClient(port));
     expect(await clients[4]?.rest()).toBe('-ERR max number of clients reached\r\n');
     for (const each of clients) each.socket.destroy();
   });
 
-  it('answers whoever still asks when it is closed', async () => {
+  it('answers clients that still send while it closes', async () => {
     group.held = true;
     client.send('SET a 1\r\n');
     while (server.totalCommands === 0) await new Promise(setImmediate);
@@ -374,7 +377,7 @@ describe('RespServer', () => {
     await closed;
   });
 
-  it('begins nothing that comes after the last reply: its client sends it again', async () => {
+  it('starts nothing after the last reply, so that the client can resend it', async () => {
     const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true });
     const ended = new Promise((resolve) => socket.once('end', resolve).resume());
     socket.write('INCR n\r\n');
@@ -386,7 +389,7 @@ describe('RespServer', () => {
     expect(group.applied).toBe(1);
   });
 
-  it('lets a client end its request, and its transaction, when it is closed', async () => {
+  it('lets a client finish its request and its transaction when it is closed', async () => {
     client.send('MULTI\r\nSET a 1\r\n*1\r\n');
     while (server.totalCommands < 2) await new Promise(setImmediate);
     const closed = server.close();
@@ -395,7 +398,7 @@ describe('RespServer', () => {
     await closed;
   });
 
-  it('answers what is under way when it is closed, and accepts no more', async () => {
+  it('answers the requests in flight when it is closed, and accepts no more', async () => {
     group.held = true;
     client.send('INCR n\r\n');
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -414,7 +417,7 @@ describe('RespServer', () => {
     });
   });
 
-  it.each([2, 3] as const)('lets ioredis work with RESP%i', async (protocol) => {
+  it.each([2, 3] as const)('works with ioredis over RESP%i', async (protocol) => {
     const redis = new Redis({ port, host: '127.0.0.1', protocol });
     expect(await redis.set('greeting', 'hello')).toBe('OK');
     expect(await redis.get('greeting')).toBe('hello');

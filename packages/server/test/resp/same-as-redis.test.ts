@@ -80,26 +80,26 @@ async function compare(context: TestContext, lines: readonly string[]): Promise<
   }
 }
 
-describe('the same is answered as by Redis', () => {
-  it('about strings', (context) => compare(context, stringCalls));
-  it('about hashes', (context) => compare(context, hashCalls));
-  it('about lists', (context) => compare(context, listCalls));
-  it('about sets', (context) => compare(context, setCalls));
-  it('about sorted sets', (context) => compare(context, sortedSetCalls));
-  it('about databases', (context) => compare(context, databaseCalls));
-  it('about bits', (context) => compare(context, [...bitCalls, ...drawnCalls(1, 1_500, ['bits'])]));
-  it('about the server and its clients', (context) => compare(context, inspectionCalls));
-  it('about sorting', (context) => compare(context, sortCalls));
-  it('about streams', (context) => compare(context, streamCalls));
-  it.for([1, 2, 3])('to random stream commands: seed %i', (seed, context) =>
+describe('replies match those of Redis', () => {
+  it('for strings', (context) => compare(context, stringCalls));
+  it('for hashes', (context) => compare(context, hashCalls));
+  it('for lists', (context) => compare(context, listCalls));
+  it('for sets', (context) => compare(context, setCalls));
+  it('for sorted sets', (context) => compare(context, sortedSetCalls));
+  it('for databases', (context) => compare(context, databaseCalls));
+  it('for bits', (context) => compare(context, [...bitCalls, ...drawnCalls(1, 1_500, ['bits'])]));
+  it('for the server and its clients', (context) => compare(context, inspectionCalls));
+  it('for sorting', (context) => compare(context, sortCalls));
+  it('for streams', (context) => compare(context, streamCalls));
+  it.for([1, 2, 3])('for random stream commands: seed %i', (seed, context) =>
     compare(context, drawnCalls(seed, 1_000, ['stream'])),
   );
-  it('to what waits', (context) => compare(context, blockingCalls));
-  it('to what applications ask most', (context) => compare(context, commonCalls));
-  it('about keys of all types', (context) => compare(context, generalCalls));
-  it('to unusual arguments', (context) => compare(context, edgeCalls));
-  it('to large reads', (context) => compare(context, largeCalls));
-  it.for([1, 2, 3, 4, 5])('to whatever comes: seed %i', (seed, context) =>
+  it('for blocking commands', (context) => compare(context, blockingCalls));
+  it('for the commands that applications use most', (context) => compare(context, commonCalls));
+  it('for keys of all types', (context) => compare(context, generalCalls));
+  it('for unusual arguments', (context) => compare(context, edgeCalls));
+  it('for large reads', (context) => compare(context, largeCalls));
+  it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed, context) =>
     compare(context, drawnCalls(seed, 1_000)),
   );
 });

@@ -71,7 +71,7 @@ describe('a leader with a slow disk', () => {
     expect([elections(), troubleOf(leader)]).toEqual([0, null]);
   });
 
-  it('keeps leading if every quorum needs its disk anyway, and says so', async () => {
+  it('keeps leading if every quorum needs its disk anyway, and reports that', async () => {
     const { cluster, sim, leader, followers, elections } = await busyCluster();
     cluster.kill((followers[1] as CounterMember).id);
     slowDown(leader, 400);
