@@ -37,7 +37,7 @@ function parseFlags(args: readonly string[]): SoakFlags | string {
     const snapshots = values.snapshots === undefined ? null : resolve(values.snapshots);
     return minutes >= 1 && minutes <= 1_440
       ? { minutes, kills: values.kills, snapshots }
-      : `--minutes: a number from 1 to 1440, not '${values.minutes}'`;
+      : `--minutes must be a number from 1 to 1440, not '${values.minutes}'`;
   } catch (error) {
     return (error as Error).message;
   }

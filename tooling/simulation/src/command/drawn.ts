@@ -10,19 +10,19 @@ const COUNT = 20;
 const MAX_SEEDS = 300;
 const TEST_SECONDS = 120;
 
-const USAGE = `sim:drawn: makes small changes in the product's source that nobody has chosen, one at a time, and lets tests and
-seeds look for them. No file is changed. What has been tried is kept in node_modules/.cache, and not tried again.
+const USAGE = `sim:drawn: mutation testing. Applies random small mutations to the product's source, one at a time, and runs tests and
+seeds against each. No file is changed. Results are cached in node_modules/.cache.
 
-  --count N         how many changes (default ${COUNT})
-  --seed S          which ones (default 1)
-  --in FOLDER       only below that folder
-  --only ID,ID      these, whatever was tried before
-  --seeds N         at most N seeds for each that no test finds (default ${MAX_SEEDS}); 0 for none
-  --test-seconds N  leave out files with tests that take longer (default ${TEST_SECONDS}); 0 for no tests
-  --again           try again what nothing has found
-  --list            say which there are, and what came of them
+  --count N         the number of mutations (default ${COUNT})
+  --seed S          the seed that selects them (default 1)
+  --in FOLDER       mutate only files in this folder
+  --only ID,ID      try these mutations, ignoring the cache
+  --seeds N         run at most N seeds for each mutation that no test catches (default ${MAX_SEEDS}); 0 for none
+  --test-seconds N  skip test files that take longer (default ${TEST_SECONDS}); 0 for no tests
+  --again           retry the mutations that survived
+  --list            list the mutations and their results
 
-Exits with 0 if every one was caught or is known to be harmless, with 1 if not, with 2 if the flags are wrong.
+Exits with 0 if every mutation was caught or is known to be harmless, with 1 if not, and with 2 if a flag is invalid.
 `;
 
 type Print = (line: string) => void;

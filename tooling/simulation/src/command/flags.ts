@@ -23,21 +23,21 @@ export interface SimFlags {
   readonly entered: string | null;
 }
 
-export const USAGE = `sim: a cluster of five nodes in one process on virtual time, with faults drawn from a seed.
+export const USAGE = `sim: simulates a cluster of five nodes in one process on virtual time, with faults generated from a seed.
 
-  --seeds N      run N seeds, from --first on (default 300)
+  --seeds N      run N seeds, starting at --first (default 300)
   --first N      the first seed (default 1)
   --hours H      run seeds for H hours of real time
-  --jobs N       run N seeds at once, each on a core of its own (default 1)
+  --jobs N       run N seeds at once, each on its own core (default 1)
   --seed S       run one seed
   --plan FILE    run a plan that a failure has printed
-  --trace        with --seed or --plan: print what happened
-  --no-shrink    do not look for a smaller plan that fails
-  --coverage     list the branches of the product that no seed has entered
-  --entered FILE with --coverage: write which lines each seed has entered, as JSON
-  --keep         with --coverage: compare with this run from now on
+  --trace        with --seed or --plan: print the events of the run
+  --no-shrink    do not shrink a failing plan
+  --coverage     list the branches of the product that no seed has covered
+  --entered FILE with --coverage: write the lines that each seed has covered, as JSON
+  --keep         with --coverage: save this coverage as the baseline
 
-Exits with 0 if nothing was violated, with 1 if something was or seeds reach less than they did, with 2 if the flags are wrong.
+Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
 `;
 
 /** @throws RangeError that names the invalid flag and the expected value. */

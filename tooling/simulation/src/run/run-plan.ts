@@ -534,7 +534,7 @@ class Run {
       .map(({ id, condition, group, lost, sim, queued }) => {
         const status = group?.status();
         const what = status
-          ? `${status.role} of term ${status.term}, leader ${status.leader}, log to ${status.log.last}, committed ${status.committed.index}, applied ${status.applied.index}, bonds ${status.bonds.map((bond) => bond.id).join(',')}, ${status.doubt ? 'in doubt' : 'sure'}, ${status.members.map((each) => `${each.id} ${each.role}`).join(' ')}, ${status.trouble ?? 'no trouble'}, ${catchingUp(status)}, ${status.pending.commands} commands of ${status.pending.commandBytes} bytes and ${status.pending.reads} reads wait, ${queued()} bytes on its lines, asks in vain for ${this.#world.liars.get(id)?.guest.waitsFor.join(', ') || 'nothing'}`
+          ? `${status.role} of term ${status.term}, leader ${status.leader}, log to ${status.log.last}, committed ${status.committed.index}, applied ${status.applied.index}, bonds ${status.bonds.map((bond) => bond.id).join(',')}, ${status.doubt ? 'in doubt' : 'sure'}, ${status.members.map((each) => `${each.id} ${each.role}`).join(' ')}, ${status.trouble ?? 'no trouble'}, ${catchingUp(status)}, ${status.pending.commands} commands of ${status.pending.commandBytes} bytes and ${status.pending.reads} reads wait, ${queued()} bytes queued on its links, still waiting for ${this.#world.liars.get(id)?.guest.waitsFor.join(', ') || 'nothing'}`
           : '';
         return `${id} ${condition}${lost ? ' for good' : ''}${sim.process.paused ? ' paused' : ''} ${what}`;
       })
