@@ -62,7 +62,7 @@ type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvResult> {
   readonly descriptor = Object.freeze({
     name: '@smalti/node-cluster',
-    version: '0.3.0-dev',
+    version: '0.3.0-dev' as string,
     contract: 'state-machine',
     contractVersion: 1,
   } as const);
@@ -361,7 +361,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   installSnapshot(snapshot: Snapshot): void {
-    invariant(snapshot instanceof KvSnapshot, 'a snapshot is installed where it comes from');
+    invariant(snapshot instanceof KvSnapshot, 'the snapshot to install is a KvSnapshot');
     this.#databases.replace(snapshot.content);
   }
 }
