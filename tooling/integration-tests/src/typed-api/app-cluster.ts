@@ -8,6 +8,7 @@ import {
 } from '@smalti/collections';
 import { type Clock, type LogFields, type Snapshot, silentLogger } from '@smalti/core';
 import { openCollections } from 'smalti';
+import { ClientNetwork, SimClient } from '../client/client-network.ts';
 import { KvCluster, type KvMember } from '../kv-cluster.ts';
 
 /** A committed log entry. A tick has no command. */
@@ -20,6 +21,9 @@ export interface Entry {
   /** The part of the time since the previous entry that leases do not count. */
   readonly jumpMs?: number;
 }
+
+/** Whether the programs use the typed API of their own node, or are clients of any node. */
+export type BackendName = 'members' | 'clients';
 
 /** Liveness checks fail after this much virtual time. */
 const LIMIT_MS = 120_000;
@@ -69,6 +73,8 @@ export class App {
   /** The node id and the number of its process, such as `n1#2`. */
   readonly name: string;
   readonly member: KvMember;
+  /** Null if the program uses the node in its process. */
+  readonly client: SimClient | null;
   readonly smalti: Collections;
   /** When `close()` was called; infinite before. */
   closedAt = Number.POSITIVE_INFINITY;
@@ -78,13 +84,18 @@ export class App {
   backlogUntil = 0;
   /** When it was first seen to have caught up; infinite before. */
   readyAt = Number.POSITIVE_INFINITY;
+  readonly #cluster: AppCluster;
   #bursts = 0;
 
-  constructor(member: KvMember, warn: (message: string, fields?: LogFields) => void) {
+  constructor(cluster: AppCluster, member: KvMember) {
     this.name = `${member.id}#${member.process.epoch}`;
     this.member = member;
+    this.#cluster = cluster;
+    const warn = (_: string, fields?: LogFields): void => void cluster.warnings.push(fields ?? {});
     const logger = { ...silentLogger, warn };
-    this.smalti = openCollections(member.group, member.machine, { ...member.sim.ports, logger });
+    this.client = cluster.clients && new SimClient(cluster.clients, member, cluster.ids, logger);
+    this.smalti =
+      this.client?.smalti ?? openCollections(member.group, member.machine, { ...member.sim.ports, logger });
   }
 
   get isAlive(): boolean {
@@ -107,9 +118,10 @@ export class App {
     return this.member.group.status().machineVersion.inForce;
   }
 
-  /** The first log index from which this process has applied every entry itself, and not through a snapshot. */
+  /** The first log index from which every node that this process may use has applied every entry itself, and not through a snapshot. */
   get appliedFrom(): number {
-    return (this.member.machine as ObservedMachine).appliedFrom;
+    const members = this.client === null ? [this.member] : [...this.#cluster.members.values()];
+    return Math.max(...members.map(({ machine }) => (machine as ObservedMachine).appliedFrom));
   }
 
   /** Resolves after `ms` or when the signal aborts, and never in a dead process. */
@@ -192,6 +204,8 @@ export class AppCluster extends KvCluster {
   jumpedAt = Number.NEGATIVE_INFINITY;
   /** When the first operation of machine version 4 was applied; infinite before. */
   upgradedAt = Number.POSITIVE_INFINITY;
+  /** Null unless the programs are clients. */
+  readonly clients: ClientNetwork | null;
   readonly workload: Workload;
   readonly #apps = new Map<string, App>();
   readonly #crashed: string[] = [];
@@ -199,7 +213,7 @@ export class AppCluster extends KvCluster {
   /** How far the leader's group time was last ahead of the true time. */
   #leadMs = 0;
 
-  constructor(seed: number, workload: (cluster: AppCluster) => Workload) {
+  constructor(seed: number, workload: (cluster: AppCluster) => Workload, backend: BackendName) {
     const { maxDelayMs, maxHandlePending, upgrades } = settingsOf(seed);
     super({
       machine: () =>
@@ -213,7 +227,8 @@ export class AppCluster extends KvCluster {
         limits: { maxHandlePending },
       },
     });
-    this.callMs = 50 + 5 * maxDelayMs;
+    this.clients = backend === 'clients' ? new ClientNetwork(this.sim) : null;
+    this.callMs = 50 + (backend === 'clients' ? 7 : 5) * maxDelayMs;
     this.codeVersion = upgrades ? 3 : new KvMachine().version;
     this.workload = workload(this);
   }
@@ -253,10 +268,22 @@ export class AppCluster extends KvCluster {
 
   override async boot(...args: Parameters<KvCluster['boot']>): Promise<KvMember> {
     const member = await super.boot(...args);
-    const app = new App(member, (_, fields) => void this.warnings.push(fields ?? {}));
+    member.machine.keepRecentChanges();
+    this.clients?.serve(member);
+    const app = new App(this, member);
     this.#apps.set(member.id, app);
     this.workload.start(app);
     return member;
+  }
+
+  /** Cuts a process off, with its client. */
+  override isolate(id: string): void {
+    this.sim.network.partition([[id, this.#apps.get(id)?.client?.address ?? id]]);
+  }
+
+  /** Resolves after `ms`, whatever happens to the processes. */
+  pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.sim.schedule(ms, 'pause', resolve));
   }
 
   /** Kills a process from within its own program. {@link waitFor} restarts it. */
@@ -318,7 +345,10 @@ export class AppCluster extends KvCluster {
     });
     this.workload.checkClose?.(app, false);
     await this.resultOf('close()', closed);
-    if (this.sim.now > app.closedAt + timeoutMs + 1_100) this.report('close() outlasted its timeout');
+    // A client's close() also waits for its pending writes, which a member does outside of the typed API.
+    const graceMs = app.client === null ? 1_100 : 6_100;
+    if (this.sim.now > app.closedAt + timeoutMs + graceMs) this.report('close() outlasted its timeout');
+    this.clients?.drain(id);
     if (group.status().role === 'leader')
       await this.resultOf(
         'the handover',

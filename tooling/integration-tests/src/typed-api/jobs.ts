@@ -223,10 +223,7 @@ export class JobWorkload implements Workload {
     const poison = this.#jobs[value] as Tracked;
     const deadline = cluster.sim.now + 10 * TERMS.maxLostLeases * LEASE_MS;
     while (!poison.isOver && cluster.problems.size === 0) {
-      await cluster.resultOf(
-        'a pause',
-        new Promise<void>((done) => cluster.sim.schedule(500, 'pause', done)),
-      );
+      await cluster.resultOf('a pause', cluster.pause(500));
       const dead = cluster.sim.random.pick(cluster.apps).smalti.queue<number>(queue).dead;
       void allOf(dead.values({ consistency: 'weak' })).then(
         (jobs) => this.#checkDead(jobs),

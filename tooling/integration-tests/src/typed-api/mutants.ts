@@ -1,9 +1,13 @@
 import type { Mutant } from '@smalti/simulation/plant';
+import type { BackendName } from './app-cluster.ts';
+import { CLIENT_MUTANTS } from './client-mutants.ts';
 import type { WorkloadName } from './rounds.ts';
 
 /** A bug of the typed API, and how the simulation must find it. */
 export interface TypedMutant extends Mutant {
   readonly workload: WorkloadName;
+  /** Default: members. */
+  readonly backend?: BackendName;
   /** Matches the problem that the bug causes. Another problem does not count as finding it. */
   readonly symptom: RegExp;
 }
@@ -25,6 +29,7 @@ const CHANGES = 'packages/keyspace/src/changes/changes.ts';
 const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
 
 export const MUTANTS: readonly TypedMutant[] = [
+  ...CLIENT_MUTANTS,
   {
     id: 'counts-from-the-answer',
     of: 'leases',

@@ -1,10 +1,13 @@
-import { type App, AppCluster, settingsOf, type Workload } from './app-cluster.ts';
+import { type App, AppCluster, type BackendName, settingsOf, type Workload } from './app-cluster.ts';
+import { CLIENT_DISRUPTIONS } from './client-disruptions.ts';
+import { HistoryWorkload } from './histories.ts';
 import { JobWorkload } from './jobs.ts';
 import { LockWorkload } from './locks.ts';
 import { TransactionWorkload } from './transactions.ts';
 import { WatchWorkload } from './watches.ts';
 
 const WORKLOADS = {
+  histories: (cluster) => new HistoryWorkload(cluster),
   locks: (cluster) => new LockWorkload(cluster),
   transactions: (cluster) => new TransactionWorkload(cluster),
   jobs: (cluster) => new JobWorkload(cluster),
@@ -57,10 +60,12 @@ const DISRUPTIONS: readonly Disruption[] = [
     await cluster.boot(member.id);
     return `${name} was killed`;
   },
-  async (cluster, { name, member }) => {
+  async (cluster, { name, member, client }) => {
+    const pausedAt = cluster.sim.now;
     cluster.disturb();
     member.sim.pause();
     await sleepRandomly(cluster);
+    if (client !== null) client.sleptMs += cluster.sim.now - pausedAt;
     member.sim.resume();
     return `${name} was paused`;
   },
@@ -117,10 +122,18 @@ function targetOf({ sim, apps, leader, workload }: AppCluster): App {
 }
 
 /** Runs a workload under every trouble once, in random order, and stops at the first problem. Equal seeds give equal reports. */
-export async function runRounds(name: WorkloadName, seed: number): Promise<Report> {
-  const cluster = await new AppCluster(seed, WORKLOADS[name]).start();
+export async function runRounds(
+  name: WorkloadName,
+  seed: number,
+  backend: BackendName = 'members',
+): Promise<Report> {
+  const cluster = await new AppCluster(seed, WORKLOADS[name], backend).start();
   const { sim, workload, problems, counts } = cluster;
-  const troubles = sim.random.shuffle<Disruption>([...DISRUPTIONS, ...(workload.troubles ?? [])]);
+  const troubles = sim.random.shuffle<Disruption>([
+    ...DISRUPTIONS,
+    ...(backend === 'clients' ? CLIENT_DISRUPTIONS : []),
+    ...(workload.troubles ?? []),
+  ]);
   if (settingsOf(seed).upgrades) troubles.splice(troubles.length / 2, 0, upgrade);
   const story: string[] = [];
   for (const trouble of troubles) {

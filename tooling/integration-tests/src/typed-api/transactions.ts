@@ -4,7 +4,8 @@ import { type App, type AppCluster, allOf, type Workload } from './app-cluster.t
 const ACCOUNTS = ['a', 'b', 'c'];
 /** In a calm cluster the function of a transaction or update runs no more often than this. */
 const MAX_ATTEMPTS = 12;
-const STAMPEDE_CALLS = 200;
+/** Each read of a client is a round trip, so its transactions take longer. */
+const STAMPEDE_CALLS = { member: 200, client: 80 };
 
 /** Every process increments one counter, through `update` and through transactions that also move money between accounts. */
 export class TransactionWorkload implements Workload {
@@ -46,9 +47,10 @@ export class TransactionWorkload implements Workload {
   async #stampede(): Promise<string> {
     const cluster = this.#cluster;
     await cluster.recover();
-    const waves = cluster.apps.map((app) => this.#wave(app, STAMPEDE_CALLS));
+    const calls = STAMPEDE_CALLS[cluster.clients === null ? 'member' : 'client'];
+    const waves = cluster.apps.map((app) => this.#wave(app, calls));
     await cluster.resultOf('the stampede', Promise.all(waves));
-    return `each process made ${STAMPEDE_CALLS} contended calls at once`;
+    return `each process made ${calls} contended calls at once`;
   }
 
   async #wave(app: App, calls: number): Promise<void> {

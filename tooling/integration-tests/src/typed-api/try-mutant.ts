@@ -11,7 +11,7 @@ if (mutant === undefined) throw new Error(`mutant ${id} not found; mutants.ts li
 plant(mutant);
 const { runRounds } = await import('./rounds.ts');
 for (let seed = 1; seed <= Number(seeds); seed++) {
-  const { problems } = await runRounds(mutant.workload, seed);
+  const { problems } = await runRounds(mutant.workload, seed, mutant.backend);
   const found = problems.find((problem) => mutant.symptom.test(problem));
   if (found !== undefined) {
     console.log(`seed ${seed}, ${found}`);

@@ -1,13 +1,14 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
+import type { BackendName } from '../../src/typed-api/app-cluster.ts';
 import { runRounds, type WorkloadName } from '../../src/typed-api/rounds.ts';
 
 const THOROUGH_SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
 
 interface Case {
   readonly workload: WorkloadName;
-  /** The seeds of a default run. Seed 2 upgrades the group. */
-  readonly seeds: readonly number[];
+  /** The seeds of a default run on each backend. Seed 2 upgrades the group. */
+  readonly seeds: Readonly<Record<BackendName, readonly number[]>>;
   readonly promise: string;
   /** The situations that the seeds must reach. */
   readonly situations: readonly string[];
@@ -15,8 +16,14 @@ interface Case {
 
 const CASES: readonly Case[] = [
   {
+    workload: 'histories',
+    seeds: { members: [], clients: [3] },
+    promise: 'calls are linearizable, and each write is applied once and in call order',
+    situations: ['reads', 'writes', 'errors with ABORTED', 'errors with UNKNOWN_OUTCOME'],
+  },
+  {
     workload: 'locks',
-    seeds: [1],
+    seeds: { members: [1], clients: [3] },
     promise: 'a lock has no more holders than permits, and is granted in order of arrival',
     situations: [
       'grants with a line',
@@ -29,43 +36,50 @@ const CASES: readonly Case[] = [
   },
   {
     workload: 'transactions',
-    seeds: [2],
+    seeds: { members: [2], clients: [] },
     promise: 'contended transactions and updates succeed, each once and after few attempts',
     situations: ['commits', 'commits after a conflict'],
   },
   {
     workload: 'jobs',
-    seeds: [1, 2],
+    seeds: { members: [1, 2], clients: [] },
     promise: 'every job is done, unless it fails or crashes its worker every time',
     situations: ['lost leases', 'jobs running at a close', 'crashes by poison'],
   },
   {
     workload: 'watches',
-    seeds: [2],
+    seeds: { members: [2], clients: [3] },
     promise: 'a watcher that moves between processes receives the changes of the log',
     situations: ['changes', 'expiries', 'repeated writes', 'states after a snapshot'],
   },
 ];
 
-describe.each(CASES)(
-  '$workload under closes, bursts, faults and an upgrade',
-  ({ workload, seeds, promise, situations }) => {
+const RUNS = (['members', 'clients'] as const)
+  .flatMap((backend) =>
+    CASES.map((each) => ({ ...each, backend, seeds: THOROUGH ? THOROUGH_SEEDS : each.seeds[backend] })),
+  )
+  .filter(({ seeds }) => seeds.length > 0);
+
+describe.each(RUNS)(
+  '$workload on $backend under closes, bursts, faults and an upgrade',
+  ({ workload, backend, seeds, promise, situations }) => {
     const reached = new Set<string>();
 
-    it.each(THOROUGH ? THOROUGH_SEEDS : seeds)(`${promise} (seed %i)`, async (seed) => {
-      const { problems, counts, story } = await runRounds(workload, seed);
+    it.each(seeds)(`${promise} (seed %i)`, async (seed) => {
+      const { problems, counts, story } = await runRounds(workload, seed, backend);
       expect(problems, story).toEqual([]);
       for (const situation of Object.keys(counts)) reached.add(situation);
     });
 
     it('reaches the situations that matter', () => {
       const expected = [...situations, 'closes that drained'];
+      if (backend === 'clients') expected.push('failovers', 'evictions');
       if (THOROUGH) expected.push('upgrades', 'bursts longer than a second');
       expect(expected.filter((situation) => !reached.has(situation))).toEqual([]);
     });
 
     it.runIf(THOROUGH)('repeats a run from its seed', async () => {
-      expect(await runRounds(workload, 1)).toEqual(await runRounds(workload, 1));
+      expect(await runRounds(workload, 1, backend)).toEqual(await runRounds(workload, 1, backend));
     });
   },
 );

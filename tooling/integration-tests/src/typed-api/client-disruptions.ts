@@ -1,0 +1,110 @@
+import type { ClientNetwork, SimClient } from '../client/client-network.ts';
+import type { App, AppCluster } from './app-cluster.ts';
+
+/** A client whose node is useless has had a write acknowledged by another node after this time. It includes an election. */
+const MAX_FAILOVER_MS = 9_000;
+/** The opening of a session may be resent for this long. Unlike an eviction, a close would let such a copy reopen the session. */
+const OPENING_MS = 3_000;
+
+/** The client of a process, and the node that it is connected to. */
+interface Target {
+  readonly app: App;
+  readonly client: SimClient;
+  readonly node: string;
+  readonly clients: ClientNetwork;
+}
+
+type ClientDisruption = (cluster: AppCluster, target: Target) => Promise<string>;
+
+/** Keeps the replies of a client's node from it for a moment, and then resets the connection. */
+export async function loseReplies({ sim, clients }: AppCluster, client: SimClient): Promise<void> {
+  const node = clients?.nodeOf(client);
+  if (node === undefined) return;
+  sim.network.cutOneWay(node, client.address);
+  await sim.runFor(sim.random.between(0, 200));
+  sim.network.heal(node, client.address);
+  sim.network.reset(node, client.address);
+}
+
+async function checkFailover(cluster: AppCluster, { app }: Target, why: string): Promise<void> {
+  const write = app.smalti.cell('probe').set(app.name, { timeoutMs: MAX_FAILOVER_MS });
+  const checked = write.catch((error) => {
+    // The session may have been evicted before, and a poison job may kill the only other node.
+    if (error.code !== 'SESSION_UNKNOWN' && cluster.apps.length === cluster.ids.length)
+      cluster.report(`${app.name} did not leave a node that ${why}: ${error}`);
+  });
+  await cluster.resultOf('a failover', Promise.race([checked, cluster.pause(MAX_FAILOVER_MS + 1)]));
+  cluster.count('failovers');
+}
+
+const DISRUPTIONS: readonly ClientDisruption[] = [
+  async (cluster, { app, client }) => {
+    for (let i = 0; i < 12; i++) {
+      await loseReplies(cluster, client);
+      await cluster.sim.runFor(cluster.sim.random.between(0, 2 * cluster.callMs));
+    }
+    return `${app.name} lost replies and its connection 12 times`;
+  },
+  async (cluster, target) => {
+    const { node } = target;
+    for (const peer of cluster.ids) cluster.sim.network.cut(node, peer);
+    await checkFailover(cluster, target, 'has no leader');
+    cluster.heal();
+    return `${node} was cut off from its peers, but not from its clients`;
+  },
+  async (cluster, target) => {
+    const { network } = cluster.sim;
+    const { node, client, app } = target;
+    const { detectionMs } = network;
+    network.detectionMs = MAX_FAILOVER_MS + 1_000;
+    network.cut(node, client.address);
+    network.detectionMs = detectionMs;
+    await checkFailover(cluster, target, 'is silent');
+    network.heal();
+    network.reset(node, client.address);
+    return `${node} fell silent for ${app.name}, without a reset`;
+  },
+  async (cluster, { app, client, node }) => {
+    const { sim } = cluster;
+    const slow = [0, 1].map(() => sim.random.pick(cluster.ids));
+    // What the first node forwards arrives after the client has resent it elsewhere, and a second node lags behind the client.
+    for (const peer of cluster.ids) {
+      sim.network.setDirection(node, peer, { delay: [250, 350] });
+      for (const id of slow) sim.network.setDirection(peer, id, { delay: [250, 350] });
+    }
+    for (let i = 0; i < 6; i++) {
+      await sim.runFor(sim.random.between(100, 600));
+      await loseReplies(cluster, client);
+    }
+    for (const from of cluster.ids) for (const to of cluster.ids) sim.network.setDirection(from, to, {});
+    await sim.runFor(350);
+    return `${app.name} moved between nodes that lag`;
+  },
+  async (cluster, { client, clients }) => {
+    const { sim } = cluster;
+    const { group } = await cluster.untilLeader();
+    // The writes of one client are applied, and their session is gone before they are resent.
+    const node = clients.nodeOf(client) ?? '';
+    sim.network.cutOneWay(node, client.address);
+    await sim.runFor(2 * cluster.callMs);
+    for (const [session, openedAt] of clients.sessions)
+      if (openedAt < sim.now - OPENING_MS && clients.sessions.delete(session)) group.closeSession?.(session);
+    await sim.runFor(cluster.callMs);
+    sim.network.heal(node, client.address);
+    sim.network.reset(node, client.address);
+    cluster.count('evictions');
+    return 'the sessions of the clients were evicted';
+  },
+];
+
+/** The faults that only clients can meet. Each begins in a healthy cluster. */
+export const CLIENT_DISRUPTIONS = DISRUPTIONS.map((disrupt) => async (cluster: AppCluster, chosen: App) => {
+  await cluster.recover();
+  const { clients } = cluster;
+  const app = chosen.isAlive ? chosen : cluster.sim.random.pick(cluster.apps);
+  const { client } = app;
+  const node = client && clients?.nodeOf(client);
+  if (clients === null || client === null || node == null) return `${app.name} was not connected`;
+  cluster.disturb();
+  return await disrupt(cluster, { app, client, node, clients });
+});
