@@ -3,10 +3,10 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'rolldown';
 import { expect, it } from 'vitest';
 
-it('connectSmalti bundles for browsers into less than 60 kB gzipped, with no imports left', {
+it('the client bundles for browsers, with all its exports, into less than 60 kB gzipped, with no imports left', {
   timeout: 60_000,
 }, async () => {
-  const input = join(import.meta.dirname, '../src/connect.ts');
+  const input = join(import.meta.dirname, '../src/index.ts');
   const { output } = await build({ input, platform: 'browser', write: false, output: { minify: true } });
   expect(output).toHaveLength(1);
   expect(output[0].imports).toEqual([]);

@@ -1,10 +1,14 @@
+import { join } from 'node:path';
 import { DecodeError } from '@smalti/core';
 import fc from 'fast-check';
+import protobuf from 'protobufjs';
 import { expect, it } from 'vitest';
 import {
   decodeClientFrame,
+  decodeNodeFrame,
   decodePlain,
   encodeClientFrame,
+  encodeNodeFrame,
   encodePlain,
   type Request,
 } from '../src/internal.ts';
@@ -42,8 +46,59 @@ it('decodes 64-bit fields as numbers', () => {
   ]);
 });
 
+it('writes the bytes that protobufjs writes, and reads them', () => {
+  const reference = protobuf
+    .loadSync(join(import.meta.dirname, '../proto/client.proto'))
+    .lookupType('smalti.client.v1.NodeFrame');
+  const uint64 = fc.oneof(
+    fc.integer({ min: 1, max: 300 }),
+    fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+  );
+  // The length of a message takes one, two or three bytes.
+  const result = fc
+    .constantFrom(0, 100, 120, 16_360, 16_400)
+    .chain((least) => fc.nat(30).map((more) => Buffer.alloc(least + more, 'result')));
+  const reply = fc.oneof(
+    fc.record({
+      id: uint64,
+      answer: fc.record({ results: fc.array(result, { maxLength: 2 }), index: uint64 }),
+    }),
+    fc.record({ failure: fc.record({ message: fc.string({ unit: 'binary', minLength: 1 }) }) }),
+  );
+  const frames = fc.record({
+    replies: fc.array(reply, { maxLength: 3 }),
+    applied: uint64,
+    time: fc.double({ min: 1, noNaN: true }),
+    online: fc.constant(true),
+    caughtUp: fc.array(uint64),
+  });
+  const property = fc.property(frames, (frame) => {
+    const expected = reference.encode(frame).finish();
+    expect(Buffer.compare(encodeNodeFrame(frame), expected)).toBe(0);
+    expect(Buffer.compare(reference.encode(decodeNodeFrame(expected)).finish(), expected)).toBe(0);
+  });
+  fc.assert(property, { ...RUNS, numRuns: 150 });
+});
+
+it('skips the fields of a later version', () => {
+  const later = protobuf.Writer.create()
+    .uint32(800)
+    .int64(-1)
+    .uint32(809)
+    .double(1)
+    .uint32(818)
+    .string('new');
+  const frame = later.uint32(829).fixed32(1).uint32(16).uint32(7).finish();
+  expect(decodeNodeFrame(frame).applied).toBe(7);
+});
+
 it.each([
-  ['frame', FRAME, requestsIn],
+  ['frame of a client', FRAME, requestsIn],
+  [
+    'frame of a node',
+    encodeNodeFrame({ replies: [{ id: 1, answer: { results: [COMMAND] } }], time: 1, caughtUp: [1, 300] }),
+    decodeNodeFrame,
+  ],
   ['plain value', COMMAND, decodePlain],
 ])('throws only DecodeError for a damaged %s', (_, sample, decode) => {
   let refused = 0;

@@ -2,6 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pbjs from 'protobufjs-cli/pbjs.js';
+import { wantsInlineRuntime, withInlineRuntime, withInlineRuntimeTypes } from './inline-runtime.ts';
 import { withQuickKinds } from './one-of.ts';
 import { withoutLong, withSafeIntegers } from './safe-integers.ts';
 import { generateTypedMessages } from './typed-messages.ts';
@@ -47,9 +48,11 @@ export async function generate(packageDirectory: string): Promise<GeneratedCode>
     const code = readFileSync(join(scratch, 'bare.js'), 'utf8').replace(/^\/\*eslint-disable.*\*\/\n/, '');
     const declarations = readFileSync(join(scratch, 'commented.d.ts'), 'utf8');
     const types = generateTypedMessages(files);
+    const isInline = wantsInlineRuntime(files);
+    const safe = withQuickKinds(withSafeIntegers(code));
     return {
-      code: header + withQuickKinds(withSafeIntegers(code)),
-      declarations: header + withoutLong(declarations),
+      code: header + (isInline ? withInlineRuntime(safe) : safe),
+      declarations: header + withoutLong(isInline ? withInlineRuntimeTypes(declarations) : declarations),
       types: types === null ? null : header + types,
     };
   } finally {

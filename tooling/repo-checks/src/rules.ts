@@ -47,7 +47,7 @@ export const zones: readonly Zone[] = [
   {
     folder: 'packages/client/src',
     portsOnly: true,
-    mayImport: [core, '@smalti/collections', '@smalti/keyspace', 'protobufjs', 'packages/client/src/host'],
+    mayImport: [core, '@smalti/collections', '@smalti/keyspace', 'packages/client/src/host'],
     mayImportTypesOf: ['@smalti/machine'],
   },
   {

@@ -1,5 +1,17 @@
 // Generated from ../../proto by 'pnpm generate'. Do not edit.
-import * as $protobuf from "protobufjs/minimal.js";
+
+export class Reader {
+    static create(bytes: Uint8Array): Reader;
+    readonly pos: number;
+    readonly len: number;
+    uint32(): number;
+}
+
+export class Writer {
+    static create(): Writer;
+    finish(): Uint8Array;
+    reset(): void;
+}
 
 /** Namespace smalti. */
 export namespace smalti {
@@ -46,7 +58,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.ClientFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.ClientFrame.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a ClientFrame message from the specified reader or buffer.
@@ -54,9 +66,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape} ClientFrame
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.ClientFrame & smalti.client.v1.ClientFrame.$Shape;
             }
 
             namespace ClientFrame {
@@ -162,7 +174,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Request.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Request.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Request message from the specified reader or buffer.
@@ -170,9 +182,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Request & smalti.client.v1.Request.$Shape} Request
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Request & smalti.client.v1.Request.$Shape;
             }
 
             namespace Request {
@@ -313,7 +325,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Hello.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Hello.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Hello message from the specified reader or buffer.
@@ -321,9 +333,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape} Hello
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Hello & smalti.client.v1.Hello.$Shape;
             }
 
             namespace Hello {
@@ -408,7 +420,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Write.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Write.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Write message from the specified reader or buffer.
@@ -416,9 +428,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Write & smalti.client.v1.Write.$Shape} Write
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Write & smalti.client.v1.Write.$Shape;
             }
 
             namespace Write {
@@ -497,7 +509,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Read.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Read.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Read message from the specified reader or buffer.
@@ -505,9 +517,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Read & smalti.client.v1.Read.$Shape} Read
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Read & smalti.client.v1.Read.$Shape;
             }
 
             namespace Read {
@@ -589,7 +601,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Follow.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Follow.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Follow message from the specified reader or buffer.
@@ -597,9 +609,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape} Follow
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Follow & smalti.client.v1.Follow.$Shape;
             }
 
             namespace Follow {
@@ -681,7 +693,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.NodeFrame.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.NodeFrame.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a NodeFrame message from the specified reader or buffer.
@@ -689,9 +701,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape} NodeFrame
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.NodeFrame & smalti.client.v1.NodeFrame.$Shape;
             }
 
             namespace NodeFrame {
@@ -786,7 +798,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Reply.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Reply.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Reply message from the specified reader or buffer.
@@ -794,9 +806,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape} Reply
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Reply & smalti.client.v1.Reply.$Shape;
             }
 
             namespace Reply {
@@ -892,7 +904,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Welcome.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Welcome.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Welcome message from the specified reader or buffer.
@@ -900,9 +912,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape} Welcome
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Welcome & smalti.client.v1.Welcome.$Shape;
             }
 
             namespace Welcome {
@@ -978,7 +990,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Answer.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Answer.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes an Answer message from the specified reader or buffer.
@@ -986,9 +998,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape} Answer
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Answer & smalti.client.v1.Answer.$Shape;
             }
 
             namespace Answer {
@@ -1070,7 +1082,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Failure.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Failure.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Failure message from the specified reader or buffer.
@@ -1078,9 +1090,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape} Failure
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Failure & smalti.client.v1.Failure.$Shape;
             }
 
             namespace Failure {
@@ -1159,7 +1171,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Change.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Change.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Change message from the specified reader or buffer.
@@ -1167,9 +1179,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Change & smalti.client.v1.Change.$Shape} Change
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Change & smalti.client.v1.Change.$Shape;
             }
 
             namespace Change {

@@ -6,8 +6,7 @@ import {
   reusedWriter,
   SmaltiError,
 } from '@smalti/core';
-import protobuf from 'protobufjs/minimal.js';
-import { smalti } from '../generated/messages.js';
+import { Reader, smalti, Writer } from '../generated/messages.js';
 
 const { v1 } = smalti.client;
 
@@ -43,7 +42,7 @@ export type NodeFrame = Omit<smalti.client.v1.NodeFrame, 'replies'> & { readonly
 /** The tag of the field `requests` of a client's frame. */
 const REQUESTS_TAG = 10;
 
-const encoded = reusedWriter(() => protobuf.Writer.create());
+const encoded = reusedWriter(() => Writer.create());
 
 export function encodeClientFrame(requests: OutgoingRequest[]): Uint8Array {
   return encoded((writer) => v1.ClientFrame.encode({ requests }, writer));
@@ -61,7 +60,7 @@ export function encodeNodeFrame(frame: OutgoingFrame): Uint8Array {
  * @throws DecodeError
  */
 export function decodeClientFrame(bytes: Uint8Array, receive: (request: Request) => boolean): void {
-  const reader = protobuf.Reader.create(bytes);
+  const reader = Reader.create(bytes);
   while (reader.pos < reader.len) {
     let request: Request;
     try {
