@@ -130,6 +130,20 @@ describe('the HTTP port', LONG_TIMEOUT, () => {
     expect(await statusOf('/client', headers)).toBe(status);
   });
 
+  it('limits clients and other connections separately, so that probes get through', async () => {
+    const node = await openSmalti({
+      http: '127.0.0.1:0',
+      limits: { maxHttpConnections: 1 },
+      logger: silentLogger,
+    });
+    onTestFinished(() => node.close());
+    const at = node.servers.http as string;
+    await using _ = await connectSmalti(at);
+    const probe = request(`http://${at}/healthz`, { agent: false }).end();
+    expect(((await once(probe, 'response'))[0] as IncomingMessage).resume().statusCode).toBe(200);
+    await expect(connectSmalti(at, { timeoutMs: 300 })).rejects.toMatchObject({ code: 'OFFLINE' });
+  });
+
   it('serves an ordinary request that offers HTTP/2', async () => {
     expect(await statusOf('/healthz', { upgrade: 'h2c' })).toBe(200);
   });

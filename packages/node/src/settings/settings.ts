@@ -105,7 +105,7 @@ export interface ServerLimits {
    * 8 MiB.
    */
   readonly maxOutstandingBytes: number;
-  /** The maximum number of HTTP connections. Further ones receive 503 and are closed. Default 10,000. */
+  /** The maximum number of HTTP connections, and separately of clients. Further ones receive 503 and are closed. Default 10,000. */
   readonly maxHttpConnections: number;
   /**
    * The maximum memory of all Redis connections together, in bytes. Beyond it, the connection that uses the most is closed. Default: an

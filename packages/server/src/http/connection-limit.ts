@@ -5,26 +5,47 @@ import { turnAway } from '../sockets/turn-away.ts';
 import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
-/** Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. */
+/**
+ * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. The WebSockets of clients have the
+ * same limit, but are counted separately, so that they cannot keep health probes out.
+ */
 export class ConnectionLimit {
   readonly #refused = new WeakSet<Socket>();
+  readonly #maxConnections: number;
+  #clients = 0;
   /** The numbers of open connections, of all connections so far, and of those that were refused. */
   open = 0;
   accepted = 0;
   refused = 0;
 
   constructor(server: Server, maxConnections: number, reserve: DescriptorReserve) {
+    this.#maxConnections = maxConnections;
     server.on('connection', (socket: Socket) => {
       this.open += 1;
       this.accepted += 1;
       socket.once('close', () => {
         this.open -= 1;
       });
-      if (this.open <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
+      if (this.open - this.#clients <= maxConnections && !reserve.isTouchedBy(socket, 'http')) return;
       this.refused += 1;
       this.#refused.add(socket);
       turnAway(socket, tooMany(), reserve.isTouchedBy(socket, 'nobody'));
     });
+  }
+
+  /** Counts a connection as a client's from now on. Returns false if it is refused. */
+  admitClient(socket: Socket): boolean {
+    if (this.hasRefused(socket)) return false;
+    if (this.#clients >= this.#maxConnections) {
+      this.refused += 1;
+      turnAway(socket, tooMany(), false);
+      return false;
+    }
+    this.#clients += 1;
+    socket.once('close', () => {
+      this.#clients -= 1;
+    });
+    return true;
   }
 
   /** Returns true if the connection was refused, so its requests must be ignored. */

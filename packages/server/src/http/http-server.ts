@@ -152,7 +152,7 @@ export class HttpServer {
     this.#connections = connectionLimit;
     this.#clients = new ClientUpgrades(service, logger, access, served);
     this.#server.on('upgrade', (request, socket: Socket, head) => {
-      if (!connectionLimit.hasRefused(socket)) this.#clients.accept(request, socket, head);
+      if (connectionLimit.admitClient(socket)) this.#clients.accept(request, socket, head);
     });
     refuseMalformed(this.#server);
     this.#tlsAcceptor =
