@@ -5,7 +5,7 @@ import { mkdtempSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 // biome-ignore lint/correctness/noUndeclaredDependencies: the program runs in a project in which the package is installed
-import { openSmalti } from 'smalti';
+import { connectSmalti, openSmalti } from 'smalti';
 
 const key = 'the key of a test of runtimes';
 const logger = { error: console.error };
@@ -42,6 +42,9 @@ async function main() {
   socket.write('PING\r\n');
   assert.equal(String(await once(socket, 'data')), '+PONG\r\n');
   socket.destroy();
+  const client = await connectSmalti(first.servers.http);
+  await client.cell('visitor').set('Bob');
+  await client.close();
 
   const second = await openSmalti({
     data: join(home, 'second'),

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -139,9 +139,40 @@ async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise
 }
 
 const works = (output: string): void => assert.equal(output, 'works\n');
+
+/** Runs a node that restarts once, when a client asks for it. */
+const RESTARTING_NODE = `import { openSmalti } from 'smalti';
+const options = { data: 'data-client', http: process.argv[2], password: 'the pässword of a test of runtimes' };
+const first = await openSmalti(options);
+console.log('ready');
+await first.once('restart').wait();
+await first.close();
+await (await openSmalti(options)).once('restarted').set(true);`;
+
+/** Runs the program `client.js` under a runtime, against a node on Node.js. */
+async function client(program: string, ...args: readonly string[]): Promise<void> {
+  const [address, dead] = [await freeAddress(), await freeAddress()];
+  rmSync(join(project, 'data-client'), { recursive: true, force: true });
+  cpSync(join(import.meta.dirname, '../../programs/client.js'), join(project, 'client.mjs'));
+  const server = spawn(node, [write('restarting.mjs', RESTARTING_NODE), address], {
+    cwd: project,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  const exited = once(server, 'exit');
+  try {
+    await Promise.race([once(server.stdout, 'data'), exited]);
+    works(run(program, ...args, 'client.mjs', `${dead},${address}`));
+  } finally {
+    server.kill('SIGKILL');
+    await exited;
+  }
+}
+
 const CASES: Readonly<Record<string, () => unknown>> = {
   bun: () => works(run('node_modules/.bin/bun', 'app.mjs')),
   deno: () => works(run('node_modules/.bin/deno', 'run', '-A', 'app.mjs')),
+  'bun client': () => client('node_modules/.bin/bun'),
+  'deno client': () => client('node_modules/.bin/deno', 'run', '--allow-net'),
   'node:test': () =>
     run(
       node,
