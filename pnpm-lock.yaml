@@ -382,9 +382,6 @@ importers:
       '@smalti/machine':
         specifier: workspace:^
         version: link:../machine
-      protobufjs:
-        specifier: 'catalog:'
-        version: 8.8.1
     devDependencies:
       '@smalti/codegen':
         specifier: workspace:^
@@ -401,6 +398,9 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+      protobufjs:
+        specifier: 'catalog:'
+        version: 8.8.1
       rolldown:
         specifier: 'catalog:'
         version: 1.2.19
@@ -1218,9 +1218,15 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      ioredis:
+        specifier: 'catalog:'
+        version: 6.0.0
       protobufjs:
         specifier: 'catalog:'
         version: 8.8.1
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       smalti:
         specifier: workspace:^
         version: link:../../packages/smalti

@@ -1,4 +1,5 @@
 import { joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
+import { clientCostRow, clientRow } from './clients.ts';
 import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
 import { footprintRow } from './footprint.ts';
@@ -19,6 +20,8 @@ export function allRows(builds: readonly Build[]): Row[] {
     steadyRow,
     embeddedRow,
     collectionsRow,
+    clientRow,
+    clientCostRow,
     nodesRow,
     groupsRow,
     sizesRow,

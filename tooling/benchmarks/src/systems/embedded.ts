@@ -58,20 +58,28 @@ export class Embedded {
     }
   }
 
-  async load(task: EmbeddedTask): Promise<LoadFigures> {
-    const leader = this.#leader as Worker;
+  load(task: EmbeddedTask): Promise<LoadFigures> {
     const pids = this.#workers.map(({ pid }) => pid);
-    leader.tell(task);
-    // The leader sends a message when it starts measuring, one when it stops, and then its figures.
-    await leader.next();
-    const before = processorTime(pids);
-    await leader.next();
-    const cpuMs = processorTime(pids) - before;
-    return { ...(await leader.next<LoadFigures>()), cpuMs };
+    return loadThrough(this.#leader as Worker, pids, task);
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#workers.map((worker) => worker.kill()));
     removeScratch(this.#directory);
   }
+}
+
+/** Runs a task in a process that calls `serveLoads`, and measures the CPU time of `pids`. */
+export async function loadThrough(
+  worker: Worker,
+  pids: readonly number[],
+  task: EmbeddedTask,
+): Promise<LoadFigures> {
+  worker.tell(task);
+  // The process sends a message when it starts measuring, one when it stops, and then its figures.
+  await worker.next();
+  const before = processorTime(pids);
+  await worker.next();
+  const cpuMs = processorTime(pids) - before;
+  return { ...(await worker.next<LoadFigures>()), cpuMs };
 }

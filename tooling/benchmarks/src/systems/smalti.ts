@@ -92,6 +92,11 @@ export class SmaltiMembers implements Members {
     return { protocol: 'resp', port: this.#nodes[this.#leader]?.resp ?? 0 };
   }
 
+  /** The leader's HTTP port. */
+  get httpPort(): number {
+    return this.#nodes[this.#leader]?.http ?? 0;
+  }
+
   get pids(): number[] {
     return this.#nodes.map(({ child }) => child.pid);
   }
