@@ -49,6 +49,11 @@ const DISRUPTIONS: readonly ClientDisruption[] = [
     const { node } = target;
     for (const peer of cluster.ids) cluster.sim.network.cut(node, peer);
     await checkFailover(cluster, target, 'has no leader');
+    // The client passes the stale node again as it goes round the addresses.
+    for (const _ of cluster.ids) {
+      await loseReplies(cluster, target.client);
+      await cluster.sim.runFor(400);
+    }
     cluster.heal();
     return `${node} was cut off from its peers, but not from its clients`;
   },

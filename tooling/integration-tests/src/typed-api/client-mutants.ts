@@ -167,12 +167,12 @@ const BUGS: readonly Omit<TypedMutant, 'of' | 'backend'>[] = [
     symptom: /(lost|expired).* without a fault/,
   },
   {
-    id: 'observation-starts-empty',
+    id: 'waits-end-with-the-connection',
     workload: 'jobs',
-    what: 'A node sends the state of a queue only once it changes',
-    file: NODE_VIEWS,
-    find: 'let isDue = true;',
-    replace: 'let isDue = false;',
+    what: 'A worker that waits for a job does not subscribe again after a reconnect',
+    file: CONNECTION,
+    find: 'this.subscriptions.connected();',
+    replace: 'if (this.epoch === 0) this.subscriptions.connected();',
     symptom: /timed out waiting for jobs to end|poison job is not dead/,
   },
 ];

@@ -71,6 +71,11 @@ export class HistoryWorkload implements Workload {
       for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 150)))
         await Promise.all(Array.from({ length: 1 + random.below(6) }, () => this.#call(caller)));
     });
+    // Weak reads continue while the other calls wait for a leader.
+    cluster.spawn(app, async () => {
+      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(200))
+        await this.#getWeak(caller, random.pick(KEYS)).catch(() => {});
+    });
   }
 
   observe({ command, result }: Entry): void {
@@ -111,7 +116,6 @@ export class HistoryWorkload implements Workload {
       () => this.#set(caller, key, options),
       () => this.#get(caller, key, options),
       () => this.#get(caller, key, options),
-      () => this.#getWeak(caller, key),
       () => this.#increment(caller, options),
       () => this.#usePair(caller),
     ];
