@@ -36,6 +36,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    croner:
+      specifier: 11.2.0
+      version: 11.2.0
     dequal:
       specifier: 2.0.3
       version: 2.0.3
@@ -176,6 +179,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      croner:
+        specifier: 11.2.0
+        version: 11.2.0
       dequal:
         specifier: 2.0.3
         version: 2.0.3
@@ -419,6 +425,9 @@ importers:
       cborg:
         specifier: 'catalog:'
         version: 6.2.1
+      croner:
+        specifier: 'catalog:'
+        version: 11.2.0
       dequal:
         specifier: 'catalog:'
         version: 2.0.3
@@ -2858,6 +2867,10 @@ packages:
     resolution: {integrity: sha512-cgnQ88TRrWcC7pVq46RzJVRMktu3W2RcbnoidnfBsl1bmDCBwJS/udcIZpKoCrbAYYaCqsz1yZCVIgbIaU3ddQ==}
     engines: {node: '>=22.12.0'}
 
+  croner@11.2.0:
+    resolution: {integrity: sha512-+Aq6/3KuXdJLKVS7sjykUMyqgfIOogCJwcaqhB/6QU/toTrOnEWNhr5EPblhms5Wx+rlOr63N9m7al6lQR0NrQ==}
+    engines: {node: '>=18.0'}
+
   debug@4.4.3:
     resolution: {integrity: sha512-RGwwWnwQvkVfavKVt22FGLw+xYSdzARwm0ru6DhTVA3umU5hZc28V3kO4stgYryrTlLpuvgI9GiijltAjNbcqA==}
     engines: {node: '>=6.0'}
@@ -4290,6 +4303,8 @@ snapshots:
       color-string: 2.1.4
 
   commander@15.1.0: {}
+
+  croner@11.2.0: {}
 
   debug@4.4.3:
     dependencies:

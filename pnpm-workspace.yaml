@@ -35,6 +35,7 @@ catalog:
   axe-core: 4.14.1
   cborg: 6.2.1
   commander: 15.1.0
+  croner: 11.2.0
   dequal: 2.0.3
   esbuild: 0.28.2
   fast-check: 4.10.2

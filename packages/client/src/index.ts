@@ -1,4 +1,5 @@
 export type {
+  Backoff,
   CallOptions,
   CellChange,
   CellOptions,
@@ -10,6 +11,7 @@ export type {
   ConsumeOptions,
   DeadJob,
   DeadJobs,
+  DoneOptions,
   ElectOptions,
   EntryOptions,
   Exchanged,
@@ -19,7 +21,14 @@ export type {
   InTransaction,
   Job,
   JobError,
+  JobEvent,
+  JobEventOptions,
+  JobEventsLagged,
+  JobInfo,
+  JobKey,
   JobOptions,
+  JobState,
+  JobStatus,
   Lagged,
   Lead,
   Lock,
@@ -29,10 +38,16 @@ export type {
   MirrorOptions,
   Name,
   Positioned,
+  ProducerOptions,
+  PutAllResult,
   PutOptions,
+  PutResult,
   QueueChange,
   QueueEntry,
+  QueueLimits,
   QueueOptions,
+  QueueSettings,
+  QueueStats,
   RateLimit,
   RateLimitDecision,
   RateLimiter,
@@ -46,7 +61,11 @@ export type {
   ReplicatedPriorityQueue,
   ReplicatedSet,
   ReplicatedVec,
+  ResultOptions,
   RetryOptions,
+  ScheduledRun,
+  ScheduleInfo,
+  ScheduleOptions,
   Schema,
   Seen,
   SetChange,
@@ -65,7 +84,7 @@ export type {
   WorkQueue,
   WorkQueueOptions,
 } from '@smalti/collections';
-export { cborCodec } from '@smalti/collections/backend';
+export { cborCodec, UnrecoverableError } from '@smalti/collections/backend';
 export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
 export { type ConnectOptions, connectSmalti } from './connect.ts';
 export type { DefinedClient, MachineClient, MachineCodecs, SmaltiClient } from './smalti-client.ts';

@@ -3,6 +3,7 @@
  * not load the state machine. Programs should not import it.
  */
 
+export { UnrecoverableError } from './queue/job-error.ts';
 export { cborCodec } from './typed/cbor-codec.ts';
 export { type CloseOptions, Collections } from './typed/collections.ts';
 export {

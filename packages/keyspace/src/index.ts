@@ -1,5 +1,8 @@
 export type { Change, Changes } from './changes/changes.ts';
 export { Fifo } from './changes/fifo.ts';
+export { effectiveTerms, type JobTerms, NO_TERMS } from './jobs/job-options.ts';
+export { deadIn, type ExpiredLease, idOf, shownId, type TakenJob, takenIn } from './jobs/job-record.ts';
+export { jobsKey } from './jobs/queue-keys.ts';
 export type { KvExpireIf } from './keys/operations.ts';
 export { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { KvCapture } from './machine/capture.ts';
@@ -38,19 +41,6 @@ export { MAX_TRIMMED_BY_ADD, type StreamTrim } from './streams/operations.ts';
 export type { BitField } from './strings/bit-field.ts';
 export type { BitAction } from './strings/bits.ts';
 export type { KvSetIf } from './strings/set.ts';
-export {
-  deadIn,
-  type ExpiredLease,
-  effectiveTerms,
-  idOf,
-  type JobTerms,
-  jobsKey,
-  NO_TERMS,
-  shownId,
-  suspectsKey,
-  type TakenJob,
-  takenIn,
-} from './system/kept-job.ts';
 export {
   leaseKey,
   MAX_LOCK_NAME_BYTES,

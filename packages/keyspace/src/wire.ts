@@ -4,6 +4,41 @@
  */
 export type { Change, Changes } from './changes/changes.ts';
 export { Fifo } from './changes/fifo.ts';
+export {
+  effectiveTerms,
+  type JobBackoff,
+  type JobExtras,
+  type JobTerms,
+  MAX_JOB_KEY_BYTES,
+  MAX_PRIORITY,
+  MAX_PROGRESS_BYTES,
+  MAX_RESULT_BYTES,
+  NO_EXTRAS,
+  NO_TERMS,
+} from './jobs/job-options.ts';
+export {
+  createdAt,
+  deadIn,
+  type ExpiredLease,
+  idOf,
+  shownId,
+  type TakenJob,
+  takenIn,
+} from './jobs/job-record.ts';
+export { jobsKey, type QueuePart, queueKey } from './jobs/queue-keys.ts';
+export {
+  DECLARATION_MS,
+  JOB_STATES,
+  type JobEventPage,
+  type JobEventView,
+  type JobPage,
+  type JobState,
+  type JobView,
+  type Occurrence,
+  type QueueCounters,
+  type QueueView,
+  type ScheduleView,
+} from './jobs/views.ts';
 export { OUT_OF_MEMORY } from './machine/budget.ts';
 export { withFallbacks } from './machine/fallbacks.ts';
 export { type KvItem, textOf } from './machine/item.ts';
@@ -12,19 +47,6 @@ export { type KvResult, type KvScored, OK, WRONG_TYPE } from './machine/result.t
 export { kvResults } from './machine/result-codec.ts';
 export type { KvCommand, KvCondition, KvPlainCommand, KvQuery, KvStep } from './machine/types.ts';
 export { kept, scored } from './sorted-sets/member.ts';
-export {
-  deadIn,
-  type ExpiredLease,
-  effectiveTerms,
-  idOf,
-  type JobTerms,
-  jobsKey,
-  NO_TERMS,
-  shownId,
-  suspectsKey,
-  type TakenJob,
-  takenIn,
-} from './system/kept-job.ts';
 export {
   leaseKey,
   MAX_LOCK_NAME_BYTES,

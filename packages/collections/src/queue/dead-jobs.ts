@@ -1,10 +1,10 @@
-import { SmaltiError } from '@smalti/core';
-import { deadIn, idOf, shownId } from '@smalti/keyspace/wire';
+import { deadIn, shownId } from '@smalti/keyspace/wire';
 import type { CallOptions, Changed, ReadOptions } from '../typed/keyspace-client.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import type { JobError } from './job-error.ts';
+import { decodedValue, storedId } from './job-info.ts';
 import { type QueueState, stateOf } from './state.ts';
 
 /** A job in the dead-letter queue. */
@@ -46,12 +46,12 @@ export class DeadJobs<V> {
     for (let after: string | null = null; ; ) {
       const { dead }: QueueState = await this.#state(after, PAGE_JOBS, options);
       for (const { member, score, value } of dead) {
-        const { attempt: attempts, lostLeases, reason, error, payload } = deadIn(value ?? '');
+        const { attempt: attempts, header, reason, error, payload } = deadIn(value ?? '');
         yield {
           id: shownId(member),
-          value: this.#read(payload),
+          value: decodedValue(this.#values, payload),
           attempts,
-          lostLeases,
+          lostLeases: header.lostLeases,
           reason: toText(reason),
           ...(error === '' ? {} : { error: JSON.parse(toText(error)) as JobError }),
           diedAt: new Date(score),
@@ -92,26 +92,11 @@ export class DeadJobs<V> {
     ids: string | readonly string[],
     options: CallOptions,
   ): Promise<Changed> {
-    const kept = (Array.isArray(ids) ? ids : [ids]).map((id) => this.#kept(id));
+    const kept = (Array.isArray(ids) ? ids : [ids]).map((id) => storedId(this.#at.where, id));
     return await this.#at.change({ op: 'deadjobs', name: this.#at.key, ids: kept, how }, options);
-  }
-
-  #kept(id: string): string {
-    const kept = idOf(id);
-    if (kept !== null) return kept;
-    const text = `${this.#at.where}: invalid job id ${JSON.stringify(id)}; expected one such as 1798140000000000-0`;
-    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
   }
 
   async #state(after: string | null, dead: number, options: ReadOptions): Promise<QueueState> {
     return stateOf((await this.#at.query({ op: 'jobs', name: this.#at.key, after, dead }, options)).result);
-  }
-
-  #read(payload: string): V | undefined {
-    try {
-      return this.#values.fromStored(payload);
-    } catch {
-      return undefined;
-    }
   }
 }

@@ -1,6 +1,20 @@
 export { type DeadJob, DeadJobs } from './dead-jobs.ts';
-export { Job, type RetryOptions } from './job.ts';
-export type { JobError } from './job-error.ts';
-export { type JobOptions, type PutOptions, WORK_QUEUE_OPTIONS, type WorkQueueOptions } from './options.ts';
+export type { JobEvent, JobEventOptions, JobEventsLagged } from './events.ts';
+export { type DoneOptions, Job, type RetryOptions } from './job.ts';
+export { type JobError, UnrecoverableError } from './job-error.ts';
+export type { JobInfo, JobState, JobStatus } from './job-info.ts';
+export {
+  type Backoff,
+  type JobKey,
+  type JobOptions,
+  type ProducerOptions,
+  type PutOptions,
+  WORK_QUEUE_OPTIONS,
+  type WorkQueueOptions,
+} from './options.ts';
+export type { PutAllResult, PutResult } from './put.ts';
+export type { ResultOptions } from './result-waiters.ts';
+export type { QueueLimits, QueueSettings } from './settings.ts';
+export { type QueueStats, queueViews, statsOf } from './stats.ts';
 export { WorkQueue } from './work-queue.ts';
 export { ProcessWorkers, type Work, type WorkOptions } from './worker.ts';

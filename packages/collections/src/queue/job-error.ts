@@ -10,10 +10,17 @@ export interface JobError {
   readonly errors?: readonly JobError[];
 }
 
+/** A handler throws this to move its job to the dead-letter queue at once, without further attempts. */
+export class UnrecoverableError extends Error {
+  override name = 'UnrecoverableError';
+}
+
 /** The description of why an attempt failed. */
 export interface Failure {
   readonly reason: string;
   readonly error: JobError | undefined;
+  /** True if the job must not be retried. */
+  readonly isUnrecoverable: boolean;
 }
 
 /** These limits bound the size of a dead job. Nested errors get a quarter of the lengths. */
@@ -26,12 +33,15 @@ const MAX_NESTED_ERRORS = 7;
 export function failureOf(thrown: unknown): Failure {
   const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
   const reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
-  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error };
+  // The name also identifies the errors of another copy of this package.
+  const isUnrecoverable =
+    error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);
+  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable };
 }
 
 /** Returns the failure for a reason that the program has written itself. */
 export function statedFailure(reason: string): Failure {
-  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined };
+  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined, isUnrecoverable: false };
 }
 
 /** Returns true if the error, or one of its causes, comes from an aborted signal or from this process closing. */

@@ -1,5 +1,12 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import { type JobTerms, type KvPlainCommand, shownId, type TakenJob } from '@smalti/keyspace/wire';
+import {
+  type JobTerms,
+  type KvPlainCommand,
+  MAX_PROGRESS_BYTES,
+  MAX_RESULT_BYTES,
+  shownId,
+  type TakenJob,
+} from '@smalti/keyspace/wire';
 import { RENEW_SHARE, SAFE_SHARE } from '../locks/claim.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { integerOf } from '../typed/results.ts';
@@ -7,7 +14,7 @@ import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
-import type { Failure } from './job-error.ts';
+import { type Failure, failureOf } from './job-error.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
@@ -19,8 +26,14 @@ export class JobLease {
   /** The options that apply to this job. */
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
-  readonly #abort = new AbortController();
   readonly #unregister: readonly (() => void)[];
+  /** Most handlers never read the signal, so it is created on demand. */
+  #controller: AbortController | null = null;
+  #abortReason: unknown;
+  #lostReason: unknown;
+  /** The progress report that is sent next, and the sending of all that are pending. */
+  #nextProgress: string | null = null;
+  #progressSent: Promise<void> | null = null;
   /** The end of the lease on the local clock. */
   #until: number;
   #expiry: Timer | null = null;
@@ -45,13 +58,21 @@ export class JobLease {
       shutdown.begin(() => this.#handBack()),
       onAbort([shutdown.timedOut], (reason) => {
         this.#renewal?.cancel();
-        this.#abort.abort(reason);
+        this.#lostReason ??= reason;
+        this.#abort(reason);
       }),
     ];
   }
 
   get signal(): AbortSignal {
-    return this.#abort.signal;
+    this.#controller ??= new AbortController();
+    if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason);
+    return this.#controller.signal;
+  }
+
+  /** The error with which the lease was lost or given up; undefined until then. */
+  get lostReason(): unknown {
+    return this.#lostReason;
   }
 
   get isEnded(): boolean {
@@ -59,7 +80,7 @@ export class JobLease {
   }
 
   get isLost(): boolean {
-    return this.signal.aborted || this.at.client.clock.now() >= this.#until;
+    return this.#lostReason !== undefined || this.at.client.clock.now() >= this.#until;
   }
 
   /** How often the job has failed before this attempt. */
@@ -79,16 +100,76 @@ export class JobLease {
     }
   }
 
-  done(options: CallOptions): Promise<void> {
-    return this.#settle(() => this.#send(this.command('done'), options));
+  /**
+   * Runs a handler, and fails if it takes longer than `limitMs`. The signal aborts at the limit. The failure waits for the handler to return,
+   * but for one lease at most, so that the next attempt does not start beside a handler that is still cleaning up.
+   */
+  withinTimeLimit(limitMs: number, handler: () => unknown): Promise<unknown> {
+    const { clock } = this.at.client;
+    return new Promise((resolve, reject) => {
+      let timer = clock.setTimer(limitMs, () => {
+        overdue = new SmaltiError(
+          'TIMEOUT',
+          `${this.at.where}: job ${this.id} timed out after its time limit of ${limitMs} ms`,
+        );
+        timer = clock.setTimer(this.terms.leaseMs, () => reject(overdue));
+        this.#abort(overdue);
+      });
+      let overdue: SmaltiError | undefined;
+      void (async () => handler())()
+        .then(
+          (result) => (overdue === undefined ? resolve(result) : reject(overdue)),
+          (error) => reject(overdue ?? error),
+        )
+        .then(() => timer.cancel());
+    });
+  }
+
+  done(options: CallOptions, result?: unknown): Promise<void> {
+    return this.#settle(() => this.#send(this.completion(result), options));
+  }
+
+  /** Returns the command that completes the job. A result that cannot be stored is dropped, because the work is done. */
+  completion(result: unknown): KvPlainCommand {
+    const { id, token, extras } = this.job;
+    if (extras.keepResultMs === 0) return this.command('done');
+    try {
+      return {
+        op: 'finish',
+        name: this.at.key,
+        id,
+        token,
+        result: this.#json('result', result, MAX_RESULT_BYTES),
+      };
+    } catch (error) {
+      this.at.client.logger.warn((error as Error).message, { queue: toText(this.at.key), job: this.id });
+      return this.command('done');
+    }
   }
 
   /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. */
   fail(delayMs: number, failure: Failure, options: CallOptions): Promise<void> {
-    const isLast = this.failures + 1 >= this.terms.attempts;
-    return this.#settle(() =>
-      isLast ? this.#bury(failure, options) : this.#send(this.command('again', delayMs), options),
-    );
+    const isLast = failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
+    const reason = toStored(failure.reason, 'the reason');
+    const { id, token } = this.job;
+    const command: KvPlainCommand = isLast
+      ? {
+          op: 'bury',
+          name: this.at.key,
+          id,
+          token,
+          reason,
+          error: toStored(JSON.stringify(failure.error) ?? '', 'the error'),
+        }
+      : this.command('again', delayMs, reason);
+    return this.#settle(() => this.#send(command, options));
+  }
+
+  progress(value: unknown): Promise<void> {
+    this.#nextProgress = this.#json('progress', value, MAX_PROGRESS_BYTES);
+    if (this.isEnded) return Promise.resolve();
+    this.#progressSent ??= this.#sendProgress();
+    return this.#progressSent;
   }
 
   /** Gives the job back without charging an attempt. */
@@ -118,9 +199,9 @@ export class JobLease {
     this.#settled();
   }
 
-  command(how: How, delay = 0): KvPlainCommand {
+  command(how: How, delay = 0, reason = ''): KvPlainCommand {
     const { id, token } = this.job;
-    return { op: 'settle', name: this.at.key, id, token, how, delay, reason: '' };
+    return { op: 'settle', name: this.at.key, id, token, how, delay, reason };
   }
 
   #settle(send: () => Promise<void>): Promise<void> {
@@ -135,13 +216,26 @@ export class JobLease {
     return this.#end;
   }
 
-  async #bury({ reason, error }: Failure, options: CallOptions): Promise<void> {
+  async #sendProgress(): Promise<void> {
     const { id, token } = this.job;
-    const texts = {
-      reason: toStored(reason, 'the reason'),
-      error: toStored(JSON.stringify(error) ?? '', 'the error'),
-    };
-    await this.#send({ op: 'bury', name: this.at.key, id, token, ...texts }, options);
+    for (let value = this.#nextProgress; value !== null && !this.isEnded; value = this.#nextProgress) {
+      this.#nextProgress = null;
+      await this.at.execute({ op: 'progress', name: this.at.key, id, token, value }, {}).catch(() => {});
+    }
+    this.#progressSent = null;
+  }
+
+  /** @throws SmaltiError `ENCODING` */
+  #json(what: string, value: unknown, maxBytes: number): string {
+    try {
+      const text = toStored(JSON.stringify(value) ?? '', what);
+      if (text.length > maxBytes)
+        throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
+      return text;
+    } catch (cause) {
+      const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${failureOf(cause).reason}`;
+      throw new SmaltiError('ENCODING', text, { outcome: 'not-applied', cause });
+    }
   }
 
   async #send(command: KvPlainCommand, options: CallOptions): Promise<void> {
@@ -194,7 +288,13 @@ export class JobLease {
 
   #lose(error: SmaltiError): void {
     this.#warn(error);
-    this.#abort.abort(error);
+    this.#lostReason ??= error;
+    this.#abort(error);
+  }
+
+  #abort(reason: unknown): void {
+    this.#abortReason ??= reason;
+    this.#controller?.abort(reason);
   }
 
   #warn({ message }: SmaltiError): void {

@@ -2,15 +2,24 @@ import type { OptionNames } from '@smalti/core';
 import { jobsKey, type KvPlainCommand } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed/keyspace-client.ts';
 import { toNumber } from '../typed/options.ts';
+import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { failureOf, statedFailure } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
+
+/** The options of {@link Job.done}. */
+export interface DoneOptions extends CallOptions {
+  /** The job's result, which is stored as JSON if the job was put with `keepResultMs`. */
+  readonly result?: unknown;
+}
+
+const DONE_OPTIONS: OptionNames<DoneOptions> = { ...CALL_OPTIONS, result: true };
 
 /** The options of {@link Job.retry}. */
 export interface RetryOptions extends CallOptions {
   /** Why the attempt failed. It is stored if the job moves to the dead-letter queue. */
   readonly reason?: string;
-  /** The error of the attempt. It is stored in the same case, and gives the reason if there is none. */
+  /** The error of the attempt. It is stored in the same case, and gives the reason if there is none. An `UnrecoverableError` ends the job. */
   readonly error?: unknown;
 }
 
@@ -29,6 +38,8 @@ export class Job<V> {
   readonly failures: number;
   /** How many earlier attempts have lost their lease. */
   readonly lostLeases: number;
+  /** The `key` with which the job was put. */
+  readonly key: string | undefined;
   /** A condition for a transaction: it is applied only if no other worker has the job. `tx.done` adds it by itself. */
   readonly held: Condition;
   readonly #lease: JobLease;
@@ -41,6 +52,7 @@ export class Job<V> {
     this.attempt = job.attempt;
     this.failures = lease.failures;
     this.lostLeases = job.lostLeases;
+    this.key = job.key === '' ? undefined : toText(job.key);
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
     this.#lease = lease;
     this.#values = values;
@@ -51,7 +63,7 @@ export class Job<V> {
     return this.#values.fromStored(this.#lease.job.value, this.id);
   }
 
-  /** Aborts when the lease is lost, or when `close()` times out waiting for the job. A handler that stops early should throw. */
+  /** Aborts when the lease is lost, at the time limit, or when `close()` times out waiting for the job. A handler that stops early should throw. */
   get signal(): AbortSignal {
     return this.#lease.signal;
   }
@@ -67,8 +79,18 @@ export class Job<V> {
   }
 
   /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
-  done(options: CallOptions = {}): Promise<void> {
-    return this.#lease.done(options);
+  async done(options: DoneOptions = {}): Promise<void> {
+    await this.#lease.done(this.#lease.at.callOf(options, DONE_OPTIONS), options.result);
+  }
+
+  /**
+   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while one is being sent, only the newest of the next
+   * is kept, and one that the group does not store is dropped. The promise need not be awaited, and never rejects.
+   *
+   * @throws SmaltiError `ENCODING` if the value is too large or is not JSON.
+   */
+  progress(value: unknown): Promise<void> {
+    return this.#lease.progress(value);
   }
 
   /**
@@ -84,7 +106,7 @@ export class Job<V> {
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
     const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
-    await this.#lease.fail(delay, { reason: stated.reason, error: failure.error }, callOf(call));
+    await this.#lease.fail(delay, { ...failure, reason: stated.reason }, callOf(call));
   }
 
   /** Extends the lease to `leaseMs` from now. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
@@ -99,7 +121,12 @@ export class Job<V> {
 
   /** The step by which `tx.done` acknowledges the job. */
   get ending(): KvPlainCommand {
-    return this.#lease.command('done');
+    return this.endingWith(undefined);
+  }
+
+  /** The same step, with a result. */
+  endingWith(result: unknown): KvPlainCommand {
+    return this.#lease.completion(result);
   }
 
   /** `tx.done` calls this when its transaction was applied. */

@@ -1,12 +1,30 @@
 import type { OptionNames } from '@smalti/core';
-import { type JobTerms, NO_TERMS } from '@smalti/keyspace/wire';
+import {
+  type JobBackoff,
+  type JobExtras,
+  type JobTerms,
+  MAX_PRIORITY,
+  NO_EXTRAS,
+  NO_TERMS,
+} from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
   VALUE_OPTIONS,
   type ValueOptions,
 } from '../typed/keyspace-client.ts';
-import { wholeNumber } from '../typed/options.ts';
+import { badOption, readOptions, toNumber, wholeNumber } from '../typed/options.ts';
+import type { Name } from '../typed/texts.ts';
+
+/** An exponential backoff. */
+export interface Backoff {
+  /** The delay after the first failure, in milliseconds. It doubles with each further one. */
+  readonly delayMs: number;
+  /** Default: five minutes, and at least `delayMs`. */
+  readonly maxDelayMs?: number;
+  /** Up to this share of each delay is taken off at random, from 0 to 1. Default 0. */
+  readonly jitter?: number;
+}
 
 /**
  * How a job is run. Options that the producer sets, on its queue or on `put`, are stored with the job. The options of the worker's queue apply
@@ -25,28 +43,70 @@ export interface JobOptions {
    * again after a crash. Default: `attempts`, and at least 4.
    */
   readonly maxLostLeases?: number;
+  /** The delay before `work` retries a failed job: a fixed number of milliseconds, or an exponential backoff. Default: the worker's `retryMs`. */
+  readonly backoff?: number | Backoff;
+  /** An attempt in `work` fails if it takes longer than this many milliseconds, and `job.signal` aborts. Default: no limit. */
+  readonly timeLimitMs?: number;
 }
 
-const JOB_OPTIONS: OptionNames<JobOptions> = { leaseMs: true, attempts: true, maxLostLeases: true };
+export const JOB_OPTIONS: OptionNames<JobOptions> = {
+  leaseMs: true,
+  attempts: true,
+  maxLostLeases: true,
+  backoff: true,
+  timeLimitMs: true,
+};
+
+/** The options that only a producer sets, on its queue or on `put`. */
+export interface ProducerOptions {
+  /** Jobs with a higher priority are taken first, from 0 to 1,023. Default 0. */
+  readonly priority?: number;
+  /** The job's outcome is retained for this many milliseconds after it has completed or was cancelled. `result` needs that. Default 0. */
+  readonly keepResultMs?: number;
+}
+
+const PRODUCER_OPTIONS: OptionNames<ProducerOptions> = { priority: true, keepResultMs: true };
 
 /** The options of a job queue. */
-export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions {}
+export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {}
 
 export const WORK_QUEUE_OPTIONS: OptionNames<WorkQueueOptions<unknown>> = {
   ...VALUE_OPTIONS,
   ...JOB_OPTIONS,
+  ...PRODUCER_OPTIONS,
 };
 
+/** A key of 1 to 256 bytes, or a function that returns one for each value. */
+export type JobKey<V> = Name | ((value: V) => Name);
+
 /** The options of `put` and `putAll`. */
-export interface PutOptions extends CallOptions, JobOptions {
+export interface PutOptions<V = unknown> extends CallOptions, JobOptions, ProducerOptions {
   /** The jobs can be taken after this many milliseconds. Default 0. */
   readonly delayMs?: number;
+  /** Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time. */
+  readonly key?: JobKey<V>;
+  /** The job is not added while another job holds the same deduplication key. */
+  readonly dedupKey?: JobKey<V>;
+  /**
+   * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a number of
+   * milliseconds whatever happens to it. Default `finished`.
+   */
+  readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
 }
 
-export const PUT_OPTIONS: OptionNames<PutOptions> = { ...CALL_OPTIONS, ...JOB_OPTIONS, delayMs: true };
+export const PUT_OPTIONS: OptionNames<PutOptions> = {
+  ...CALL_OPTIONS,
+  ...JOB_OPTIONS,
+  ...PRODUCER_OPTIONS,
+  delayMs: true,
+  key: true,
+  dedupKey: true,
+  dedupUntil: true,
+};
 
 const MIN_LEASE_MS = 100;
-const MAX_COUNT = 2 ** 32 - 1;
+export const MAX_COUNT = 2 ** 32 - 1;
+export const DEFAULT_BACKOFF: JobBackoff = { delayMs: 1_000, maxDelayMs: 300_000, jitterPercent: 0 };
 
 /** Checks the options, and takes those that are not given from `base`. @throws SmaltiError `BAD_OPTION` */
 export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS): JobTerms {
@@ -56,9 +116,47 @@ export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS):
   };
   const { leaseMs } = options;
   return {
-    leaseMs:
-      leaseMs === undefined ? base.leaseMs : wholeNumber(where, 'leaseMs', Math.ceil(leaseMs), MIN_LEASE_MS),
+    leaseMs: leaseMs === undefined ? base.leaseMs : milliseconds(where, 'leaseMs', leaseMs, MIN_LEASE_MS),
     attempts: count('attempts'),
     maxLostLeases: count('maxLostLeases'),
   };
+}
+
+/** Like {@link jobTermsOf}, for the options that need machine version 4. It returns `NO_EXTRAS` itself if none is set. */
+export function jobExtrasOf(
+  where: string,
+  options: JobOptions & ProducerOptions,
+  base = NO_EXTRAS,
+): JobExtras {
+  const { priority = base.priority, keepResultMs = base.keepResultMs, timeLimitMs, backoff } = options;
+  const extras = {
+    priority: wholeNumber(where, 'priority', toNumber(where, 'priority', priority), 0),
+    keepResultMs: milliseconds(where, 'keepResultMs', keepResultMs, 0),
+    timeLimitMs:
+      timeLimitMs === undefined ? base.timeLimitMs : milliseconds(where, 'timeLimitMs', timeLimitMs, 1),
+    backoff: backoff === undefined ? base.backoff : backoffOf(where, backoff),
+  };
+  if (extras.priority > MAX_PRIORITY) throw badOption(where, 'priority', priority, `at most ${MAX_PRIORITY}`);
+  return Object.values(extras).some(Boolean) ? extras : NO_EXTRAS;
+}
+
+function backoffOf(where: string, backoff: number | Backoff): JobBackoff {
+  if (typeof backoff !== 'object') {
+    const delayMs = milliseconds(where, 'backoff', backoff, 0);
+    return { delayMs, maxDelayMs: delayMs, jitterPercent: 0 };
+  }
+  const read = readOptions(`${where}: backoff`, backoff, { delayMs: true, maxDelayMs: true, jitter: true });
+  const delayMs = milliseconds(where, 'backoff.delayMs', read.delayMs, 0);
+  const { maxDelayMs = Math.max(delayMs, DEFAULT_BACKOFF.maxDelayMs), jitter = 0 } = read;
+  if (!(jitter >= 0 && jitter <= 1)) throw badOption(where, 'backoff.jitter', jitter, 'a number from 0 to 1');
+  return {
+    delayMs,
+    maxDelayMs: milliseconds(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
+    jitterPercent: Math.round(100 * jitter),
+  };
+}
+
+/** Checks a duration, and rounds it up. @throws SmaltiError `BAD_OPTION` */
+export function milliseconds(where: string, option: string, value: unknown, min: number): number {
+  return wholeNumber(where, option, Math.ceil(toNumber(where, option, value)), min);
 }

@@ -9,21 +9,21 @@ export interface QueueState {
   readonly time: number;
   /** The number of waiting and running jobs. */
   readonly size: number;
-  /** The number of jobs that wait to be run in isolation. `due` leaves them out. */
-  readonly suspects: number;
+  /** The same for the jobs that wait to be run in isolation, which `due` leaves out. It is 0 if one can be taken now. */
+  readonly suspectDue: number | null;
   readonly deadSize: number;
   /** One page of the dead jobs, as they are stored. */
   readonly dead: readonly KvScored[];
 }
 
 export function stateOf(result: KvResult): QueueState {
-  const [next, size, deadSize, dead, suspects] = result.kind === 'results' ? result.results : [];
+  const [next, size, deadSize, dead, suspect] = result.kind === 'results' ? result.results : [];
   const { at, time } = next?.kind === 'expiry' ? next : { at: null, time: 0 };
   return {
     due: at === null ? null : Number(at),
     time,
     size: size === undefined ? 0 : integerOf(size),
-    suspects: suspects === undefined ? 0 : integerOf(suspects),
+    suspectDue: suspect?.kind === 'expiry' && suspect.at !== null ? Number(suspect.at) : null,
     deadSize: deadSize === undefined ? 0 : integerOf(deadSize),
     dead: (dead === undefined ? [] : scoredOf(dead)).filter((each) => each !== null),
   };

@@ -15,7 +15,7 @@ import type { Observation } from '../typed/state-view.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
-import { abortedError, aborting, Deadline, type Listen } from '../waiting/deadline.ts';
+import { abortedError, aborting, Deadline, type Listen, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { WaitQueues } from '../waiting/wait-queues.ts';
 import { JobLease } from './job-lease.ts';
@@ -40,6 +40,8 @@ export class Taker {
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
   readonly #lines = new WaitQueues<null, null>(() => null);
+  readonly #expected = new Notifier();
+  #isJobExpected = false;
   #observation: Observation | null = null;
   #followers = 0;
 
@@ -68,9 +70,16 @@ export class Taker {
     }
   }
 
-  /** True if the queue is known to have a job that waits to be run in isolation. */
+  /** True if the queue is known to have a job that can be taken to be run in isolation. */
   get hasSuspects(): boolean {
-    return this.#state.suspects > 0;
+    const { suspectDue, time } = this.#state;
+    return suspectDue !== null && suspectDue <= (this.at.client.time() ?? time);
+  }
+
+  /** Makes the next request go out at once, because a command in flight may make a job ready. The two then share a commit. */
+  expectJob(): void {
+    this.#isJobExpected = true;
+    this.#expected.notify();
   }
 
   /** The events that the queue has changed, and that this process has left the group. */
@@ -80,15 +89,19 @@ export class Taker {
   }
 
   /**
-   * Waits for jobs, and takes up to `count`. It returns none at the timeout.
+   * Waits for jobs, and takes up to `count()`, which is read for each request. It returns none at the timeout.
    *
    * @param interrupt is given by a worker, which isolates suspects: it gets none, and no jobs once `interrupt` holds. Other callers get
    *   suspects like any job.
    */
-  async take(count: number, options: CallOptions, interrupt: Interrupt | null): Promise<readonly JobLease[]> {
+  async take(
+    count: () => number,
+    options: CallOptions,
+    interrupt: Interrupt | null,
+  ): Promise<readonly JobLease[]> {
     const deadline = this.#deadline(options);
     const request = (): Promise<readonly JobLease[]> =>
-      this.#request(count, interrupt === null, options.signal, deadline);
+      this.#request(count(), interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
       // The local copy may lag, and a caller with a timeout expects every job that was put before the call.
       const leases = await request();
@@ -128,12 +141,24 @@ export class Taker {
     // After this process has left the group, the request fails with the reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
       if (interrupt?.holds() === true) return false;
-      const { due, time, suspects } = this.#state;
-      const dueMs = due === null ? Number.POSITIVE_INFINITY : due - (client.time() ?? time);
-      const waitMs = Math.max(min, interrupt === null && suspects > 0 ? 0 : dueMs);
+      if (this.#isJobExpected) break;
+      const { due, suspectDue, time } = this.#state;
+      const now = client.time() ?? time;
+      // A worker that may not take a suspect now is woken by `interrupt.changed`.
+      const next = interrupt !== null && (suspectDue ?? 0) <= now ? null : suspectDue;
+      const waitMs = Math.max(
+        min,
+        Math.min(due ?? Number.POSITIVE_INFINITY, next ?? Number.POSITIVE_INFINITY) - now,
+      );
       if (waitMs <= 0) break;
-      await deadline.wait(waitMs, ...this.changes, ...(interrupt === null ? [] : [interrupt.changed]));
+      await deadline.wait(
+        waitMs,
+        ...this.changes,
+        this.#expected.listen,
+        ...(interrupt === null ? [] : [interrupt.changed]),
+      );
     }
+    this.#isJobExpected = false;
     return true;
   }
 

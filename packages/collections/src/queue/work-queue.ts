@@ -1,3 +1,4 @@
+import { JOB_STATES, type JobExtras } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -5,26 +6,54 @@ import {
   callOf,
   type ReadOptions,
 } from '../typed/keyspace-client.ts';
-import { checkFunction } from '../typed/options.ts';
+import { badOption, checkFunction } from '../typed/options.ts';
+import { jsonIn } from '../typed/results.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import type { Name } from '../typed/texts.ts';
 import { Values } from '../typed/values.ts';
 import { withSignal } from '../waiting/abort.ts';
 import { DeadJobs } from './dead-jobs.ts';
+import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
 import { Job } from './job.ts';
-import { jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
+import {
+  decodedValue,
+  type JobInfo,
+  type JobState,
+  type JobStatus,
+  pageOf,
+  statusOf,
+  storedId,
+} from './job-info.ts';
+import { jobExtrasOf, jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
+import { type PutAllResult, type PutResult, putCommand, putResultOf } from './put.ts';
+import { type ResultOptions, ResultWaiters } from './result-waiters.ts';
+import {
+  configure,
+  configureCommand,
+  configuredIn,
+  QUEUE_LIMITS,
+  type QueueSettings,
+  sendUntilApplied,
+} from './settings.ts';
 import { stateOf } from './state.ts';
+import { type QueueStats, statsOf } from './stats.ts';
 import { Taker } from './taker.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from './worker.ts';
 
-/** A job queue that all processes share. Jobs are taken oldest first, and run at least once, so handlers should be idempotent. */
-export class WorkQueue<V> {
+const JOBS_PER_PAGE = 100;
+
+/**
+ * A job queue that all processes share. Jobs are taken by priority and then oldest first, and run at least once, so handlers should be
+ * idempotent. `V` is the type of a job's data, and `R` that of its result.
+ */
+export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
   readonly dead: DeadJobs<V>;
   readonly #at: StoredKey;
   readonly #values: Values<V>;
   readonly #taker: Taker;
+  readonly #extras: JobExtras;
   readonly #workers: ProcessWorkers;
 
   /** `Collections.queue` creates it. */
@@ -33,33 +62,36 @@ export class WorkQueue<V> {
     this.#at = new StoredKey(client, 'queue', name);
     this.#values = new Values(this.#at, options);
     this.#taker = new Taker(this.#at, jobTermsOf(this.#at.where, options), workers.shutdown);
+    this.#extras = jobExtrasOf(this.#at.where, options);
     this.dead = new DeadJobs(this.#at, this.#values);
   }
 
   /**
-   * Adds one job.
+   * Adds one job, and returns its id.
    *
    * @example
    * ```ts
    * import type { Collections } from '@smalti/collections';
    *
    * declare const smalti: Collections;
-   * await smalti.queue<string>('mails').put('ada@example.com', { delayMs: 60_000 });
+   * const { id } = await smalti.queue<string>('mails').put('ada@example.com', { delayMs: 60_000 });
    * ```
    */
-  put(value: V, options: PutOptions = {}): Promise<Changed> {
-    return this.putAll([value], options);
+  async put(value: V, options: PutOptions<V> = {}): Promise<PutResult> {
+    const { at, changed, ids } = await this.putAll([value], options);
+    return { at, changed, id: ids?.[0] ?? null };
   }
 
   /** Adds all the jobs atomically, in order. */
-  async putAll(values: Iterable<V>, options: PutOptions = {}): Promise<Changed> {
+  async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#at.options(options, PUT_OPTIONS);
-    const delay = this.#at.whole('delayMs', Math.ceil(read.delayMs ?? 0), 0);
-    const terms = jobTermsOf(this.#at.where, read, this.#taker.terms);
-    const encoded = this.#values.allToStored(values);
+    const all = this.#values.toArray(values);
+    const commandOf = putCommand(this.#at, all, read, { terms: this.#taker.terms, extras: this.#extras });
+    const encoded = this.#values.allToStored(all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
-    if (payloads.length === 0) return await this.#at.nothing(callOf(read));
-    return await this.#at.change({ op: 'putjobs', name: this.#at.key, delay, terms, payloads }, callOf(read));
+    if (payloads.length === 0) return { ...(await this.#at.nothing(callOf(read))), ids: [] };
+    const { result, at } = await this.#at.execute(commandOf(payloads), callOf(read));
+    return { at: at.index, ...putResultOf(result, payloads.length) };
   }
 
   /**
@@ -78,7 +110,11 @@ export class WorkQueue<V> {
     checkFunction(this.#at.where, 'the handler', work);
     const read = this.#at.options(options, WORK_OPTIONS);
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
-      return new Worker(this.#taker, this.#values, this.#workers, work, { ...read, signal }).run();
+      return new Worker(this.#taker, this.#values, this.#workers, work, {
+        ...read,
+        signal,
+        defaults: this.#extras,
+      }).run();
     });
   }
 
@@ -100,7 +136,7 @@ export class WorkQueue<V> {
     const { drained } = this.#workers.shutdown;
     try {
       const [lease] = await withSignal([call.signal, drained], (signal) =>
-        this.#taker.take(1, { ...call, signal }, null),
+        this.#taker.take(() => 1, { ...call, signal }, null),
       );
       return lease === undefined ? undefined : new Job(lease, this.#values);
     } catch (error) {
@@ -109,9 +145,139 @@ export class WorkQueue<V> {
     }
   }
 
-  /** Returns the number of jobs that wait or are running. */
+  /** Returns the number of jobs that are waiting, delayed or running. */
   async size(options: ReadOptions = {}): Promise<number> {
     const query = { op: 'jobs', name: this.#at.key, after: null, dead: 0 } as const;
     return stateOf((await this.#at.query(query, options)).result).size;
+  }
+
+  /** Returns the number of jobs in each state, the totals and the limits. */
+  async stats(options: ReadOptions = {}): Promise<QueueStats> {
+    return statsOf(jsonIn((await this.#at.query({ op: 'queuestats', name: this.#at.key }, options)).result));
+  }
+
+  /** Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. */
+  async get(id: string | null, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
+    const {
+      jobs: [job],
+      payloads,
+    } = await this.#lookUp(id, true, options);
+    return job && { ...statusOf(job), value: decodedValue(this.#values, payloads[0]) };
+  }
+
+  /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
+  async status(id: string | null, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
+    const [job] = (await this.#lookUp(id, false, options)).jobs;
+    return job && statusOf(job);
+  }
+
+  /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
+  async *list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
+    if (!JOB_STATES.includes(state))
+      throw badOption(this.#at.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
+    for (let after: string | null = ''; after !== null; ) {
+      const { result } = await this.#at.query(
+        { op: 'listjobs', name: this.#at.key, state, after, count: JOBS_PER_PAGE },
+        options,
+      );
+      const { jobs, payloads, next } = pageOf(result);
+      for (const [i, job] of jobs.entries())
+        yield { ...statusOf<R>(job), value: decodedValue(this.#values, payloads[i]) };
+      after = next;
+    }
+  }
+
+  /**
+   * Waits until a job has completed, and returns what its handler returned. The job must have been put with `keepResultMs`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const reports = smalti.queue<string, { url: string }>('reports', { keepResultMs: 60_000 });
+   * const { id } = await reports.put('2026-12');
+   * const { url } = await reports.result(id, { onProgress: console.log });
+   * ```
+   *
+   * @throws SmaltiError `REJECTED` if the job is dead, was cancelled or is not retained; `TIMEOUT` after `timeoutMs`.
+   */
+  async result(id: string | null, options: ResultOptions = {}): Promise<R> {
+    const read = this.#at.options(options, { ...CALL_OPTIONS, onProgress: true });
+    const stored = storedId(this.#at.where, id);
+    const [{ key }, { resultWaiters }] = [this.#at, this.#workers];
+    const waiters = resultWaiters.get(key) ?? new ResultWaiters(this.#at, () => resultWaiters.delete(key));
+    resultWaiters.set(key, waiters);
+    return (await waiters.wait(stored, read)) as R;
+  }
+
+  /** Removes a waiting or delayed job. `changed` is false for a job in any other state: a running job cannot be cancelled. */
+  cancel(id: string | null, options: CallOptions = {}): Promise<Changed> {
+    return this.#change('cancel', id, options);
+  }
+
+  /** Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state. */
+  retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
+    return this.#change('retry', id, options);
+  }
+
+  /** Stops all workers from taking jobs, until {@link resume}. Running jobs go on, and jobs can still be put. */
+  pause(options: CallOptions = {}): Promise<Changed> {
+    return configure(this.#at, configureCommand(this.#at, {}, true), options);
+  }
+
+  /** Lets workers take jobs again. */
+  resume(options: CallOptions = {}): Promise<Changed> {
+    return configure(this.#at, configureCommand(this.#at, {}, false), options);
+  }
+
+  /** Stores the settings that are given, for all processes. */
+  async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
+    const read = this.#at.options(settings, { ...QUEUE_LIMITS, events: true });
+    return await configure(this.#at, configureCommand(this.#at, read), options);
+  }
+
+  /**
+   * Yields an event whenever a job of any process completes, fails, dies or is cancelled. From this call on, the queue retains its last 10,000
+   * events, until `configure({ events: false })`.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * for await (const event of smalti.queue('mails').events()) {
+   *   if (event.type === 'dead') console.error(`job ${event.id} is dead: ${event.reason}`);
+   * }
+   * ```
+   */
+  events(options: JobEventOptions = {}): AsyncIterableIterator<JobEvent | JobEventsLagged> {
+    const at = this.#at;
+    const { signal, after } = at.options(options, { signal: true, after: true });
+    if (after !== undefined) at.whole('after', after, 0);
+    const stored = sendUntilApplied(
+      at,
+      () => configureCommand(at, { events: true }),
+      'record events',
+      signal,
+    );
+    const start = stored.then((result) =>
+      Math.min(after ?? Number.POSITIVE_INFINITY, configuredIn(result).lastSequence),
+    );
+    // The loop reports a failure, if the caller starts one.
+    start.catch(() => {});
+    return eventsOf(at, start, signal);
+  }
+
+  async #lookUp(id: string | null, values: boolean, options: ReadOptions) {
+    const ids = [storedId(this.#at.where, id)];
+    return pageOf((await this.#at.query({ op: 'getjobs', name: this.#at.key, ids, values }, options)).result);
+  }
+
+  async #change(how: 'cancel' | 'retry', id: string | null, options: CallOptions): Promise<Changed> {
+    return await this.#at.change(
+      { op: 'changejob', name: this.#at.key, id: storedId(this.#at.where, id), how },
+      options,
+    );
   }
 }

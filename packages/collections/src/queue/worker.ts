@@ -1,5 +1,5 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { effectiveTerms, NO_TERMS } from '@smalti/keyspace/wire';
+import { effectiveTerms, type JobBackoff, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
 import { wholeNumber } from '../typed/options.ts';
 import { isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
@@ -9,37 +9,45 @@ import type { Shutdown } from '../waiting/shutdown.ts';
 import { Job } from './job.ts';
 import { failureOf, isInterruption } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
+import { DEFAULT_BACKOFF, MAX_COUNT } from './options.ts';
+import type { ResultWaiters } from './result-waiters.ts';
+import { configureCommand, QUEUE_LIMITS, type QueueLimits, sendUntilApplied } from './settings.ts';
 import { RETRY_MS, type Taker } from './taker.ts';
 
-/** The options of a worker. */
-export interface WorkOptions {
+/** The options of a worker. It stores the limits that are given before it takes its first job. */
+export interface WorkOptions extends QueueLimits {
   /** Stops the worker from taking more jobs. */
   readonly signal?: AbortSignal;
   /** How many jobs the worker runs at a time. Default 1. */
   readonly concurrency?: number;
   /**
    * The delay before a failed job is retried, in milliseconds: a number, or a function of `job.attempt`. Default: one second, doubling with
-   * each attempt up to five minutes.
+   * each attempt up to five minutes. The `backoff` that a producer has set overrides it.
    */
   readonly retryMs?: number | ((attempt: number) => number);
 }
 
-export const WORK_OPTIONS: OptionNames<WorkOptions> = { signal: true, concurrency: true, retryMs: true };
+export const WORK_OPTIONS: OptionNames<WorkOptions> = {
+  ...QUEUE_LIMITS,
+  signal: true,
+  concurrency: true,
+  retryMs: true,
+};
 
-/** Handles one job. */
+/** Handles one job. What it returns is the job's result. */
 export type Work<V> = (job: Job<V>) => unknown;
 
-const FIRST_BACKOFF_MS = 1_000;
-const MAX_BACKOFF_MS = 300_000;
 /** A longer delay from `retryMs`, such as Infinity, is cut to this: a century. */
 const MAX_DELAY_MS = 100 * 365 * 86_400_000;
 
-/** The state that all workers of a process share. */
+/** The state that all queues and workers of a process share. */
 export class ProcessWorkers {
   readonly shutdown: Shutdown;
   /** A crash ends the whole process, so it runs only one suspect at a time, across all queues. */
   isIsolating = false;
   readonly isolationEnded = new Notifier();
+  /** Keyed by the names of the queues whose results are awaited. */
+  readonly resultWaiters = new Map<string, ResultWaiters>();
 
   constructor(shutdown: Shutdown) {
     this.shutdown = shutdown;
@@ -54,9 +62,14 @@ export class Worker<V> {
   readonly #handler: Work<V>;
   readonly #concurrency: number;
   readonly #retryMs: WorkOptions['retryMs'];
+  readonly #defaults: JobExtras;
+  readonly #limits: ReturnType<typeof configureCommand>;
   readonly #stop: AbortSignal;
   readonly #jobEnded = new Notifier();
+  /** The jobs whose handlers are running. */
   #running = 0;
+  /** Those jobs, and the jobs whose outcome the group has not confirmed yet. */
+  #unsettled = 0;
 
   /** @throws SmaltiError `BAD_OPTION` */
   constructor(
@@ -64,7 +77,7 @@ export class Worker<V> {
     values: Values<V>,
     process: ProcessWorkers,
     handler: Work<V>,
-    options: WorkOptions & { readonly signal: AbortSignal },
+    options: WorkOptions & { readonly signal: AbortSignal; readonly defaults: JobExtras },
   ) {
     this.#taker = taker;
     this.#values = values;
@@ -72,6 +85,8 @@ export class Worker<V> {
     this.#handler = handler;
     this.#concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
     this.#retryMs = options.retryMs;
+    this.#defaults = options.defaults;
+    this.#limits = configureCommand(taker.at, options);
     this.#stop = options.signal;
   }
 
@@ -87,10 +102,12 @@ export class Worker<V> {
       holds: () => !this.#process.isIsolating && this.#taker.hasSuspects,
       changed: this.#process.isolationEnded.listen,
     };
+    const free = (): number => Math.min(this.#concurrency - this.#running, MAX_COUNT);
     try {
+      if (this.#limits.rate !== null || this.#limits.keyConcurrency !== null)
+        await sendUntilApplied(this.#taker.at, () => this.#limits, 'store the limits of its worker', signal);
       while (!signal.aborted) {
-        const free = Math.min(this.#concurrency - this.#running, 2 ** 32 - 1);
-        if (free === 0) await this.#jobEnded.until(clock, () => this.#running < this.#concurrency);
+        if (free() === 0) await this.#jobEnded.until(clock, () => free() > 0);
         else if (interrupt.holds()) await this.#isolateSuspect();
         else for (const lease of await this.#taker.take(free, { signal }, interrupt)) void this.#start(lease);
       }
@@ -98,7 +115,7 @@ export class Worker<V> {
       const isClosed = error instanceof SmaltiError && error.code === 'GROUP_CLOSED';
       if (!isClosed && !signal.aborted) throw error;
     } finally {
-      await this.#jobEnded.until(clock, () => this.#running === 0);
+      await this.#jobEnded.until(clock, () => this.#unsettled === 0);
     }
   }
 
@@ -110,7 +127,7 @@ export class Worker<V> {
     const taker = this.#taker;
     const { clock } = taker.at.client;
     const stopping = aborting(this.#stop);
-    const isIdle = (): boolean => this.#running === 0 || this.#stop.aborted;
+    const isIdle = (): boolean => this.#unsettled === 0 || this.#stop.aborted;
     const endIsolation = (): void => {
       this.#process.isIsolating = false;
       this.#process.isolationEnded.notify();
@@ -142,29 +159,32 @@ export class Worker<V> {
   /** Never rejects. */
   async #start(lease: JobLease, ended?: () => void): Promise<void> {
     this.#running++;
+    this.#unsettled++;
     await lease.during(() => this.#handle(lease)).catch(() => {});
-    this.#running--;
+    this.#unsettled--;
     ended?.();
     this.#jobEnded.notify();
   }
 
+  /**
+   * Runs a job and records its outcome. The job's place is free as soon as the outcome is sent. The next take then follows it in call order and
+   * shares its commit, so a job costs one commit rather than two.
+   */
   async #handle(lease: JobLease): Promise<void> {
-    const { timedOut } = this.#process.shutdown;
-    // Synchronous work in an earlier job of the batch may have used up this lease.
-    if (lease.isLost) return await lease.giveBack();
     let end: () => Promise<void>;
+    let sent: Promise<void>;
     try {
-      await this.#handler(new Job(lease, this.#values));
-      // A handler that returns after the close timeout may have returned early because of its signal.
-      end = timedOut.aborted ? () => lease.giveBack() : () => lease.done({});
-    } catch (thrown) {
-      const isShutdown =
-        timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
-      end = isShutdown ? () => lease.giveBack() : this.#failure(lease, thrown);
+      // Synchronous work in an earlier job of the batch may have used up this lease.
+      end = lease.isLost ? () => lease.giveBack() : await this.#attempt(lease);
+      sent = end();
+    } finally {
+      this.#running--;
+      if (lease.job.hasSlot) this.#taker.expectJob();
+      this.#jobEnded.notify();
     }
-    for (;;) {
+    for (; ; sent = end()) {
       try {
-        return await end();
+        return await sent;
       } catch (error) {
         if (isFinal(error) || lease.isLost) return lease.reportUnsettled(error);
         await firstOf(lease.at.client.clock, RETRY_MS);
@@ -172,20 +192,53 @@ export class Worker<V> {
     }
   }
 
+  /** Runs the handler, and returns the call that records its outcome. */
+  async #attempt(lease: JobLease): Promise<() => Promise<void>> {
+    const { timedOut } = this.#process.shutdown;
+    const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
+    const run = (): unknown => this.#handler(new Job(lease, this.#values));
+    try {
+      const result = await (limitMs === 0 ? run() : lease.withinTimeLimit(limitMs, run));
+      // A handler that returns after the close timeout may have returned early because of its signal.
+      return timedOut.aborted ? () => lease.giveBack() : () => lease.done({}, result);
+    } catch (thrown) {
+      const isShutdown =
+        timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
+      return isShutdown ? () => lease.giveBack() : this.#failure(lease, thrown);
+    }
+  }
+
   /** Logs a failed attempt, and returns the call that records it. */
   #failure(lease: JobLease, thrown: unknown): () => Promise<void> {
-    const { at, id, job, terms } = lease;
+    const { at, id, job, terms, lostReason } = lease;
     // The handler has stopped because its lease ran out. That is counted as a lost lease, and is already logged.
-    if (lease.signal.aborted && isInterruption(thrown, lease.signal.reason)) return async () => {};
+    if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     const failure = failureOf(thrown);
-    const fields = { queue: toText(at.key), job: id, attempt: job.attempt, of: terms.attempts, ...failure };
+    const { reason, error } = failure;
+    const fields = {
+      queue: toText(at.key),
+      job: id,
+      attempt: job.attempt,
+      of: terms.attempts,
+      reason,
+      error,
+    };
     at.client.logger.warn(`${at.where}: a job has failed`, fields);
-    const delayMs = this.#delayMs(job.attempt);
+    const backoff = job.extras.backoff ?? (this.#retryMs === undefined ? this.#defaults.backoff : null);
+    const delayMs =
+      backoff === null ? this.#retryDelayMs(job.attempt) : this.#backoffMs(backoff, lease.failures);
     return () => lease.fail(delayMs, failure, {});
   }
 
-  #delayMs(attempt: number): number {
-    const backoffMs = Math.min(FIRST_BACKOFF_MS * 2 ** (attempt - 1), MAX_BACKOFF_MS);
+  #backoffMs({ delayMs, maxDelayMs, jitterPercent }: JobBackoff, doublings: number): number {
+    const fullMs = Math.min(delayMs * 2 ** Math.min(doublings, 53), maxDelayMs, MAX_DELAY_MS);
+    if (jitterPercent === 0) return fullMs;
+    const share = (Math.min(jitterPercent, 100) / 100) * this.#taker.at.client.random.next();
+    return Math.ceil(fullMs * (1 - share));
+  }
+
+  #retryDelayMs(attempt: number): number {
+    const backoffMs = this.#backoffMs(DEFAULT_BACKOFF, attempt - 1);
     let problem: string;
     try {
       const ms = typeof this.#retryMs === 'function' ? this.#retryMs(attempt) : (this.#retryMs ?? backoffMs);

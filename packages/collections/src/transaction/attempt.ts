@@ -11,8 +11,8 @@ import { type Source, sourceOf } from './sources.ts';
 export interface Transaction {
   /** Returns a view of the collection whose reads and writes belong to this transaction. @throws SmaltiError `BAD_OPTION` */
   on<C extends object>(collection: C): InTransaction<C>;
-  /** Acknowledges the job with this transaction, which is applied only if no other worker has the job. */
-  done(job: Job<unknown>): void;
+  /** Acknowledges the job, with its result if it keeps one. The transaction is applied only if no other worker has the job. */
+  done(job: Job<unknown>, result?: unknown): void;
 }
 
 /** The function of a transaction. */
@@ -64,15 +64,16 @@ export class Attempt implements Transaction {
     }) as unknown as InTransaction<C>;
   }
 
-  done(job: Job<unknown>): void {
+  done(job: Job<unknown>, result?: unknown): void {
     const what = `done of job ${job.id}`;
     if (this.#over) throw tooLate(what);
     this.needed.push(job.held);
     this.#jobs.push(job);
-    this.#calls.push({ what, steps: [job.ending], failure: Promise.resolve(null) });
+    // The job ends first, so that it cannot be the duplicate of a job that this transaction puts.
+    this.#calls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
   }
 
-  /** Runs the function, and returns its writes in call order. */
+  /** Runs the function, and returns its acknowledgements, and then its other writes in call order. */
   async run(work: TransactionWork): Promise<readonly WrittenStep[]> {
     try {
       await work(this);

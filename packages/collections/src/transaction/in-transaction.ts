@@ -1,6 +1,7 @@
 /** The methods that write. A transaction applies them together at its end. */
 const WRITES = [
   'add',
+  'cancel',
   'clear',
   'delete',
   'deleteRange',
@@ -17,6 +18,7 @@ const WRITES = [
   'put',
   'putAll',
   'remove',
+  'retry',
   'set',
   'swap',
   'truncate',
@@ -26,8 +28,25 @@ const WRITES = [
 
 type Write = (typeof WRITES)[number];
 
-/** The methods that wait, or are transactions themselves. */
-const UNFIT = ['compareExchange', 'dead', 'mirror', 'take', 'update', 'wait', 'watch', 'work'] as const;
+/** The methods that wait, are transactions themselves, or concern a queue as a whole. */
+const UNFIT = [
+  'compareExchange',
+  'configure',
+  'dead',
+  'events',
+  'list',
+  'mirror',
+  'pause',
+  'result',
+  'resume',
+  'stats',
+  'status',
+  'take',
+  'update',
+  'wait',
+  'watch',
+  'work',
+] as const;
 
 type Unfit = (typeof UNFIT)[number];
 

@@ -9,7 +9,24 @@ import {
   ProcessLocks,
   termsOf,
 } from '../locks/index.ts';
-import { ProcessWorkers, WORK_QUEUE_OPTIONS, WorkQueue, type WorkQueueOptions } from '../queue/index.ts';
+import {
+  ProcessWorkers,
+  type QueueStats,
+  queueViews,
+  statsOf,
+  WORK_QUEUE_OPTIONS,
+  type Work,
+  WorkQueue,
+  type WorkQueueOptions,
+} from '../queue/index.ts';
+import {
+  type ScheduledRun,
+  type ScheduleInfo,
+  type ScheduleOptions,
+  schedule,
+  schedules,
+  unschedule,
+} from '../schedule/schedule.ts';
 import {
   made,
   type Transacted,
@@ -18,7 +35,14 @@ import {
   transact,
 } from '../transaction/index.ts';
 import { Shutdown } from '../waiting/shutdown.ts';
-import { CALL_OPTIONS, type CallOptions, VALUE_OPTIONS, type ValueOptions } from './keyspace-client.ts';
+import {
+  CALL_OPTIONS,
+  type CallOptions,
+  type Changed,
+  type ReadOptions,
+  VALUE_OPTIONS,
+  type ValueOptions,
+} from './keyspace-client.ts';
 import { checkFunction, readOptions, wholeNumber } from './options.ts';
 import { type RateLimit, RateLimiter } from './rate-limiter.ts';
 import { ReplicatedCell } from './replicated-cell.ts';
@@ -200,10 +224,57 @@ export class Collections {
    * await mails.work(async (job) => console.log('sending to', job.value));
    * ```
    */
-  queue<V = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V> {
+  queue<V = unknown, R = unknown>(name: Name, options?: WorkQueueOptions<V>): WorkQueue<V, R> {
     const make = (client: Backend, read: WorkQueueOptions<V>) =>
-      new WorkQueue(client, name, read, this.#workers);
+      new WorkQueue<V, R>(client, name, read, this.#workers);
     return this.#made('queue', name, options, WORK_QUEUE_OPTIONS, make);
+  }
+
+  /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
+  async *queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
+    for await (const view of queueViews(this.#client, false, options)) yield statsOf(view);
+  }
+
+  /**
+   * Runs `handler` on a cron schedule. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
+   * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * await smalti.schedule('report', '0 3 * * *', { timeZone: 'Europe/Berlin' }, async (job) => {
+   *   console.log('writing the report of', job.value.scheduledAt);
+   * });
+   * ```
+   */
+  schedule(
+    name: string,
+    expression: string,
+    options: ScheduleOptions,
+    handler: Work<ScheduledRun>,
+  ): Promise<void>;
+  schedule(name: string, expression: string, handler: Work<ScheduledRun>): Promise<void>;
+  schedule(
+    name: string,
+    expression: string,
+    third: ScheduleOptions | Work<ScheduledRun>,
+    fourth?: Work<ScheduledRun>,
+  ): Promise<void> {
+    const [options, handler] =
+      typeof third === 'function' ? [{}, third] : [third, fourth as Work<ScheduledRun>];
+    return schedule(this.#client, this.#workers, { name, expression, options }, handler);
+  }
+
+  /** Removes a stored schedule, but not its jobs. A process that still runs the schedule stores it again. */
+  unschedule(name: string, options: CallOptions = {}): Promise<Changed> {
+    return unschedule(this.#client, name, options);
+  }
+
+  /** Yields the stored schedules, in the order of their names. */
+  schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
+    return schedules(this.#client, options);
   }
 
   /**

@@ -1,10 +1,10 @@
 import {
   type Changes,
-  jobsKey,
   type KvCondition,
   type KvQuery,
   leaseKey,
-  suspectsKey,
+  type QueuePart,
+  queueKey,
   waitersKey,
 } from '@smalti/keyspace/wire';
 import type { Listen } from '../waiting/deadline.ts';
@@ -43,10 +43,19 @@ export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'condit
     : members.map((member) => state.conditionOn(key, member));
 }
 
+/** The parts of a queue whose changes matter to the observers of each query. */
+const OBSERVED_PARTS: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
+  // The indexes and the rate log change only together with the jobs or the settings.
+  jobs: ['jobs', 'suspects', 'settings'],
+  getjobs: ['outcomes', 'progress', 'dead'],
+  jobevents: ['events'],
+  schedule: ['schedule'],
+};
+
 /** Returns the keys of the system database on which the result of a query depends; none if the query cannot be observed. */
 export function observedKeys(query: KvQuery): readonly string[] {
   if (query.op === 'lockturn') return [leaseKey(query.name), waitersKey(query.name)];
-  return query.op === 'jobs' ? [jobsKey(query.name), suspectsKey(query.name)] : [];
+  return 'name' in query ? (OBSERVED_PARTS[query.op] ?? []).map((part) => queueKey(part, query.name)) : [];
 }
 
 /** The view of a member, which reads its own copy of the state. */

@@ -35,6 +35,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   capacity: toNumber,
   retryMs: (where, option, value) => (typeof value === 'function' ? value : timeout(where, option, value)),
   onError: checkFunction,
+  onProgress: checkFunction,
 };
 
 /**

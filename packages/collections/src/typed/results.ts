@@ -56,3 +56,8 @@ export function textIn(result: KvResult): string | null {
 export function scoredOf(result: KvResult): readonly (KvScored | null)[] {
   return result.kind === 'scored' ? result.members : [];
 }
+
+/** Parses the result of a query that answers with JSON. */
+export function jsonIn<T>(result: KvResult): T {
+  return JSON.parse(textIn(result) ?? 'null');
+}

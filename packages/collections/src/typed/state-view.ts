@@ -44,7 +44,10 @@ export interface Looked {
 }
 
 /** A query whose result can be followed. `observedKeys` names the keys that it depends on. */
-export type ObservedQuery = Extract<KvQuery, { readonly op: 'lockturn' | 'jobs' }>;
+export type ObservedQuery = Extract<
+  KvQuery,
+  { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'schedule' }
+>;
 
 /** A followed result. It may be stale, so use it only to decide when to send a command. It must be closed. */
 export interface Observation {

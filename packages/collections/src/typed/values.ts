@@ -41,10 +41,14 @@ export class Values<V> {
 
   /** Like `toStored`, for several values in order. */
   allToStored(values: Iterable<V>): string[] | Promise<string[]> {
-    if (typeof values?.[Symbol.iterator] !== 'function')
-      throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
-    const stored = Array.from(values, (value) => this.toStored(value));
+    const stored = this.toArray(values).map((value) => this.toStored(value));
     return stored.every((each) => typeof each === 'string') ? stored : Promise.all(stored);
+  }
+
+  /** @throws SmaltiError `BAD_OPTION` if `values` is not iterable. */
+  toArray(values: Iterable<V>): V[] {
+    if (typeof values?.[Symbol.iterator] === 'function') return Array.from(values);
+    throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
   }
 
   /** True if numbers are stored as decimal text, which the machine can add to. */

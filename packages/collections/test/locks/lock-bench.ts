@@ -8,6 +8,7 @@ import {
   type KvCommand,
   KvMachine,
   type KvResult,
+  needsVersion,
 } from '../../src/index.ts';
 import { backend } from '../backend.ts';
 
@@ -41,10 +42,18 @@ export class LockBench {
   readonly machine = new KvMachine();
   readonly log: KvCommand['op'][] = [];
   /** The machine version in force. */
-  version = this.machine.version;
+  version: number = this.machine.version;
+  #jumpedMs = 0;
 
   get time(): number {
-    return BORN + Math.floor(this.sim.now);
+    return BORN + this.#jumpedMs + Math.floor(this.sim.now);
+  }
+
+  /** Moves group time ahead, as a leader does when the clocks were set. */
+  jump(ms: number): void {
+    this.#jumpedMs += ms;
+    this.machine.timeJumped(ms, { time: this.time, version: this.version });
+    this.machine.tick({ time: this.time });
   }
 
   process(name: string): Process {
@@ -103,10 +112,12 @@ export class LockBench {
           };
           if (process.end.signal.aborted) return fail('GROUP_CLOSED');
           if (signal?.aborted) return fail('ABORTED');
+          const sent = downgrade(command, this.version);
+          if (needsVersion(sent) > this.version)
+            return reject(new SmaltiError('REJECTED', `${sent.op} needs version 4 of the state machine`));
           const abort = () => fail('ABORTED');
           signal?.addEventListener('abort', abort);
           const deadline = node.clock.setTimer(timeoutMs, () => fail('UNKNOWN_OUTCOME'));
-          const sent = downgrade(command, this.version);
           // A command in flight arrives even if its call has ended. A lost command is resent while the caller waits.
           const arrive = (): void => {
             if (!process.isCut) {

@@ -13,10 +13,15 @@ describe('a rate limiter', () => {
       collections.rateLimiter('api', RATE).consume('ada'),
     );
     const decisions = await sim.complete(Promise.all(calls));
-    expect(decisions.filter(({ allowed }) => allowed).map(({ remaining }) => remaining)).toEqual([2, 1, 0]);
+    expect(
+      decisions
+        .filter(({ allowed }) => allowed)
+        .map(({ remaining }) => remaining)
+        .sort(),
+    ).toEqual([0, 1, 2]);
     expect(group.log).toHaveLength(6);
     const denied = { allowed: false, used: 3, remaining: 0, resetAfterMs: 1_500, retryAfterMs: 1_500 };
-    expect(decisions.at(-1)).toEqual(denied);
+    expect(decisions.findLast(({ allowed }) => !allowed)).toEqual(denied);
   });
 
   it('allows a request again after exactly retryAfterMs, and keeps keys apart', async () => {

@@ -83,3 +83,7 @@ export async function take<T>(from: AsyncIterable<T>, count: number): Promise<T[
   for await (const each of from) if (found.push(each) === count) break;
   return found;
 }
+
+export function allOf<T>(from: AsyncIterable<T>): Promise<T[]> {
+  return take(from, Number.POSITIVE_INFINITY);
+}

@@ -16,6 +16,8 @@ export interface TicketGrants {
   readonly put?: readonly string[];
   /** The job queues whose jobs the holder may take, finish and inspect. */
   readonly work?: readonly string[];
+  /** The rate limiters that the holder may use and reset. The holder chooses their rates, so this grant is for trusted services. */
+  readonly limit?: readonly string[];
   /** The node ids under which the holder may join the group. */
   readonly join?: readonly string[];
   /** Allows all queries of a custom state machine. */

@@ -1,4 +1,4 @@
-import { jobsKey } from '../system/kept-job.ts';
+import { jobsKey } from '../jobs/queue-keys.ts';
 import { leaseKey } from '../system/lock-keys.ts';
 import { guardsKey } from '../watch/guards.ts';
 import type { Priority } from './operation.ts';

@@ -1,8 +1,14 @@
-import { effectiveTerms, type JobTerms, NO_TERMS } from '../system/kept-job.ts';
+import { effectiveTerms, type JobTerms, NO_TERMS } from '../jobs/job-options.ts';
 
 interface Holder {
   readonly name: string;
   readonly holder: string;
+}
+
+interface JobLease {
+  readonly name: string;
+  readonly id: string;
+  readonly token: number;
 }
 
 interface Queue {
@@ -20,7 +26,9 @@ export const FALLBACKS = {
   abandon: ({ name, holder }: Holder) => ({ op: 'release', name, holder }) as const,
   putjobs: ({ name, delay, payloads }: Queue & { delay: number; payloads: readonly string[] }) =>
     ({ op: 'put', name, delay, payloads }) as const,
-  bury: ({ name, id, token, reason }: { name: string; id: string; token: number; reason: string }) =>
+  finish: ({ name, id, token }: JobLease) =>
+    ({ op: 'settle', name, id, token, how: 'done', delay: 0, reason: '' }) as const,
+  bury: ({ name, id, token, reason }: JobLease & { reason: string }) =>
     ({ op: 'settle', name, id, token, how: 'dead', delay: 0, reason }) as const,
   takejobs({ name, terms, count }: Queue & { count: number }) {
     const { leaseMs: lease, attempts } = effectiveTerms(NO_TERMS, terms);

@@ -6,6 +6,7 @@ import {
   type SnapshotStateMachine,
 } from '@smalti/core';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
+import { extendJobLeases } from '../jobs/take.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { cacheSize } from '../scripts/cache.ts';
@@ -238,11 +239,13 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#databases.moveTo(time, most);
   }
 
-  /** Extends all locks by a jump of group time. Keys and jobs follow the wall clock. */
+  /** Extends the leases of locks and jobs by a jump of group time. Expiries, delays and rate windows follow the wall clock. */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 4) return;
     this.#turn.begin(at?.index ?? this.#turn.index + 1);
-    extendLeases(this.#database.system, Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS));
+    const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
+    extendLeases(this.#database.system, extraMs);
+    extendJobLeases(this.#database.system, extraMs);
   }
 
   tick({ time, at }: KvContext): void {

@@ -1,5 +1,9 @@
 import { DecodeError } from '@smalti/core';
 import { hashCommands, hashQueries } from '../hashes/operations.ts';
+import { jobCommands } from '../jobs/operations.ts';
+import { jobQueries } from '../jobs/queries.ts';
+import { scheduleCommands, scheduleQueries } from '../jobs/schedules.ts';
+import { takeCommands } from '../jobs/take.ts';
 import { databaseCommands } from '../keys/databases.ts';
 import { keyCommands, keyQueries } from '../keys/operations.ts';
 import { sortCommands, sortQueries } from '../keys/sort.ts';
@@ -13,10 +17,8 @@ import { inspectionQueries } from '../streams/inspection.ts';
 import { streamCommands, streamQueries } from '../streams/operations.ts';
 import { bitCommands, bitQueries } from '../strings/bits.ts';
 import { stringCommands, stringQueries } from '../strings/operations.ts';
-import { jobCommands, jobQueries } from '../system/jobs.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
 import { rateLimitCommands, rateLimitQueries } from '../system/rate-limit.ts';
-import { takejobs } from '../system/take-jobs.ts';
 import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
 import { atLeast, databaseNumber, type Field } from './fields.ts';
@@ -60,7 +62,8 @@ const commands = [
   ...leaseCommands,
   ...waiterCommands,
   ...jobCommands,
-  takejobs,
+  ...takeCommands,
+  ...scheduleCommands,
   ...rateLimitCommands,
   ...guardCommands,
   ...scriptCommands(scriptStep),
@@ -80,6 +83,7 @@ const queries = [
   ...leaseQueries,
   ...waiterQueries,
   ...jobQueries,
+  ...scheduleQueries,
   ...rateLimitQueries,
   ...scriptQueries,
 ] as const;

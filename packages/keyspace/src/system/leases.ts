@@ -3,12 +3,11 @@ import { atLeast, integer, natural, oneOf, text } from '../machine/fields.ts';
 import { addIntegers } from '../machine/integer.ts';
 import { expiryOf, textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
-import { error, type KvResult, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
+import { error, type KvScored, NO, NONE, TOO_LATE, TOO_MUCH, YES } from '../machine/result.ts';
 import { usesLock } from '../machine/touches.ts';
+import { keysWithPrefix } from './keys-with-prefix.ts';
 import { leaseKey, MAX_LOCK_NAME_BYTES } from './lock-keys.ts';
 import { newToken, TOKEN_BYTES, tokenIn, tokenText } from './token.ts';
-
-const LOCKS_PER_PAGE = 1_000;
 
 const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_BYTES} bytes`);
 
@@ -85,8 +84,7 @@ const holders = operation({
 
 /** Moves the end of every lease by `ms`. Holders renew through the log, so its throughput bounds their number. */
 export function extendLeases(system: Database, ms: number): void {
-  const prefix = leaseKey('');
-  const extend = (key: string): KvResult =>
+  for (const key of keysWithPrefix(system, leaseKey(''))) {
     system.change(key, 'hash', (held) => {
       for (const [holder, item] of [...held.walk()]) {
         const end = expiryOf(item);
@@ -95,11 +93,6 @@ export function extendLeases(system: Database, ms: number): void {
       }
       return YES;
     });
-  extend(prefix);
-  for (let after: string | null = prefix; after?.startsWith(prefix); ) {
-    const page = system.page(after, LOCKS_PER_PAGE);
-    for (const key of page.keys) if (key.startsWith(prefix)) extend(key);
-    after = page.next;
   }
 }
 

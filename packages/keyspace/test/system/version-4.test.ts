@@ -8,7 +8,7 @@ import {
   needsVersion,
   takenIn,
 } from '../../src/index.ts';
-import { jobId } from '../../src/system/kept-job.ts';
+import { jobId, NO_HEADER } from '../../src/jobs/job-record.ts';
 import { SAMPLE } from './version-4.sample.ts';
 
 const terms = { attempts: 2, leaseMs: 100, maxLostLeases: 0 };
@@ -67,8 +67,7 @@ it('a checkpoint of version 4 opens with its waiters, suspects, options and erro
   const dead = state.kind === 'results' ? state.results[3] : undefined;
   expect(deadIn((dead?.kind === 'scored' && dead.members[0]?.value) || '')).toEqual({
     attempt: 1,
-    lostLeases: 0,
-    terms,
+    header: { ...NO_HEADER, isTracked: true, terms },
     reason: 'Error: no',
     error: '{"name":"Error"}',
     payload: 'dead',

@@ -7,6 +7,7 @@ export const GRANTS = {
   lock: { kind: 'patterns', help: 'use these locks and elections' },
   put: { kind: 'patterns', help: 'add jobs to these queues' },
   work: { kind: 'patterns', help: 'take and finish the jobs of these queues' },
+  limit: { kind: 'patterns', help: 'use and reset these rate limiters' },
   join: { kind: 'patterns', help: 'join the group under these node ids' },
   queries: { kind: 'switch', help: 'send queries to a custom machine' },
   commands: { kind: 'switch', help: 'send commands to a custom machine' },

@@ -13,10 +13,11 @@ const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[
   put: ['put'],
   work: ['work'],
   inspect: ['put', 'work'],
+  limit: ['limit'],
   join: ['join'],
 };
 /** The grants whose holder sends commands. */
-const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work'];
+const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'limit'];
 
 /** A validated ticket. Every entry point that accepts tickets authorizes its calls here. */
 export class Ticket {

@@ -1,4 +1,5 @@
 import type { DeadJob, Job, KvResult, KvStep } from '@smalti/collections';
+import { takenIn } from '@smalti/keyspace';
 import { type App, type AppCluster, allOf, type Entry, type Workload } from './app-cluster.ts';
 
 /** A lease outlasts an election even if it was about to be renewed, as the default one does. */
@@ -178,9 +179,8 @@ export class JobWorkload implements Workload {
 
   #observeStep(step: KvStep, result: KvResult | undefined): void {
     if (result?.kind === 'jobs') {
-      // The value ends with the payload, which is a number in JSON.
-      for (const { id, value } of result.jobs)
-        this.#leased(id, Number(value.slice(step.op === 'take' ? 0 : 20)));
+      const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
+      for (const { id, value } of jobs) this.#leased(id, Number(value));
     } else if (
       (step.op === 'settle' || step.op === 'bury') &&
       result?.kind === 'integer' &&

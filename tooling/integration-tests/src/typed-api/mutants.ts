@@ -23,8 +23,8 @@ const WATCH = 'packages/collections/src/typed/watch.ts';
 const LOCAL_VIEW = 'packages/collections/src/typed/local-view.ts';
 const LEASES = 'packages/keyspace/src/system/leases.ts';
 const WAITERS = 'packages/keyspace/src/system/waiters.ts';
-const JOBS = 'packages/keyspace/src/system/jobs.ts';
-const TAKE_JOBS = 'packages/keyspace/src/system/take-jobs.ts';
+const JOBS = 'packages/keyspace/src/jobs/operations.ts';
+const TAKE_JOBS = 'packages/keyspace/src/jobs/take.ts';
 const CHANGES = 'packages/keyspace/src/changes/changes.ts';
 const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
 
@@ -228,8 +228,8 @@ export const MUTANTS: readonly TypedMutant[] = [
     workload: 'jobs',
     what: 'A suspect job runs with its neighbours',
     file: TAKE_JOBS,
-    find: 'reason === null && !isSuspect(job, terms)',
-    replace: 'reason === null',
+    find: '!isSuspect(job, applying)',
+    replace: 'true',
     symptom: /(healthy|flaky) job \d+ is in the dead-letter queue/,
   },
   {
@@ -238,8 +238,8 @@ export const MUTANTS: readonly TypedMutant[] = [
     workload: 'jobs',
     what: 'A lost lease is charged as a failure',
     file: TAKE_JOBS,
-    find: 'lostLeases: found.lostLeases + 1',
-    replace: 'lostLeases: found.lostLeases',
+    find: 'lostLeases: found.header.lostLeases + 1',
+    replace: 'lostLeases: found.header.lostLeases',
     symptom: /was charged/,
   },
   {

@@ -9,7 +9,7 @@ import {
   needsMemory,
   needsVersion,
 } from '../../src/index.ts';
-import { deadIn, idOf, jobId, shownId } from '../../src/system/kept-job.ts';
+import { deadIn, idOf, jobId, shownId } from '../../src/jobs/job-record.ts';
 
 type Settle = Extract<KvCommand, { op: 'settle' }>;
 

@@ -1,0 +1,79 @@
+import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
+import { viewOf } from '../typed/local-view.ts';
+import { isFinal, jsonIn } from '../typed/results.ts';
+import type { StoredKey } from '../typed/stored-key.ts';
+import { toText } from '../typed/texts.ts';
+import { aborting, firstOf } from '../waiting/deadline.ts';
+import { RETRY_MS } from './taker.ts';
+
+/** An attempt or a job has ended. `failed` means that the job will be retried; after its last attempt the event is `dead`. */
+export interface JobEvent {
+  readonly type: JobEventView['type'];
+  /** Pass it as `after` to resume after this event, in any process. */
+  readonly sequence: number;
+  readonly id: string;
+  readonly attempt: number;
+  /** The start of the error message of a `failed` or `dead` job; empty otherwise. */
+  readonly reason: string;
+  readonly time: Date;
+}
+
+/** The reader has fallen behind by more events than the queue retains. */
+export interface JobEventsLagged {
+  readonly type: 'lagged';
+  readonly missed: number;
+}
+
+/** The options of `events`. */
+export interface JobEventOptions {
+  /** Ends the loop. */
+  readonly signal?: AbortSignal;
+  /** The `sequence` of the last event that the reader has seen. Default: the events start with this call. */
+  readonly after?: number;
+}
+
+const EVENTS_PER_QUERY = 1_000;
+
+/** Yields the events of a queue after the sequence number `start`, until the signal aborts or this process leaves the group. */
+export async function* eventsOf(
+  at: StoredKey,
+  start: Promise<number>,
+  signal: AbortSignal | undefined,
+): AsyncIterableIterator<JobEvent | JobEventsLagged> {
+  const { client, key: name } = at;
+  const isOver = (): boolean => signal?.aborted === true || client.ended.aborted;
+  const ending = aborting(signal, client.ended);
+  const observation = viewOf(client).observe({ op: 'jobevents', name, after: 0, count: 0 });
+  try {
+    for (let after = await start; !isOver(); ) {
+      const current = observation.current();
+      if (current === undefined || jsonIn<JobEventPage>(current).last <= after) {
+        await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
+        continue;
+      }
+      const events = await readEvents(at, after);
+      if (events.length === 0) await firstOf(client.clock, RETRY_MS, ending);
+      for (const { id, reason, time, ...event } of events) {
+        if (isOver()) return;
+        if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
+        after = event.sequence;
+        yield { ...event, id: shownId(id), reason: toText(reason), time: new Date(time) };
+      }
+    }
+  } catch (error) {
+    if (!isOver()) throw error;
+  } finally {
+    observation.close();
+  }
+}
+
+/** Returns no events if the read should be repeated. */
+async function readEvents(at: StoredKey, after: number): Promise<readonly JobEventView[]> {
+  try {
+    const query = { op: 'jobevents', name: at.key, after, count: EVENTS_PER_QUERY } as const;
+    return jsonIn<JobEventPage>((await at.query(query, { consistency: 'weak' })).result).events;
+  } catch (error) {
+    if (isFinal(error)) throw error;
+    return [];
+  }
+}

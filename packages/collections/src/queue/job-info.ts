@@ -1,0 +1,97 @@
+import { SmaltiError } from '@smalti/core';
+import {
+  createdAt,
+  idOf,
+  type JobPage,
+  type JobState,
+  type JobView,
+  type KvResult,
+  shownId,
+} from '@smalti/keyspace/wire';
+import { jsonIn, valuesOf } from '../typed/results.ts';
+import { toText } from '../typed/texts.ts';
+import type { Values } from '../typed/values.ts';
+import type { JobError } from './job-error.ts';
+
+export type { JobState };
+
+/** The state of a job. */
+export interface JobStatus<R = unknown> {
+  readonly id: string;
+  readonly state: JobState;
+  /** How often the job was taken. */
+  readonly attempts: number;
+  /** How many of those attempts lost their lease. */
+  readonly lostLeases: number;
+  readonly priority: number;
+  readonly key?: string;
+  readonly createdAt: Date;
+  /** When a delayed job is due. */
+  readonly dueAt?: Date;
+  /** When the job completed, died or was cancelled. */
+  readonly endedAt?: Date;
+  /** The last value of `job.progress`, until the job ends. */
+  readonly progress?: unknown;
+  /** What the handler of a completed job returned. */
+  readonly result?: R;
+  /** Why a dead job was moved to the dead-letter queue, in one line. */
+  readonly reason?: string;
+  /** The error of a dead job's last attempt, if that threw one. */
+  readonly error?: JobError;
+}
+
+/** The state of a job, with its data. */
+export interface JobInfo<V, R = unknown> extends JobStatus<R> {
+  /** Undefined after the job has completed or was cancelled, or if the queue's codec cannot decode it. */
+  readonly value: V | undefined;
+}
+
+/** Converts an id to its stored form. @throws SmaltiError `BAD_OPTION` */
+export function storedId(where: string, id: string | null): string {
+  const stored = idOf(id ?? '');
+  if (stored !== null) return stored;
+  const text = `${where}: invalid job id ${JSON.stringify(id)}; expected one such as 1798140000000000-0`;
+  throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
+}
+
+/** Reads the result of `getjobs` or `listjobs`. */
+export function pageOf(result: KvResult): JobPage & { readonly payloads: readonly (string | null)[] } {
+  const [page = result, payloads = result] = result.kind === 'results' ? result.results : [];
+  return { ...jsonIn<JobPage>(page), payloads: valuesOf(payloads) };
+}
+
+export function statusOf<R>(view: JobView): JobStatus<R> {
+  const { id, state, attempt, lostLeases, priority, key, at, progress, result, reason, error } = view;
+  return {
+    id: shownId(id),
+    state,
+    attempts: attempt,
+    lostLeases,
+    priority,
+    ...(key === '' ? {} : { key: toText(key) }),
+    createdAt: new Date(createdAt(id)),
+    ...(at === undefined ? {} : { [state === 'delayed' ? 'dueAt' : 'endedAt']: new Date(at) }),
+    ...(progress === undefined ? {} : { progress: storedJson(progress) }),
+    ...(result ? { result: storedJson(result) as R } : {}),
+    ...(reason === undefined ? {} : { reason: toText(reason) }),
+    ...(error ? { error: storedJson(error) as JobError } : {}),
+  };
+}
+
+/** Returns undefined if there is no payload, or if the codec rejects it. One such job must not hide the others. */
+export function decodedValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
+  try {
+    return payload == null ? undefined : values.fromStored(payload);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Parses JSON that another process has stored. Returns undefined if it is empty or invalid. */
+export function storedJson(stored: string): unknown {
+  try {
+    return JSON.parse(toText(stored));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,90 @@
+import {
+  type JobExtras,
+  type JobTerms,
+  type KvPlainCommand,
+  type KvResult,
+  MAX_JOB_KEY_BYTES,
+  NO_EXTRAS,
+  shownId,
+} from '@smalti/keyspace/wire';
+import type { Changed } from '../typed/keyspace-client.ts';
+import { badOption } from '../typed/options.ts';
+import { integerOf } from '../typed/results.ts';
+import type { StoredKey } from '../typed/stored-key.ts';
+import { toStored } from '../typed/texts.ts';
+import { type JobKey, jobExtrasOf, jobTermsOf, milliseconds, type PutOptions } from './options.ts';
+
+/** The result of `put`. `changed` is false for a duplicate. */
+export interface PutResult extends Changed {
+  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from machine version 3. */
+  readonly id: string | null;
+}
+
+/** The result of `putAll`. `changed` is true if at least one job was added. */
+export interface PutAllResult extends Changed {
+  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from machine version 3. */
+  readonly ids: readonly string[] | null;
+}
+
+/**
+ * Checks the options of a put, and returns the function that builds its command. The command is `addjobs`, which version 3 refuses, only if an
+ * option needs it.
+ *
+ * @throws SmaltiError `BAD_OPTION`
+ */
+export function putCommand<V>(
+  at: StoredKey,
+  values: readonly V[],
+  options: PutOptions<V>,
+  defaults: { readonly terms: JobTerms; readonly extras: JobExtras },
+): (payloads: readonly string[]) => KvPlainCommand {
+  const { where } = at;
+  const common = {
+    name: at.key,
+    delay: milliseconds(where, 'delayMs', options.delayMs ?? 0, 0),
+    terms: jobTermsOf(where, options, defaults.terms),
+  };
+  const extras = jobExtrasOf(where, options, defaults.extras);
+  const keys = keysOf(where, 'key', options.key, values);
+  const dedupKeys = keysOf(where, 'dedupKey', options.dedupKey, values);
+  const dedup = dedupOf(where, options.dedupUntil);
+  if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
+    return (payloads) => ({ op: 'putjobs', ...common, payloads });
+  return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
+}
+
+function keysOf<V>(
+  where: string,
+  option: string,
+  given: JobKey<V> | undefined,
+  values: readonly V[],
+): string[] {
+  if (given === undefined) return [];
+  return values.map((value) => {
+    const key = toStored(typeof given === 'function' ? given(value) : given, `${where}: ${option}`);
+    if (key.length > 0 && key.length <= MAX_JOB_KEY_BYTES) return key;
+    throw badOption(where, `the length of ${option}`, key.length, `from 1 to ${MAX_JOB_KEY_BYTES} bytes`);
+  });
+}
+
+function dedupOf(where: string, until: PutOptions['dedupUntil'] = 'finished') {
+  if (until === 'finished' || until === 'started') return { dedupUntil: until, dedupMs: null };
+  if (typeof until !== 'object')
+    throw badOption(where, 'dedupUntil', until, "'finished', 'started' or { afterMs }");
+  return {
+    dedupUntil: 'finished',
+    dedupMs: milliseconds(where, 'dedupUntil.afterMs', until.afterMs, 1),
+  } as const;
+}
+
+/** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction it is a placeholder. */
+export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
+  if (result.kind === 'value')
+    return { changed: true, ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`) };
+  if (result.kind !== 'scored') return { changed: integerOf(result) > 0, ids: null };
+  const members = result.members.filter((each) => each !== null);
+  return {
+    changed: members.some(({ score }) => score === 1),
+    ids: members.map(({ member }) => shownId(member)),
+  };
+}

@@ -1,0 +1,66 @@
+import type { QueueCounters, QueueView } from '@smalti/keyspace/wire';
+import type { ReadOptions } from '../typed/keyspace-client.ts';
+import type { RateLimit } from '../typed/rate-limiter.ts';
+import { jsonIn } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
+import { StoredKey } from '../typed/stored-key.ts';
+import { toText } from '../typed/texts.ts';
+
+/** The numbers of a queue's jobs in each state, and its settings. */
+export interface QueueStats {
+  readonly name: string;
+  /** The jobs that are due, including those that wait for their key. */
+  readonly waiting: number;
+  readonly delayed: number;
+  readonly running: number;
+  readonly dead: number;
+  /** The time since which the oldest waiting job has been due; null if none waits. */
+  readonly oldestWaitingAt: Date | null;
+  /** Running totals of completed jobs, failed attempts and deaths. They restart at 0 when no job has ended for one to two days. */
+  readonly totals: QueueCounters;
+  readonly paused: boolean;
+  readonly rateLimit: RateLimit | null;
+  readonly keyConcurrency: number;
+}
+
+export function statsOf({
+  name,
+  waiting,
+  delayed,
+  running,
+  dead,
+  oldestWaitingAt,
+  counters,
+  settings,
+}: QueueView): QueueStats {
+  const { isPaused, rateLimit, rateWindowMs, keyConcurrency } = settings;
+  return {
+    name: toText(name),
+    waiting,
+    delayed,
+    running,
+    dead,
+    oldestWaitingAt: oldestWaitingAt === null ? null : new Date(oldestWaitingAt),
+    totals: counters,
+    paused: isPaused,
+    rateLimit: rateLimit === 0 ? null : { limit: rateLimit, windowMs: rateWindowMs },
+    keyConcurrency,
+  };
+}
+
+/** Yields all queues, or those that a schedule feeds, in the order of their names. */
+export async function* queueViews(
+  client: Backend,
+  scheduled: boolean,
+  options: ReadOptions,
+): AsyncIterable<QueueView> {
+  const at = new StoredKey(client, 'list of', scheduled ? 'schedules' : 'queues');
+  for (let after: string | null = null; ; ) {
+    const page: readonly QueueView[] = jsonIn(
+      (await at.query({ op: 'queues', after, scheduled }, options)).result,
+    );
+    yield* page;
+    after = page.at(-1)?.name ?? null;
+    if (after === null) return;
+  }
+}

@@ -1,0 +1,65 @@
+import type { Occurrence } from '@smalti/keyspace/wire';
+import { Cron } from 'croner';
+
+/* This module is loaded on first use. It imports nothing else at run time, so that a bundler splits off only this module and croner. */
+
+const DAY_MS = 86_400_000;
+
+/**
+ * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are here.
+ *
+ * An expression with fixed hours runs once for each local time: at the change if the clocks skip that time, and in the first pass if they
+ * repeat it. An expression whose hour starts with `*` runs whenever the clocks show a matching time.
+ */
+export class Calendar {
+  readonly #cron: Cron;
+  readonly #format: Intl.DateTimeFormat;
+  readonly #hasFixedHours: boolean;
+
+  /** @throws if the expression or the time zone is invalid. */
+  constructor(expression: string, timeZone: string) {
+    // Croner would read a text with a colon as a single date.
+    if (expression.includes(':')) throw new TypeError('a date is not a cron expression');
+    this.#cron = new Cron(expression, { utcOffset: 0 });
+    this.#format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
+    const fields = expression.trim().split(/\s+/);
+    const hour = fields.length === 1 ? fields[0] : fields[fields.length === 5 ? 1 : 2];
+    this.#hasFixedHours = !/^(\*|\?|@hourly)/i.test(hour ?? '');
+  }
+
+  /**
+   * Returns the first occurrence after the instant `after`; null if there is none.
+   *
+   * @param lastLocal the local time of the previous occurrence. Fixed hours continue after it, even if it was computed with other zone rules.
+   */
+  next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
+    let [since, offset] = [after, this.#offsetAt(after)];
+    let afterLocal = Math.max(after + offset, this.#hasFixedHours ? lastLocal : Number.NEGATIVE_INFINITY);
+    for (;;) {
+      const local = this.#cron.nextRun(new Date(afterLocal))?.getTime();
+      if (local === undefined) return null;
+      const change = this.#changeBetween(since, local - offset, offset);
+      if (change === null) return [local - offset, local];
+      [since, offset] = [change, this.#offsetAt(change)];
+      if (!this.#hasFixedHours) afterLocal = change + offset - 1;
+      else if (local < change + offset) return [change, local];
+    }
+  }
+
+  /** Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if it is the same at `to` and after a day. */
+  #changeBetween(from: number, to: number, offset: number): number | null {
+    let high = [Math.min(to, from + DAY_MS), to].find((time) => this.#offsetAt(time) !== offset);
+    if (high === undefined) return null;
+    for (let low = from; high - low > 1; ) {
+      const middle: number = Math.floor((low + high) / 2);
+      if (this.#offsetAt(middle) === offset) low = middle;
+      else high = middle;
+    }
+    return high;
+  }
+
+  #offsetAt(time: number): number {
+    const [, sign, hours = 0, minutes = 0] = /GMT([+−-])(\d+):(\d+)/.exec(this.#format.format(time)) ?? [];
+    return (sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)) * 60_000;
+  }
+}

@@ -1,0 +1,55 @@
+/** The options that a producer or a worker has set. 0 means that an option is not set. */
+export interface JobTerms {
+  readonly attempts: number;
+  readonly leaseMs: number;
+  readonly maxLostLeases: number;
+}
+
+export const NO_TERMS: JobTerms = Object.freeze({ attempts: 0, leaseMs: 0, maxLostLeases: 0 });
+
+const DEFAULT_ATTEMPTS = 5;
+const DEFAULT_LEASE_MS = 30_000;
+/** This leaves a job two runs in isolation after it has become a suspect. */
+const MIN_DEFAULT_LOST_LEASES = 4;
+
+/** Returns the options that apply to a job: the producer's, then the worker's, then the defaults. Of two leases the longer applies. */
+export function effectiveTerms(producer: JobTerms, worker: JobTerms): JobTerms {
+  const attempts = producer.attempts || worker.attempts || DEFAULT_ATTEMPTS;
+  return {
+    attempts,
+    leaseMs: Math.max(producer.leaseMs, worker.leaseMs) || DEFAULT_LEASE_MS,
+    maxLostLeases:
+      producer.maxLostLeases || worker.maxLostLeases || Math.max(attempts, MIN_DEFAULT_LOST_LEASES),
+  };
+}
+
+/** The delay before a retry starts at `delayMs` and doubles up to `maxDelayMs`. Up to `jitterPercent` of it is taken off at random. */
+export interface JobBackoff {
+  readonly delayMs: number;
+  readonly maxDelayMs: number;
+  readonly jitterPercent: number;
+}
+
+/** The producer's options that have no fallback at machine version 3. 0 and null mean that an option is not set. */
+export interface JobExtras {
+  /** Jobs with a higher priority are taken first. */
+  readonly priority: number;
+  /** How long the outcome is kept after the job has completed or was cancelled. */
+  readonly keepResultMs: number;
+  /** Only the worker reads this option and the next. */
+  readonly timeLimitMs: number;
+  readonly backoff: JobBackoff | null;
+}
+
+export const NO_EXTRAS: JobExtras = Object.freeze({
+  priority: 0,
+  keepResultMs: 0,
+  timeLimitMs: 0,
+  backoff: null,
+});
+
+export const MAX_PRIORITY = 1_023;
+/** The maximum length of a job's key, and of its deduplication key. */
+export const MAX_JOB_KEY_BYTES = 256;
+export const MAX_RESULT_BYTES = 1024 * 1024;
+export const MAX_PROGRESS_BYTES = 16 * 1024;

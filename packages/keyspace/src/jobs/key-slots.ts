@@ -1,0 +1,56 @@
+import { PackedReader, packedText } from './packed-text.ts';
+import type { StoredPart } from './stored-part.ts';
+
+/**
+ * Counts the slots that the jobs of each key hold, and keeps the other jobs of the key in order. The hash has a field with the count for each
+ * key, which is directly followed by one field for each of its waiting jobs. A key with waiting jobs always has a slot in use.
+ */
+export class KeySlots {
+  readonly #part: StoredPart;
+
+  constructor(part: StoredPart) {
+    this.#part = part;
+  }
+
+  /** Gives the job a slot and returns true, or else puts it into its key's line. */
+  enter(key: string, id: string, maxSlots: number): boolean {
+    const used = this.#used(key);
+    const isFree = used < maxSlots && this.#firstWaiting(key) === null;
+    if (isFree) this.#setUsed(key, used + 1);
+    else this.#part.set(packedText(key) + id, '');
+    return isFree;
+  }
+
+  /** Gives a free slot to the key's oldest waiting job, and returns that job's id. */
+  admitNext(key: string, maxSlots: number): string | null {
+    const used = this.#used(key);
+    const id = used < maxSlots ? this.#firstWaiting(key) : null;
+    if (id === null) return null;
+    this.leaveLine(key, id);
+    this.#setUsed(key, used + 1);
+    return id;
+  }
+
+  release(key: string): void {
+    this.#setUsed(key, this.#used(key) - 1);
+  }
+
+  leaveLine(key: string, id: string): void {
+    this.#part.delete(packedText(key) + id);
+  }
+
+  #firstWaiting(key: string): string | null {
+    const [prefix, { content }] = [packedText(key), this.#part];
+    const field = content?.at(content.rank(`${prefix}\0`))?.[0];
+    return field?.startsWith(prefix) ? field.slice(prefix.length) : null;
+  }
+
+  #used(key: string): number {
+    return new PackedReader(this.#part.text(packedText(key)) ?? '').number();
+  }
+
+  #setUsed(key: string, used: number): void {
+    if (used === 0) this.#part.delete(packedText(key));
+    else this.#part.set(packedText(key), packedText(used));
+  }
+}

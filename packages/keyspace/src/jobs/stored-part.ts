@@ -1,0 +1,80 @@
+import { memberAt } from '../entries/collection.ts';
+import { scoreOf, scoreOrder } from '../entries/number-text.ts';
+import type { Content, Draft, Type } from '../entries/types.ts';
+import { contentAt, type Database } from '../machine/database.ts';
+import { type KvItem, textOf } from '../machine/item.ts';
+import { type KvScored, OK } from '../machine/result.ts';
+import { scored } from '../sorted-sets/member.ts';
+import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
+
+/**
+ * One collection of a queue. Each call opens and closes the collection, so the transitions of jobs can call each other: with nested drafts of
+ * a small collection, the outer one would overwrite the inner one's writes.
+ */
+export class StoredPart {
+  readonly #system: Database;
+  readonly #key: string;
+  readonly #type: Type;
+
+  constructor(system: Database, part: QueuePart, name: string) {
+    this.#system = system;
+    this.#key = queueKey(part, name);
+    this.#type = QUEUE_PARTS[part][1];
+  }
+
+  /** Null if the collection is empty. It must not be used after a write. */
+  get content(): Content | null {
+    return contentAt(this.#system, this.#key, this.#type);
+  }
+
+  get size(): number {
+    return this.content?.size ?? 0;
+  }
+
+  text(member: string): string | undefined {
+    const item = this.content?.get(member);
+    return item === undefined ? undefined : textOf(item);
+  }
+
+  score(member: string): number | undefined {
+    const text = this.text(member);
+    return text === undefined ? undefined : scoreOf(text);
+  }
+
+  scored(member: string): KvScored | undefined {
+    const text = this.text(member);
+    return text === undefined ? undefined : scored(member, text);
+  }
+
+  /** Returns the member of a sorted set at this rank in the order of scores. */
+  scoredAt(rank: number): KvScored | undefined {
+    const { content } = this;
+    const place = content?.order.at(rank)?.[0];
+    return place === undefined ? undefined : scored(memberAt(place), content?.get(memberAt(place)) ?? '');
+  }
+
+  /** Returns the number of members of a sorted set whose score is less than `score`. */
+  countBelow(score: number): number {
+    return this.content?.order.rank(scoreOrder(score)) ?? 0;
+  }
+
+  set(member: string, item: KvItem): void {
+    this.change((draft) => draft.set(member, item));
+  }
+
+  delete(member: string): void {
+    this.change((draft) => draft.delete(member));
+  }
+
+  clear(): void {
+    this.#system.remove(this.#key);
+  }
+
+  /** `work` must not use this collection except through its draft. */
+  change(work: (draft: Draft) => unknown): void {
+    this.#system.change(this.#key, this.#type, (draft) => {
+      work(draft);
+      return OK;
+    });
+  }
+}

@@ -1,0 +1,182 @@
+import type { Database } from '../machine/database.ts';
+import { FALLBACKS } from '../machine/fallbacks.ts';
+import { atLeast, boolean, natural, text } from '../machine/fields.ts';
+import { operation } from '../machine/operation.ts';
+import type { KvJob, KvResult, KvScored } from '../machine/result.ts';
+import { needs } from '../machine/touches.ts';
+import { keysWithPrefix } from '../system/keys-with-prefix.ts';
+import { newToken } from '../system/token.ts';
+import { jobTerms, milliseconds } from './fields.ts';
+import { effectiveTerms, type JobTerms } from './job-options.ts';
+import { headerText, type JobRecord } from './job-record.ts';
+import { queueKey } from './queue-keys.ts';
+import { MAX_JOBS_PER_ENTRY, StoredQueue, withHeader } from './stored-queue.ts';
+
+/**
+ * A job becomes a suspect when it has lost this many leases. One is not enough: after an ordinary crash, a worker's whole batch would be run
+ * one job at a time.
+ */
+const SUSPECT_LOST_LEASES = 2;
+
+/** The rules in which the two take operations differ. */
+interface TakeRules {
+  /** Ends the expired lease of a job. */
+  reap(job: JobRecord): void;
+  /** Moves a due job elsewhere and returns true, if it must not be leased. */
+  divert(job: JobRecord): boolean;
+  leaseMs(job: JobRecord): number;
+  /** Returns the job as it is stored while it runs. */
+  prepare(job: JobRecord): JobRecord;
+}
+
+/** Ends expired leases and delays, and then leases due jobs as far as the queue's settings allow. */
+function leaseJobs(
+  system: Database,
+  queue: StoredQueue,
+  count: number,
+  suspect: boolean,
+  rules: TakeRules,
+): JobRecord[] {
+  if (queue.settings.isPaused) return [];
+  forEachDue(queue, 'running', rules.reap);
+  forEachDue(queue, 'delayed', (job) => queue.promote(job));
+  const { rate } = queue;
+  const maxJobs = Math.min(count, rate.allowance, MAX_JOBS_PER_ENTRY);
+  const leased: JobRecord[] = [];
+  const lease = (job: JobRecord): void => {
+    leased.push(queue.lease(rules.prepare(job), leased[0]?.token ?? newToken(system), rules.leaseMs(job)));
+  };
+  const isolated = suspect && maxJobs > 0 ? queue.firstSuspect() : null;
+  if (isolated !== null) {
+    queue.part('suspects').delete(isolated.id);
+    lease(isolated);
+  }
+  for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
+    const job = queue.firstDue();
+    if (job === null) break;
+    if (rules.divert(job)) diverted++;
+    else if (system.mayAnswer(1, job.payload.length)) lease(job);
+    else break;
+  }
+  rate.charge(leased.length);
+  return leased;
+}
+
+/** `move` must remove the job from the index. */
+function forEachDue(queue: StoredQueue, index: 'running' | 'delayed', move: (job: JobRecord) => void): void {
+  for (let left = MAX_JOBS_PER_ENTRY; left > 0; left--) {
+    const job = queue.firstDueIn(index);
+    if (job === null) return;
+    move(job);
+  }
+}
+
+/**
+ * Leases at most `count` due jobs for `lease` milliseconds, oldest first. A job that was already taken `attempts` times moves to the
+ * dead-letter queue instead. The result is the jobs or, if there are none, the time at which the next is due. `takejobs` supersedes this.
+ */
+const take = operation({
+  op: 'take',
+  number: 113,
+  since: 3,
+  touches: needs('work'),
+  shortens: true,
+  step: false,
+  fields: { name: text, lease: atLeast(1, milliseconds), attempts: atLeast(1, natural), count: natural },
+  run({ system, time }, { name, lease, attempts, count }) {
+    const queue = new StoredQueue(system, name);
+    const leased = leaseJobs(system, queue, count, false, {
+      reap: (job) => queue.recover(job),
+      divert(job) {
+        const isSpent = job.attempt - job.header.lostLeases >= (job.header.terms.attempts || attempts);
+        if (isSpent) queue.bury(job, '', '');
+        return isSpent;
+      },
+      leaseMs: () => lease,
+      prepare: (job) => job,
+    });
+    if (leased.length === 0) return { kind: 'expiry', at: queue.nextDue, time };
+    return { kind: 'jobs', jobs: leased.map((job) => takenJob(job, '')) };
+  },
+});
+
+/**
+ * Leases at most `count` due jobs to a worker whose options are `terms`. A lost lease is counted apart from a job's failures. Jobs that keep
+ * losing leases are set aside as suspects, and in the end move to the dead-letter queue. With `suspect`, the worker gets one suspect and
+ * nothing else, if there is one. `takenIn` reads the result.
+ */
+const takejobs = operation({
+  op: 'takejobs',
+  number: 119,
+  since: 4,
+  touches: needs('work'),
+  step: false,
+  shortens: true,
+  fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
+  fallback: FALLBACKS.takejobs,
+  run({ system }, { name, terms, count, suspect }) {
+    const queue = new StoredQueue(system, name);
+    const expired: KvScored[] = [];
+    const divert = (found: JobRecord): boolean => {
+      const isExpired = found.token !== 0;
+      const job = isExpired
+        ? withHeader(found, { isTracked: true, lostLeases: found.header.lostLeases + 1 })
+        : found;
+      const applying = effectiveTerms(job.header.terms, terms);
+      const reason = reasonToGiveUp(job, applying);
+      if (isExpired) expired.push({ member: job.id, score: job.header.lostLeases, value: reason });
+      if (reason !== null) {
+        queue.bury(job, reason, '');
+        return true;
+      }
+      if (isExpired) queue.recover(job);
+      if (!isSuspect(job, applying)) return isExpired;
+      queue.setAside({ ...job, token: 0 });
+      return true;
+    };
+    const leased = leaseJobs(system, queue, count, suspect, {
+      reap: divert,
+      divert,
+      leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
+      prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
+    });
+    const results: KvResult[] = [
+      { kind: 'jobs', jobs: leased.map((job) => takenJob(job, headerText(job.header))) },
+      { kind: 'scored', key: null, members: expired },
+    ];
+    return { kind: 'results', results };
+  },
+});
+
+function takenJob({ id, token, attempt, payload }: JobRecord, header: string): KvJob {
+  return { id, token, attempt, value: header + payload };
+}
+
+/** The reasons are part of the replicated state, so their wording is fixed. */
+function reasonToGiveUp({ attempt, header: { lostLeases } }: JobRecord, terms: JobTerms): string | null {
+  if (lostLeases >= terms.maxLostLeases)
+    return `lost leases: ${lostLeases}; the job may be crashing its worker, or blocking the event loop for longer than leaseMs`;
+  const failures = attempt - lostLeases;
+  return failures >= terms.attempts
+    ? `failures: ${failures}; the worker's attempts option allows no more`
+    : null;
+}
+
+/** A job runs in isolation at least once before it dies of lost leases, unless a single one is its limit. */
+function isSuspect({ header: { lostLeases } }: JobRecord, { maxLostLeases }: JobTerms): boolean {
+  return lostLeases > 0 && lostLeases >= Math.min(SUSPECT_LOST_LEASES, maxLostLeases - 1);
+}
+
+/** Moves the end of every running job's lease by `ms`. Workers renew through the log, so its throughput bounds their number. */
+export function extendJobLeases(system: Database, ms: number): void {
+  for (const key of keysWithPrefix(system, queueKey('running', ''))) {
+    const queue = new StoredQueue(system, key.slice(1));
+    const running = queue.part('running');
+    for (const [id] of [...(running.content?.walk() ?? [])]) {
+      const end = running.score(id) ?? 0;
+      if (end > queue.time) queue.renew(queue.find(id) as JobRecord, end + ms);
+    }
+  }
+}
+
+export const takeCommands = [take, takejobs] as const;

@@ -1,0 +1,102 @@
+/* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time. */
+
+/** `waiting` includes jobs that wait for a slot of their key. Only jobs with `keepResultMs` are retained as `completed` or `cancelled`. */
+export const JOB_STATES = ['waiting', 'delayed', 'running', 'dead', 'completed', 'cancelled'] as const;
+
+export type JobState = (typeof JOB_STATES)[number];
+
+export interface JobView {
+  readonly id: string;
+  readonly state: JobState;
+  readonly attempt: number;
+  readonly lostLeases: number;
+  readonly priority: number;
+  readonly key: string;
+  readonly keepsResult: boolean;
+  /** When a delayed job is due, or when a job has ended. */
+  readonly at?: number;
+  readonly progress?: string | undefined;
+  /** JSON, or empty for `undefined`. A completed job lacks it if its result was dropped. */
+  readonly result?: string;
+  readonly reason?: string;
+  readonly error?: string;
+}
+
+export interface JobPage {
+  readonly jobs: readonly JobView[];
+  /** The cursor of the next page; null after the last. */
+  readonly next: string | null;
+}
+
+export const JOB_EVENT_TYPES = ['completed', 'failed', 'dead', 'cancelled'] as const;
+
+export interface JobEventView {
+  readonly sequence: number;
+  readonly type: (typeof JOB_EVENT_TYPES)[number];
+  readonly id: string;
+  readonly attempt: number;
+  readonly time: number;
+  readonly reason: string;
+}
+
+export interface JobEventPage {
+  /** The sequence number of the newest event; 0 if there is none. */
+  readonly last: number;
+  readonly events: readonly JobEventView[];
+}
+
+export interface QueueSettings {
+  readonly isPaused: boolean;
+  readonly recordsEvents: boolean;
+  /** How many jobs of one key may be ready or running at a time. */
+  readonly keyConcurrency: number;
+  /** At most this many jobs start in any `rateWindowMs`. 0 means no limit. */
+  readonly rateLimit: number;
+  readonly rateWindowMs: number;
+}
+
+/** How many attempts have ended in each way. A job's last failure counts as both `failed` and `dead`. */
+export interface QueueCounters {
+  readonly completed: number;
+  readonly failed: number;
+  readonly dead: number;
+}
+
+export interface QueueView {
+  readonly name: string;
+  readonly waiting: number;
+  readonly delayed: number;
+  readonly running: number;
+  readonly dead: number;
+  /** The time since which the oldest waiting job has waited; null if none waits. */
+  readonly oldestWaitingAt: number | null;
+  readonly counters: QueueCounters;
+  readonly settings: QueueSettings;
+  readonly schedule: ScheduleRecord | null;
+}
+
+/** An occurrence of a schedule: its instant, and its local date and time as if that were UTC. */
+export type Occurrence = readonly [at: number, local: number];
+
+export interface ScheduleRecord {
+  /** Changes with the declaration. */
+  readonly revision: number;
+  /** The declaration. The machine only compares it. */
+  readonly spec: string;
+  /** An occurrence that is later than this is skipped; null if none is. */
+  readonly skipAfterMs: number | null;
+  /** Null if the expression has no further occurrence. */
+  readonly next: Occurrence | null;
+  /** The last occurrence that was enqueued or skipped. */
+  readonly last: number | null;
+}
+
+export interface ScheduleView {
+  readonly time: number;
+  readonly record: ScheduleRecord | null;
+  /** The declarations that processes have refreshed recently, newest first. */
+  readonly declarations: readonly { readonly spec: string; readonly until: number }[];
+}
+
+/** A declaration of a schedule lapses after this long without a refresh. */
+export const DECLARATION_MS = 60_000;
