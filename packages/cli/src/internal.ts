@@ -3,4 +3,5 @@ export * from './backup/index.ts';
 export * from './bench/latencies.ts';
 export * from './bench/run-bench.ts';
 export * from './client/index.ts';
+export * from './copy/run-copy.ts';
 export * from './settings/index.ts';

@@ -37,6 +37,7 @@ export async function runCommand(parts: NodeParts): Promise<void> {
       start: (settings) => runStart(settings, program, lastingOutput()),
       client: (settings) => runClient(settings, output),
       bench: (settings) => runBench(settings, output, interrupted()),
+      copy: async (settings) => (await import('./copy/run-copy.ts')).runCopy(settings, output, interrupted()),
       doctor: (settings) => runDoctor(withParts(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),

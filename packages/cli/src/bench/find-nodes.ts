@@ -5,17 +5,19 @@ import type { BenchSettings } from '../settings/index.ts';
 
 const STATUS = { method: 'GET', path: '/status', body: null } as const;
 
-/** The nodes that can be benchmarked. */
+/** The nodes that serve the Redis protocol. */
 export interface FoundNodes {
   readonly ids: readonly string[];
   /** Their Redis addresses. */
   readonly resp: readonly string[];
-  /** The reasons why other nodes cannot be benchmarked. */
+  /** The reasons why other nodes cannot be used. */
   readonly failures: readonly Failure[];
 }
 
 /** Asks each node in `--http` for its Redis address. */
-export async function findNodes(settings: BenchSettings): Promise<FoundNodes> {
+export async function findNodes(
+  settings: Pick<BenchSettings, 'http' | 'password' | 'tls' | 'resp' | 'timeoutMs'>,
+): Promise<FoundNodes> {
   const { http, password = null, tls = null, resp, timeoutMs } = settings;
   const credentials = { token: null, password, tls };
   const found = await Promise.all(
@@ -44,7 +46,7 @@ function placeOf(http: string, resp: unknown): string | null {
 }
 
 function noKeyspace(address: string, signature: unknown): Failure {
-  const message = `${address}: runs the state machine ${String(signature)}, and smalti bench needs the built-in keyspace`;
+  const message = `${address}: runs the state machine ${String(signature)}, and this command needs the built-in keyspace`;
   return { code: 'BAD_OPTION', message, outcome: null, reason: null };
 }
 

@@ -113,7 +113,8 @@ export class LoadConnection {
   }
 }
 
-function connected(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
+/** Opens a socket. @throws Error whose message starts with `UNREACHABLE`. */
+export function connected(address: string, tls: ClientTls | null, timeoutMs: number): Promise<Socket> {
   const place = splitAddress(address);
   return new Promise((resolve, fail) => {
     const trust = tls === null || tls.ca === null ? {} : { ca: tls.ca };

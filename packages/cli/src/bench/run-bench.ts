@@ -42,7 +42,7 @@ export async function runBench(
       if (!signal.aborted) measured.push(result);
     });
   } catch (error) {
-    wrong = failureOf(error as Error);
+    wrong = redisFailure(error as Error);
   }
   if (wrong !== null && measured.length === 0) return printFailure(wrong, json, output);
   if (json) output.out(`${JSON.stringify({ nodes: ids, prefix: keys.prefix, measured }, null, 2)}\n`);
@@ -108,7 +108,7 @@ async function openAny(addresses: readonly string[], entrance: Entrance): Promis
 }
 
 /** Parses a Redis error reply, or an error in the same format. */
-function failureOf({ message }: Error): Failure {
+export function redisFailure({ message }: Error): Failure {
   const [, code = 'NO_ANSWER', text = message] = /^([A-Z_]+) (.*)$/s.exec(message) ?? [];
   return { code, message: text, outcome: null, reason: null };
 }

@@ -48,7 +48,7 @@ export function repeatable(combine = checks.joinLists): (later: string, earlier?
 }
 
 /** Adds the flags for locating the nodes and authenticating. */
-function reaching(command: Command): Command {
+function reaching(command: Command, defaultTimeout = '10000'): Command {
   return command
     .option(
       '--http <list>',
@@ -56,7 +56,7 @@ function reaching(command: Command): Command {
         'runs in this folder (default: 127.0.0.1:8001)',
       repeatable(),
     )
-    .option('--timeout <ms>', 'how long to wait, such as 30s (default: 10000)')
+    .option('--timeout <ms>', `how long to wait, such as 30s (default: ${defaultTimeout})`)
     .option('--json', 'print JSON')
     .option('--password-file <file>', 'file with the client password (default: SMALTI_PASSWORD)')
     .option('--tls', "connect with TLS, trusting the system's certificate authorities")
@@ -86,4 +86,34 @@ export function addBenchCommand(program: Command, run: (flags: Flags) => Promise
     .option('--keys <count>', 'number of distinct keys (default: 1000)')
     .option('--seconds <count>', 'duration of each measurement (default: 3)')
     .action(() => run(command.opts()));
+}
+
+/** Adds the commands that copy keys from and to a Redis server. */
+export function addCopyCommands(
+  program: Command,
+  run: (direction: 'import' | 'export', url: string, flags: Flags) => Promise<void>,
+): void {
+  const ways = {
+    import: 'from a Redis server into the cluster',
+    export: 'from the cluster into a Redis server',
+  };
+  for (const direction of ['import', 'export'] as const) {
+    const command = program
+      .command(`${direction} <url>`)
+      .description(
+        `Copy all keys with their TTLs ${ways[direction]}, such as redis://:password@host:6379. Resumes an interrupted copy.`,
+      );
+    reaching(command, '30s')
+      .option(
+        '--resp <address>',
+        'the Redis address of a node (default: the one that a node in --http reports)',
+      )
+      .option('--match <pattern>', 'copy only the keys that match this glob pattern')
+      .option('--replace', 'copy although the target has keys, and overwrite those with the same names')
+      .option(
+        '--state-file <file>',
+        `file that records the progress until the copy is done (default: smalti-${direction}.json)`,
+      )
+      .action((url: string) => run(direction, url, command.opts()));
+  }
 }

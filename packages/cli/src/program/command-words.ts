@@ -15,7 +15,7 @@ export function commandWords(): readonly CommandWords[] {
   const program = build(
     [],
     { out: () => {}, error: () => {} },
-    { node: none, start: none, client: none, bench: none, doctor: none, backup: none },
+    { node: none, start: none, client: none, bench: none, copy: none, doctor: none, backup: none },
   );
   return program.commands.map((command) => ({
     name: command.name(),

@@ -23,7 +23,9 @@ import {
   benchSettings,
   type ClientCommand,
   type ClientSettings,
+  type CopySettings,
   clientSettings,
+  copySettings,
   type DoctorSettings,
   dashed,
   doctorSettings,
@@ -39,7 +41,7 @@ import {
   withNodeConfig,
 } from '../settings/index.ts';
 import { addBackupCommands, type BackupCommand, CONFIG_FLAG } from './backup-commands.ts';
-import { addBenchCommand, addClientCommands, repeatable } from './client-commands.ts';
+import { addBenchCommand, addClientCommands, addCopyCommands, repeatable } from './client-commands.ts';
 import { completionOf } from './completion/completion-of.ts';
 import { ExitCode } from './exit-codes.ts';
 import { addTicketCommand, ticketOf } from './ticket-command.ts';
@@ -51,6 +53,7 @@ export interface Actions {
   /** Runs an operator's command against a running group. */
   client(settings: ClientSettings): Promise<number>;
   bench(settings: BenchSettings): Promise<number>;
+  copy(settings: CopySettings): Promise<number>;
   doctor(settings: DoctorSettings): Promise<number>;
   backup(settings: BackupSettings): Promise<number>;
   verify(settings: VerifySettings): Promise<number>;
@@ -84,6 +87,9 @@ export async function runProgram(args: readonly string[], actions: Actions, outp
     },
     bench: async (flags) => {
       code = await actions.bench(benchSettings(flags));
+    },
+    copy: async (direction, url, flags) => {
+      code = await actions.copy(copySettings(direction, url, flags));
     },
     doctor: async (path, flags) => {
       code = await actions.doctor(doctorSettings(path, await withNodeConfig(flags, [])));
@@ -146,6 +152,7 @@ interface Runs {
   readonly node: Run;
   readonly start: Run;
   readonly bench: Run;
+  copy(direction: CopySettings['direction'], url: string, flags: Flags): Promise<void>;
   doctor(path: string, flags: Flags): Promise<void>;
   client(name: ClientCommand['name'], words: readonly string[], flags: Flags): Promise<void>;
   backup(name: BackupCommand, file: string, flags: Flags): Promise<void>;
@@ -195,6 +202,7 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
   addClientCommands(program, (name, words, options) => run.client(name, words, byFlag(options)));
   addBenchCommand(program, (options) => run.bench(byFlag(options)));
   addBackupCommands(program, (name, file, options) => run.backup(name, file, byFlag(options)));
+  addCopyCommands(program, (direction, url, options) => run.copy(direction, url, byFlag(options)));
   addTicketCommand(program, async (options) => output.out(`${await ticketOf(byFlag(options))}\n`));
   program
     .command('doctor <path>')

@@ -1,5 +1,6 @@
 import { showBytes } from './amounts.ts';
 import { Bar } from './bar.ts';
+import type { Stage } from './bar-line.ts';
 import type { LastLine } from './last-line.ts';
 
 /** Progress goes to the terminal's last line if there is one, and to standard error otherwise. */
@@ -8,8 +9,8 @@ interface ProgressOutput {
   readonly lastLine?: LastLine | undefined;
 }
 
-/** Reports the bytes that are done and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
-export type ProgressCallback = (done: number, all: number, stage?: string) => void;
+/** Reports the amount that is done, by default in bytes, and the estimated total, which is 0 if it is unknown. `stage` replaces the label. */
+export type ProgressCallback = (done: number, all: number, stage?: string, unit?: Stage['unit']) => void;
 
 /** How often a progress line is written when there is no interactive terminal. */
 const LINE_MS = 2_000;
@@ -29,7 +30,9 @@ export async function withProgress<T>(
   if (lastLine === undefined) return await work(progressLines(what, output.error, now));
   const bar = new Bar(lastLine, now);
   try {
-    return await work((done, all, stage = what) => bar.show({ what: stage, unit: 'bytes', done, all }));
+    return await work((done, all, stage = what, unit = 'bytes') =>
+      bar.show({ what: stage, unit, done, all }),
+    );
   } finally {
     bar.show(null);
   }
@@ -38,11 +41,11 @@ export async function withProgress<T>(
 /** Returns a reporter that periodically writes a progress line to `say`. */
 function progressLines(what: string, say: (text: string) => void, now: () => number): ProgressCallback {
   let last = now();
-  return (done, all, stage = what) => {
+  return (done, all, stage = what, unit = 'bytes') => {
     const at = now();
     if (at - last < LINE_MS || (all > 0 && done >= all)) return;
     last = at;
     if (all > 0) say(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
-    else say(done > 0 ? `${stage}: ${showBytes(done)}\n` : `${stage}\n`);
+    else say(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);
   };
 }

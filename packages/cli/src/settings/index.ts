@@ -12,5 +12,6 @@ export {
 export { type BenchSettings, benchSettings } from './bench-settings.ts';
 export { type ClientCommand, type ClientSettings, clientSettings } from './client-settings.ts';
 export { dashed, type OfflineSettings, withConfigModule, withNodeConfig } from './config-module.ts';
+export { type CopySettings, copySettings } from './copy-settings.ts';
 export { type DoctorSettings, doctorSettings } from './doctor-settings.ts';
 export { START_SETTINGS, startSettings } from './start-settings.ts';

@@ -51,6 +51,7 @@ async function run(...args: string[]): Promise<Ran> {
       start: other,
       client: other,
       bench: other,
+      copy: other,
       doctor: other,
       backup: took,
       verify: took,

@@ -41,6 +41,7 @@ async function settingsOf(words: readonly string[]): Promise<NodeSettings> {
     restore: never,
     recover: never,
     bench: never,
+    copy: never,
     doctor: never,
   };
   const reported: string[] = [];

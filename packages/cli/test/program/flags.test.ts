@@ -83,6 +83,7 @@ async function run(...args: string[]): Promise<Ran> {
       restore: async () => 0,
       recover: async () => 0,
       bench: async () => 0,
+      copy: async () => 0,
       doctor: async () => 0,
     },
     { out: () => {}, error: (text) => (error += text) },

@@ -73,6 +73,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
       ...(status === undefined
         ? {}
         : {
+            smalti_cluster: status.cluster ?? '',
             smalti_role: status.role,
             smalti_leader: status.leader ?? '',
             smalti_term: status.term,

@@ -1,0 +1,123 @@
+import type { CopySettings } from '../settings/index.ts';
+import { copyKey, type KeyOutcome } from './copy-key.ts';
+import type { CopyState } from './copy-state.ts';
+import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.ts';
+
+/** The number of keys that one SCAN examines. They are copied concurrently. */
+const BATCH_KEYS = 256;
+/** The number of databases that a node has. */
+const DATABASES = 16;
+
+/** The facts about a server that `INFO` gives. */
+export interface ServerInfo {
+  readonly runId: string;
+  /** The same for all connections to one Redis server or one Smalti cluster. */
+  readonly identity: string;
+  readonly majorVersion: number;
+  /** The selected databases that have keys, in ascending order. */
+  readonly databases: readonly {
+    readonly db: number;
+    readonly keys: number;
+    readonly hasFieldTtls: boolean;
+  }[];
+}
+
+/** One side of a copy. */
+export interface Side {
+  readonly connection: RedisConnection;
+  readonly info: ServerInfo;
+}
+
+/** A copy in progress. */
+export interface Copy {
+  readonly settings: Pick<CopySettings, 'match'>;
+  readonly source: Side;
+  readonly target: Side;
+  readonly state: CopyState;
+  readonly signal: AbortSignal;
+  /** Called after each batch, when `state` describes only finished work. */
+  advanced(): void;
+}
+
+/** @param only the number of the only database to include, or null for all. */
+export async function serverInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
+  const text = await connection.call<string>('INFO');
+  const databases = [...text.matchAll(/^db(\d+):keys=(\d+)(.*)/gm)].map(([, db, keys, rest = '']) => ({
+    db: Number(db),
+    keys: Number(keys),
+    hasFieldTtls: /subexpiry=[1-9]/.test(rest),
+  }));
+  const runId = /^run_id:(\w+)/m.exec(text)?.[1] ?? '';
+  return {
+    runId,
+    identity: /^smalti_cluster:(\w+)/m.exec(text)?.[1] ?? runId,
+    majorVersion: Number(/^redis_version:(\d+)/m.exec(text)?.[1] ?? 0),
+    databases: databases.filter(({ db }) => only === null || db === only),
+  };
+}
+
+/** Copies the keys that `state` does not cover yet. @throws Error if the copy cannot go on, or the signal aborts. */
+export async function copyDatabases(copy: Copy): Promise<void> {
+  const { source, target, state } = copy;
+  if (state.sourceRun !== source.info.runId) state.cursor = '0';
+  state.sourceRun = source.info.runId;
+  for (const { db, keys, hasFieldTtls } of source.info.databases) {
+    if (db < state.db) continue;
+    if (db > state.db) [state.db, state.cursor] = [db, '0'];
+    const refusal =
+      db < DATABASES ? await select(target.connection, db) : `Smalti has databases 0 to ${DATABASES - 1}`;
+    if (refusal === null) await copyDatabase(copy, db);
+    else state.omissions.push({ db, key: null, reason: `${keys} keys were not copied: ${refusal}` });
+    if (hasFieldTtls)
+      state.omissions.push({ db, key: null, reason: 'the TTLs of hash fields were not copied' });
+    [state.db, state.cursor] = [db + 1, '0'];
+  }
+}
+
+/** Returns the server's reason if it does not have the database, and otherwise null. */
+async function select(connection: RedisConnection, db: number): Promise<string | null> {
+  try {
+    await connection.call('SELECT', String(db));
+    return null;
+  } catch (error) {
+    if (error instanceof ReplyError && /out of range|cluster mode/.test(error.message)) return error.message;
+    throw error;
+  }
+}
+
+async function copyDatabase(
+  { settings, source: from, target: to, state, signal, advanced }: Copy,
+  db: number,
+): Promise<void> {
+  const [source, target] = [from.connection, to.connection];
+  const hasStreamCounters = to.info.majorVersion >= 7;
+  const options = [
+    'COUNT',
+    String(BATCH_KEYS),
+    ...(settings.match === null ? [] : ['MATCH', toLatin1(settings.match)]),
+  ];
+  await source.call('SELECT', String(db));
+  do {
+    signal.throwIfAborted();
+    const [cursor, found] = await source.call<[string, string[]]>('SCAN', state.cursor, ...options);
+    // Two concurrent copies of one key would mix their elements.
+    const keys = [...new Set(found)];
+    const outcomes = await allFinished(
+      keys.map((key) => copyKey({ source, target, key, hasStreamCounters, signal })),
+    );
+    for (const [at, { copied, problem }] of outcomes.entries()) {
+      if (copied) state.copied++;
+      if (problem !== null) state.omissions.push({ db, key: keys[at] ?? '', reason: problem });
+    }
+    state.scanned += keys.length;
+    // The cursor 0 also means the start, so the end of a database is recorded as the start of the next.
+    [state.db, state.cursor] = [cursor === '0' ? db + 1 : db, cursor];
+    advanced();
+  } while (state.db === db);
+}
+
+/** Like `Promise.all`, but after a failure it waits until the other keys are complete or deleted. */
+async function allFinished(copies: readonly Promise<KeyOutcome>[]): Promise<KeyOutcome[]> {
+  await Promise.allSettled(copies);
+  return Promise.all(copies);
+}

@@ -1,0 +1,87 @@
+import { READERS, type SourceKey, type Words } from './key-commands.ts';
+import { type RedisConnection, type Reply, ReplyError } from './redis-connection.ts';
+
+/** The key to copy. Both connections have its database selected. */
+export interface KeyCopy extends SourceKey {
+  readonly target: Pick<RedisConnection, 'call'>;
+  readonly signal: AbortSignal;
+}
+
+/** The result for one key. `problem` describes what is missing or unusable in the target. */
+export interface KeyOutcome {
+  readonly copied: boolean;
+  readonly problem: string | null;
+}
+
+/** A key waits for the target's replies after this many commands or bytes. */
+const MAX_UNANSWERED_COMMANDS = 256;
+const MAX_UNANSWERED_BYTES = 1024 * 1024;
+const MAX_ATTEMPTS = 5;
+/** The errors of a failover, and of a key that was replaced while it was read. Copying the key again is always safe. */
+const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
+const HYPERLOGLOG_MAGIC = 'HYLL';
+
+/**
+ * Replaces a key in the target with that of the source. If the target refuses a part of it, the key is deleted there.
+ * @throws Error if the copy as a whole cannot go on, as when a connection is lost or the target is out of memory.
+ */
+export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
+  let isTouched = false;
+  const write = (words: Words): Promise<Reply> => {
+    isTouched = true;
+    return copy.target.call(...words);
+  };
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await attemptCopy(copy, write);
+    } catch (error) {
+      const reply = error instanceof ReplyError ? error.message : '';
+      if (TRANSIENT.test(reply) && attempt < MAX_ATTEMPTS) continue;
+      const deleted = isTouched ? write(['DEL', copy.key]) : Promise.resolve();
+      if (!reply.startsWith('ERR')) {
+        await deleted.catch(() => {});
+        throw error;
+      }
+      await deleted;
+      return { copied: false, problem: reply.slice('ERR '.length) };
+    }
+  }
+}
+
+async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply>): Promise<KeyOutcome> {
+  const { source, key, signal } = copy;
+  const [type, ttlMs] = await Promise.all([
+    source.call<string>('TYPE', key),
+    source.call<number>('PTTL', key),
+  ]);
+  // A TTL is copied as a duration, so the clocks of the servers need not agree.
+  const expiresAt = performance.now() + ttlMs;
+  if (type === 'none') return { copied: false, problem: null };
+  const read = READERS.get(type);
+  if (read === undefined) return { copied: false, problem: `the type ${type} is not supported` };
+  let problem: string | null = null;
+  let [unanswered, bytes]: [Promise<void>[], number] = [[], 0];
+  const send = (words: Words): void => {
+    const answered = write(words).then((reply) => {
+      if (words[0] === 'XCLAIM' && String(reply) === '')
+        problem = 'copied without the pending entries whose stream entries were deleted';
+    });
+    // Its failure is reported when the batch is awaited.
+    answered.catch(() => {});
+    unanswered.push(answered);
+    for (const word of words) bytes += word.length;
+  };
+  if (type !== 'string') send(['DEL', key]);
+  for await (const words of read(copy)) {
+    if (words[0] === 'SET' && words[2]?.startsWith(HYPERLOGLOG_MAGIC))
+      problem = 'a HyperLogLog was copied as a string; Smalti has no commands for it';
+    send(words);
+    if (unanswered.length < MAX_UNANSWERED_COMMANDS && bytes < MAX_UNANSWERED_BYTES) continue;
+    await Promise.all(unanswered);
+    [unanswered, bytes] = [[], 0];
+    signal.throwIfAborted();
+  }
+  if (ttlMs >= 0) send(['PEXPIRE', key, String(Math.ceil(expiresAt - performance.now()))]);
+  await Promise.all(unanswered);
+  return { copied: true, problem };
+}

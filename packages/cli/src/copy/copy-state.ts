@@ -1,0 +1,55 @@
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { UsageError } from '@smalti/node/internal';
+
+/** Something that is missing or unusable in the target. `key` is null if it is not about one key. */
+export interface Omission {
+  readonly db: number | null;
+  readonly key: string | null;
+  readonly reason: string;
+}
+
+/** The progress of a copy. The databases below `db`, and the keys of `db` before `cursor`, are done. */
+export interface CopyState {
+  /** Names the direction, the Redis server and the selection of keys, so that another copy does not resume this one. */
+  readonly copy: string;
+  db: number;
+  cursor: string;
+  /** The `run_id` of the source. Redis's cursors are not valid after a restart. */
+  sourceRun: string;
+  scanned: number;
+  copied: number;
+  readonly omissions: Omission[];
+}
+
+/** Returns the state in a file, or null if there is no file. @throws UsageError if the file belongs to something else. */
+export function loadState(file: string, copy: string): CopyState | null {
+  let state: Partial<CopyState> | null = null;
+  try {
+    state = JSON.parse(readFileSync(file, 'utf8')) as Partial<CopyState> | null;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
+  }
+  const isComplete =
+    typeof state?.cursor === 'string' && Number.isInteger(state.db) && Array.isArray(state.omissions);
+  if (isComplete && state?.copy === copy) return state as CopyState;
+  const what = isComplete ? `holds the progress of "${state?.copy}"` : 'is not the progress of a copy';
+  throw new UsageError('--state-file', file, `${what}: delete it, or name another file`);
+}
+
+/** Replaces the file atomically. @throws UsageError if it cannot be written. */
+export function saveState(file: string, state: CopyState): void {
+  try {
+    writeFileSync(`${file}.tmp`, JSON.stringify(state), { mode: 0o600, flush: true });
+    renameSync(`${file}.tmp`, file);
+  } catch (error) {
+    throw new UsageError(
+      '--state-file',
+      file,
+      `cannot be written (${(error as NodeJS.ErrnoException).code})`,
+    );
+  }
+}
+
+export function removeState(file: string): void {
+  rmSync(file, { force: true });
+}

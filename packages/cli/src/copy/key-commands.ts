@@ -1,0 +1,149 @@
+import type { RedisConnection, Reply } from './redis-connection.ts';
+
+/** A command for the target, in latin1 words. */
+export type Words = readonly string[];
+
+/** The key that is read, and what the target understands. */
+export interface SourceKey {
+  readonly source: Pick<RedisConnection, 'call'>;
+  readonly key: string;
+  /** False for a target older than Redis 7.0, which does not count the entries that a stream has had. */
+  readonly hasStreamCounters: boolean;
+}
+
+type Reader = (from: SourceKey) => AsyncGenerator<Words>;
+type Strings = readonly string[];
+
+/** The number of elements that one read asks for. */
+const PAGE_SIZE = 256;
+/** The size of a piece of a string, and the size from which elements go into the next command. */
+const PIECE_BYTES = 256 * 1024;
+const MAX_SEQUENCE = 2n ** 64n - 1n;
+
+/** For each type, a generator of the commands that rebuild a key where it does not exist. It reads the source in pages. */
+export const READERS: ReadonlyMap<string, Reader> = new Map(
+  Object.entries<Reader>({
+    string: readString,
+    list: readList,
+    set: scanning('SSCAN', 'SADD', (members) => members.map((member) => [member])),
+    hash: scanning('HSCAN', 'HSET', pairsOf),
+    zset: scanning('ZSCAN', 'ZADD', (items) => pairsOf(items).map(([member, score]) => [score, member])),
+    stream: readStream,
+  }),
+);
+
+async function* readString({ source, key }: SourceKey): AsyncGenerator<Words> {
+  // One GET sees a single version of the value, which several GETRANGE calls would not.
+  const value = await source.call<string | null>('GET', key);
+  if (value === null) return;
+  yield ['SET', key, value.slice(0, PIECE_BYTES)];
+  for (let at = PIECE_BYTES; at < value.length; at += PIECE_BYTES)
+    yield ['APPEND', key, value.slice(at, at + PIECE_BYTES)];
+}
+
+async function* readList({ source, key }: SourceKey): AsyncGenerator<Words> {
+  for (let at = 0; ; at += PAGE_SIZE) {
+    const page = await source.call<Strings>('LRANGE', key, String(at), String(at + PAGE_SIZE - 1));
+    yield* packed(
+      ['RPUSH', key],
+      page.map((element) => [element]),
+    );
+    if (page.length < PAGE_SIZE) return;
+  }
+}
+
+function scanning(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
+  return async function* ({ source, key }) {
+    let cursor = '0';
+    do {
+      const [next, items] = await source.call<[string, Strings]>(
+        scan,
+        key,
+        cursor,
+        'COUNT',
+        String(PAGE_SIZE),
+      );
+      yield* packed([add, key], toArguments(items));
+      cursor = next;
+    } while (cursor !== '0');
+  };
+}
+
+/** Yields commands that start with `head`, and together have all groups of arguments. */
+function* packed(head: Words, groups: readonly Words[]): Generator<Words> {
+  let [words, bytes] = [[...head], 0];
+  for (const group of groups) {
+    const more = group.reduce((sum, word) => sum + word.length, 0);
+    if (words.length > head.length && bytes + more > PIECE_BYTES) {
+      yield words;
+      [words, bytes] = [[...head], 0];
+    }
+    words.push(...group);
+    bytes += more;
+  }
+  if (words.length > head.length) yield words;
+}
+
+async function* readStream(from: SourceKey): AsyncGenerator<Words> {
+  const { source, key, hasStreamCounters } = from;
+  const info = fieldsOf(await source.call<Reply[]>('XINFO', 'STREAM', key));
+  const lastId = String(info.get('last-generated-id'));
+  // Only the creation of a group can create an empty stream.
+  yield ['XGROUP', 'CREATE', key, 'copy', '0', 'MKSTREAM'];
+  yield ['XGROUP', 'DESTROY', key, 'copy'];
+  const entries = byId<[string, Strings]>((start) =>
+    source.call('XRANGE', key, start, lastId, 'COUNT', String(PAGE_SIZE)),
+  );
+  for await (const [id, fields] of entries) yield ['XADD', key, id, ...fields];
+  const counters = (fields: ReadonlyMap<Reply, Reply>, option: string, name: string): Words =>
+    hasStreamCounters && fields.get(name) != null ? [option, String(fields.get(name))] : [];
+  yield [
+    'XSETID',
+    key,
+    lastId,
+    ...counters(info, 'ENTRIESADDED', 'entries-added'),
+    ...counters(info, 'MAXDELETEDID', 'max-deleted-entry-id'),
+  ];
+  for (const group of (await source.call<Reply[][]>('XINFO', 'GROUPS', key)).map(fieldsOf)) {
+    const [name, delivered] = [String(group.get('name')), String(group.get('last-delivered-id'))];
+    yield ['XGROUP', 'CREATE', key, name, delivered, ...counters(group, 'ENTRIESREAD', 'entries-read')];
+    yield* readGroup(from, name);
+  }
+}
+
+async function* readGroup({ source, key }: SourceKey, group: string): AsyncGenerator<Words> {
+  for (const consumer of (await source.call<Reply[][]>('XINFO', 'CONSUMERS', key, group)).map(fieldsOf))
+    yield ['XGROUP', 'CREATECONSUMER', key, group, String(consumer.get('name'))];
+  const pending = byId<[string, string, number, number]>((start) =>
+    source.call('XPENDING', key, group, start, '+', String(PAGE_SIZE)),
+  );
+  for await (const [id, consumer, idleMs, deliveries] of pending) {
+    const state = ['IDLE', String(idleMs), 'RETRYCOUNT', String(deliveries)];
+    yield ['XCLAIM', key, group, consumer, '0', id, ...state, 'FORCE', 'JUSTID'];
+  }
+}
+
+/** Yields the items of all pages. Each item starts with its stream ID. */
+async function* byId<Item extends readonly [string, ...Reply[]]>(
+  pageFrom: (start: string) => Promise<readonly Item[]>,
+): AsyncGenerator<Item> {
+  for (let start = '-'; ; ) {
+    const page = await pageFrom(start);
+    yield* page;
+    if (page.length < PAGE_SIZE) return;
+    // Redis has exclusive ranges only since 6.2.
+    const [ms = 0n, sequence = 0n] = (page.at(-1)?.[0] ?? '').split('-').map(BigInt);
+    start = sequence < MAX_SEQUENCE ? `${ms}-${sequence + 1n}` : `${ms + 1n}-0`;
+  }
+}
+
+function pairsOf<Item>(items: readonly Item[]): [Item, Item][] {
+  return Array.from({ length: items.length / 2 }, (_, at) => [
+    items[2 * at] as Item,
+    items[2 * at + 1] as Item,
+  ]);
+}
+
+function fieldsOf(reply: readonly Reply[]): ReadonlyMap<Reply, Reply> {
+  return new Map(pairsOf(reply));
+}

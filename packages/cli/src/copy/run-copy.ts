@@ -1,0 +1,129 @@
+import { UsageError } from '@smalti/node/internal';
+import { findNodes } from '../bench/find-nodes.ts';
+import { redisFailure } from '../bench/run-bench.ts';
+import { printFailure } from '../client/index.ts';
+import { ExitCode, type Output } from '../program/index.ts';
+import { withProgress } from '../progress/index.ts';
+import type { CopySettings } from '../settings/index.ts';
+import { copyDatabases, type Side, serverInfo } from './copy-databases.ts';
+import { type CopyState, loadState, type Omission, removeState, saveState } from './copy-state.ts';
+import { RedisConnection, type RedisEndpoint, type Reply, ReplyError } from './redis-connection.ts';
+
+/** The state file is written this often, in milliseconds. */
+const SAVE_EVERY_MS = 1_000;
+
+/**
+ * Runs `smalti import` or `smalti export`, and returns the exit code.
+ * @param signal stops the copy, which the same command then resumes.
+ */
+export async function runCopy(settings: CopySettings, output: Output, signal: AbortSignal): Promise<number> {
+  const {
+    direction,
+    redis,
+    database,
+    match,
+    stateFile,
+    json,
+    timeoutMs,
+    password = null,
+    tls = null,
+  } = settings;
+  const copy = `${direction} ${redis.address}/${database ?? '*'} ${match ?? '*'}`;
+  const resumed = loadState(stateFile, copy);
+  const { resp, failures } =
+    settings.resp === null
+      ? await findNodes({ ...settings, resp: null })
+      : { resp: [settings.resp], failures: [] };
+  if (resp[0] === undefined && failures[0] !== undefined) return printFailure(failures[0], json, output);
+  const state = resumed ?? { copy, db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0, omissions: [] };
+  const connections: RedisConnection[] = [];
+  const open = async (endpoint: RedisEndpoint): Promise<Side> => {
+    const connection = await RedisConnection.open(endpoint);
+    connections.push(connection);
+    return { connection, info: await serverInfo(connection, database) };
+  };
+  let hasBegun = false;
+  try {
+    const node = await open({ address: resp[0] ?? '', user: null, password, tls, timeoutMs });
+    const other = await open({ ...redis, timeoutMs });
+    const [source, target] = direction === 'import' ? [other, node] : [node, other];
+    checkTarget(source, target, settings.replace || resumed !== null);
+    saveState(stateFile, state);
+    hasBegun = true;
+    if (resumed !== null && !json) output.error(`resuming after ${state.copied} keys, from ${stateFile}\n`);
+    const total = match === null ? keysIn(source) : 0;
+    await withProgress(`${direction}ing keys`, json ? null : output, (onProgress) => {
+      let savedAt = performance.now();
+      const advanced = (): void => {
+        onProgress(state.scanned, total, undefined, 'entries');
+        if (performance.now() - savedAt < SAVE_EVERY_MS) return;
+        saveState(stateFile, state);
+        savedAt = performance.now();
+      };
+      return copyDatabases({ settings, source, target, state, signal, advanced });
+    });
+    if (direction === 'import') state.omissions.push(...(await functionLibraries(source.connection)));
+    removeState(stateFile);
+    return report(state, target.connection.address, json, output);
+  } catch (error) {
+    if (error instanceof UsageError) throw error;
+    const failure = redisFailure(
+      signal.aborted ? new Error('ABORTED the copy was interrupted') : (error as Error),
+    );
+    if (!hasBegun) return printFailure(failure, json, output);
+    saveState(stateFile, state);
+    const message = `${failure.message}; ${state.copied} keys are copied: run the same command again to resume`;
+    return printFailure({ ...failure, message }, json, output);
+  } finally {
+    for (const connection of connections) connection.close();
+  }
+}
+
+function keysIn({ info }: Side): number {
+  return info.databases.reduce((sum, { keys }) => sum + keys, 0);
+}
+
+/** @throws UsageError if the copy would overwrite data without permission, or the source itself. */
+function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
+  const { address } = target.connection;
+  if (source.info.identity !== '' && source.info.identity === target.info.identity)
+    throw new UsageError(
+      'URL',
+      undefined,
+      'names the same cluster as the node: copying a key onto itself would delete it',
+    );
+  if (!mayReplace && keysIn(target) > 0) {
+    const advice = 'add --replace to overwrite those that have the same names';
+    throw new UsageError('the target', address, `already has ${keysIn(target)} keys: ${advice}`);
+  }
+}
+
+async function functionLibraries(source: RedisConnection): Promise<readonly Omission[]> {
+  const libraries = await source.call<Reply[][]>('FUNCTION', 'LIST').catch((error: unknown) => {
+    // The server is older than Redis 7.0, or does not permit the command.
+    if (error instanceof ReplyError) return [];
+    throw error;
+  });
+  return libraries.map(([, name]) => ({
+    db: null,
+    key: null,
+    reason: `the function library ${name} was not copied: Smalti does not support functions`,
+  }));
+}
+
+function report({ copied, omissions }: CopyState, target: string, json: boolean, output: Output): number {
+  const problems = omissions.map((each) => ({
+    ...each,
+    key: each.key && Buffer.from(each.key, 'latin1').toString(),
+  }));
+  if (json) {
+    output.out(`${JSON.stringify({ copied, problems }, null, 2)}\n`);
+  } else {
+    output.out(`copied ${copied} keys to ${target}${problems.length > 0 ? ', with these problems:' : ''}\n`);
+    for (const { db, key, reason } of problems) {
+      const place = (db === null ? '' : `db ${db}`) + (key === null ? '' : `, key ${JSON.stringify(key)}`);
+      output.out(`  ${place === '' ? '' : `${place}: `}${reason}\n`);
+    }
+  }
+  return problems.length === 0 ? ExitCode.done : ExitCode.failed;
+}
