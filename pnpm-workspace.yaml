@@ -17,9 +17,10 @@ nodeVersion: 24.21.0
 publicHoistPattern:
   - node-24-*
 
-# Its install script only checks the binary that an optional dependency brings.
+# Their install scripts only check the binaries that optional dependencies bring.
 ignoredBuiltDependencies:
   - esbuild
+  - msgpackr-extract
 
 saveExact: true
 catalogMode: strict
@@ -30,14 +31,20 @@ catalog:
   "@opentelemetry/api": 1.10.0
   "@opentelemetry/exporter-prometheus": 0.302.0
   "@opentelemetry/sdk-metrics": 3.1.2
+  "@socket.io/redis-adapter": 8.3.0
+  "@types/express": 5.0.6
   "@types/node": 24.19.2
   "@types/ws": 8.18.2
   axe-core: 4.14.1
+  bull: 4.16.5
+  bullmq: 6.9.0
   cborg: 6.2.1
   commander: 15.1.0
   croner: 11.2.0
   dequal: 2.0.3
   esbuild: 0.28.2
+  express: 5.3.0
+  express-rate-limit: 8.7.6
   fast-check: 4.10.2
   hono: 4.13.19
   ioredis: 6.0.0
@@ -50,8 +57,13 @@ catalog:
   protobufjs: 8.8.1
   protobufjs-cli: 2.7.1
   publint: 0.3.25
+  rate-limit-redis: 6.0.1
+  rate-limiter-flexible: 11.7.1
   redis: 6.4.0
+  redlock: 4.2.0
   rolldown: 1.2.19
+  socket.io: 4.8.4
+  socket.io-client: 4.8.4
   sorted-btree: 2.1.0
   typescript: 7.0.2
   vitest: 5.1.1

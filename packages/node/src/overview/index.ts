@@ -1,3 +1,3 @@
 export { ClusterOverview } from './cluster-overview.ts';
 export { CommandTimes } from './command-times.ts';
-export type { Misfortune, RehearsalView, RehearsedNode } from './view.ts';
+export type { ClusterView, Misfortune, RehearsalView, RehearsedNode } from './view.ts';

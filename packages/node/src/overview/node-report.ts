@@ -18,6 +18,7 @@ export function nodeReport(
     incarnation,
     version: service.node.version,
     http: service.node.http,
+    resp: service.node.resp,
     isSecure: service.tls != null,
     upMs: Math.round(process.uptime() * 1_000),
     role,

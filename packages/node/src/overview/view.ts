@@ -43,6 +43,8 @@ export interface NodeReport {
   readonly version: string;
   /** The node's configured HTTP address, as `host:port`. */
   readonly http: string;
+  /** The node's Redis address, as `host:port`; empty if it serves none. */
+  readonly resp?: string;
   readonly isSecure: boolean;
   /** The uptime of the process. */
   readonly upMs: number;

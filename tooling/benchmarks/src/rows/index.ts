@@ -1,3 +1,4 @@
+import { bullmqRow } from './bullmq.ts';
 import { joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
 import { clientCostRow, clientRow } from './clients.ts';
 import { collectionsRow } from './collections.ts';
@@ -16,6 +17,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     setRow,
     pipelineRow,
     scriptRow,
+    bullmqRow,
     getRow,
     steadyRow,
     embeddedRow,
