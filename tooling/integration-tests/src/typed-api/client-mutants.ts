@@ -167,13 +167,13 @@ const BUGS: readonly Omit<TypedMutant, 'of' | 'backend'>[] = [
     symptom: /(lost|expired).* without a fault/,
   },
   {
-    id: 'waits-end-with-the-connection',
-    workload: 'jobs',
-    what: 'A worker that waits for a job does not subscribe again after a reconnect',
-    file: CONNECTION,
-    find: 'this.subscriptions.connected();',
-    replace: 'if (this.epoch === 0) this.subscriptions.connected();',
-    symptom: /timed out waiting for jobs to end|poison job is not dead/,
+    id: 'observation-starts-empty',
+    workload: 'histories',
+    what: 'A node sends the state of a queue only once it changes',
+    file: NODE_VIEWS,
+    find: 'let isDue = true;',
+    replace: 'let isDue = false;',
+    symptom: /did not wake for a job/,
   },
 ];
 

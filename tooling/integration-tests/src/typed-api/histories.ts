@@ -18,6 +18,7 @@ const COUNTER = 'counter';
 const PAIR = 'pair';
 /** This many entries of 1 kB are more than a node sends to a mirror without new credit. */
 const BULK_ENTRIES = 600;
+const MAX_WAKE_MS = 10_000;
 
 /** A write to a register. Its value is its index in the list of these, so that it shows in the log and in reads. */
 interface Write {
@@ -43,7 +44,12 @@ interface Caller {
  * each write was applied once, in call order, and as its outcome says.
  */
 export class HistoryWorkload implements Workload {
-  readonly troubles = [() => this.#fillMemory(), () => this.#expireSessions(), () => this.#writeBulk()];
+  readonly troubles = [
+    () => this.#fillMemory(),
+    () => this.#expireSessions(),
+    () => this.#writeBulk(),
+    () => this.#putWhileAway(),
+  ];
   readonly #cluster: AppCluster;
   readonly #recorder: HistoryRecorder<KvInput, KvOutput>;
   readonly #writes: Write[] = [];
@@ -263,6 +269,26 @@ export class HistoryWorkload implements Workload {
     }
     cluster.heal();
     return `the session of ${app.name} expired`;
+  }
+
+  /** A job arrives while the only worker of its queue reconnects, and nothing else would wake that worker. */
+  async #putWhileAway(): Promise<string> {
+    const cluster = this.#cluster;
+    await cluster.recover();
+    const [worker, producer] = cluster.sim.random.shuffle(cluster.apps) as [App, App];
+    const { client } = worker;
+    const taken = worker.smalti.queue('wake').take();
+    await cluster.sim.runFor(2 * cluster.callMs);
+    cluster.disturb();
+    if (client !== null) cluster.sim.network.partition([[client.address]]);
+    await cluster.resultOf('a put', producer.smalti.queue('wake').put(1));
+    await cluster.sim.runFor(cluster.callMs);
+    cluster.heal();
+    if (client !== null) await loseReplies(cluster, client);
+    const isDone = taken.then((job) => job?.done()).then(() => true);
+    if (!(await cluster.resultOf('a job', Promise.race([isDone, cluster.pause(MAX_WAKE_MS)]))))
+      cluster.report(`${worker.name} did not wake for a job that was put while it was away`);
+    return `a job was put while ${worker.name} was away`;
   }
 
   async #writeBulk(): Promise<string> {
