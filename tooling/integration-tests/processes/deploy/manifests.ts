@@ -41,7 +41,10 @@ export interface StatefulSetManifest extends Manifest {
 export interface Container {
   readonly command: readonly string[];
   readonly args: readonly string[];
-  readonly env: readonly { readonly name: string }[];
+  readonly env: readonly {
+    readonly name: string;
+    readonly valueFrom: { readonly fieldRef: { readonly fieldPath: string } };
+  }[];
   readonly ports: readonly { readonly containerPort: number }[];
   readonly readinessProbe: Probe;
   readonly livenessProbe: Probe;

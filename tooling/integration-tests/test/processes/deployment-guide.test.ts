@@ -4,9 +4,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
+import { connectSmalti } from 'smalti/client';
 import { afterAll, expect, it } from 'vitest';
+import { LocalPods } from '../../processes/deploy/local-pods.ts';
+import { statefulSet } from '../../processes/deploy/manifests.ts';
 import { DnsServer } from '../../processes/dns-server.ts';
 import { http } from '../../processes/http.ts';
+import { canMakeNamespaces } from '../../processes/namespaces.ts';
 import { freePort, freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 import { SmaltiProgram, withPrograms } from '../../processes/smalti-programs.ts';
@@ -64,6 +68,41 @@ it('three members get ready, and exit on SIGTERM', async () => {
     expect(await Promise.all(programs.map((each) => each.end()))).toEqual([0, 0, 0]);
   });
 });
+
+it.runIf(canMakeNamespaces())(
+  'the pods of the StatefulSet form a cluster, and in a thorough run a client writes through a rolling update',
+  async () => {
+    const ids = ['smalti-0', 'smalti-1', 'smalti-2'];
+    const secrets = { 'group.key': 'k'.repeat(64), 'admin.token': 't'.repeat(64) };
+    await using pods = new LocalPods(statefulSet(), 2 * ids.length, secrets);
+    for (const id of ids) {
+      pods.start(id);
+      await pods.until(id, 'livenessProbe');
+    }
+    for (const id of ids) await pods.until(id, 'readinessProbe');
+    // The client knows the addresses of all pods to come, in place of the one address of a service.
+    await using smalti = await connectSmalti(pods.addresses.map((address) => `${address}:8001`));
+    const counter = smalti.cell<number>('counter');
+    expect(await counter.increment()).toMatchObject({ value: 1 });
+
+    if (!THOROUGH) return;
+
+    let [written, isRolling] = [1, true];
+    const writes = (async () => {
+      while (isRolling) expect(await counter.increment()).toMatchObject({ value: ++written });
+    })();
+    const roll = async (): Promise<void> => {
+      for (const id of ids.toReversed()) {
+        expect(await pods.stop(id)).toBe(0);
+        pods.start(id);
+        await pods.until(id, 'readinessProbe');
+      }
+      isRolling = false;
+    };
+    await Promise.all([roll(), writes]);
+    expect(await counter.get()).toBe(written);
+  },
+);
 
 it('a serverless function puts a job', async () => {
   const [HTTP, SMALTI_PASSWORD] = [`127.0.0.1:${await freePort()}`, 'a password for this test'];
