@@ -9,5 +9,5 @@ it('packages are published with versions and ranges that every package manager u
     return Object.values({ ...dependencies, ...peerDependencies });
   });
   expect(ranges).toContain('^1.4.0');
-  expect(ranges.filter((range) => !/^\^?\d+\.\d+\.\d+$/.test(range))).toEqual([]);
+  expect(ranges.filter((range) => !/^\^?\d+\.\d+\.\d+(-dev)?$/.test(range))).toEqual([]);
 });

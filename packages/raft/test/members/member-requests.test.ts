@@ -53,7 +53,13 @@ function requestsOf(first: MemberKey | null): MemberRequests {
     isPlace: () => true,
     unknown: () => {},
   };
-  return new MemberRequests(context, EVERY_MS, places, { serve: () => 0 as Index, successor: () => null });
+  return new MemberRequests(
+    context,
+    EVERY_MS,
+    places,
+    { serve: () => 0 as Index, successor: () => null },
+    {},
+  );
 }
 
 describe('a membership request', () => {
