@@ -20,7 +20,7 @@ it('a database refuses writes of an old holder, and keeps nothing of a failed wr
   write(old, 'three');
   addFence(database);
   write(now, 'four');
-  expect(() => write(old, 'late')).toThrow('somebody else has the lock by now');
+  expect(() => write(old, 'late')).toThrow('a newer holder has the lock');
   const texts = database.prepare('SELECT text FROM reports').all();
   expect(texts.map(({ text }) => text)).toEqual(['one', 'two', 'three', 'four']);
   database.close();

@@ -139,7 +139,7 @@ async function change(
 
 /** Describes the client for the audit log. */
 function askerOf(context: Context<HttpEnv>): string {
-  const { remoteAddress = 'somebody' } = context.env.incoming.socket;
+  const { remoteAddress = 'an unknown address' } = context.env.incoming.socket;
   return `${remoteAddress.replace(/^::ffff:/, '')}, with the admin token`;
 }
 

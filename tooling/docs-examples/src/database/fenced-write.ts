@@ -11,7 +11,7 @@ export function writeFenced(database: DatabaseSync, token: number, write: () => 
   database.exec('BEGIN IMMEDIATE');
   try {
     const { changes } = database.prepare('UPDATE fence SET token = ?1 WHERE token <= ?1').run(token);
-    if (changes === 0) throw new Error('somebody else has the lock by now');
+    if (changes === 0) throw new Error('a newer holder has the lock');
     write();
     database.exec('COMMIT');
   } catch (error) {

@@ -88,7 +88,7 @@ it('a process that was paused while it held a lock writes nothing when it resume
     expect(await lineOf(second)).toBe('has written');
     first.child.kill('SIGCONT');
     first.child.stdin?.end();
-    expect(await lineOf(first)).toBe('somebody else has the lock by now');
+    expect(await lineOf(first)).toBe('a newer holder has the lock');
     const third = await next();
     third.child.stdin?.end();
     expect(await lineOf(third)).toBe('has written');

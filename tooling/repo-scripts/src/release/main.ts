@@ -49,7 +49,7 @@ function sayHowToPublish(): void {
   const hasAddress = repository.root.repository !== undefined;
   const flag = process.env.CI === undefined || !hasAddress ? ' --provenance=false' : '';
   console.log(`
-To publish them, log in as somebody who may publish smalti and @smalti/*, and type:
+To publish them, log in with an account that may publish smalti and @smalti/*, and run:
 
   npm login
   for tarball in ${relative(process.cwd(), join(root, '.release')) || '.'}/*.tgz; do npm publish "$tarball"${flag}; done
