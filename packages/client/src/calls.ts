@@ -19,9 +19,9 @@ const RENEWAL_PATIENCE_SHARE = 1 / 5;
 
 /**
  * A `write` is numbered in the session. Writes and `strong` reads are sent in call order. A `weak` read and a lease `renewal` may overtake them.
- * A `page` continues a read on the same connection.
+ * A `page` continues a read on the same connection. A `publish` keeps call order too, and is never resent.
  */
-export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page';
+export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page' | 'publish';
 
 export interface CallSpec {
   readonly kind: CallKind;
@@ -131,7 +131,7 @@ export class Calls {
     const lane =
       kind === 'renewal'
         ? this.#renewals
-        : kind === 'write' || kind === 'strong'
+        : kind === 'write' || kind === 'strong' || kind === 'publish'
           ? this.#ordered
           : this.#weak;
     return new Promise((resolve, reject) => {
@@ -160,7 +160,7 @@ export class Calls {
       if (timeoutMs !== undefined) call.timer = clock.setTimer(timeoutMs, () => this.#expire(call));
       if (signal !== undefined) call.unlisten = onAbort([signal], () => this.#fail(call, abortError(call)));
       this.#open.add(call);
-      if (kind === 'write') this.#openWrites++;
+      if (kind === 'write' || kind === 'publish') this.#openWrites++;
       lane.waiting.add(call);
       lane.waitingBytes += payload.length + CALL_BYTES;
       this.#pump(lane);
@@ -189,8 +189,8 @@ export class Calls {
     for (const call of [...this.#sent.values()].reverse()) {
       const { kind, operation } = call.spec;
       if (kind === 'write') later.push(call);
-      else if (call.isTold || kind === 'page') {
-        this.#fail(call, lostPages());
+      else if (call.isTold || kind === 'page' || kind === 'publish') {
+        this.#fail(call, kind === 'publish' ? lostMessage() : lostPages());
         this.#settle(call);
       } else if (kind === 'strong') {
         call.rivals = [
@@ -397,12 +397,13 @@ export class Calls {
     call.timer?.cancel();
     call.unlisten?.();
     this.#open.delete(call);
-    if (call.spec.kind === 'write' && --this.#openWrites === 0) this.#writeEnded.notify();
+    const { kind } = call.spec;
+    if ((kind === 'write' || kind === 'publish') && --this.#openWrites === 0) this.#writeEnded.notify();
   }
 }
 
 function outcomeOf({ spec: { kind }, state }: Call): Outcome {
-  if (kind !== 'write' && kind !== 'renewal') return 'none';
+  if (kind !== 'write' && kind !== 'renewal' && kind !== 'publish') return 'none';
   return state === 'waiting' ? 'not-applied' : 'unknown';
 }
 
@@ -417,6 +418,12 @@ function endError({ code, message }: SmaltiError, call: Call): SmaltiError {
 function tooLarge(call: Call, limit: number): SmaltiError {
   const text = `the call has ${call.spec.payload.length} bytes, and at most ${limit} are allowed (maxCommandBytes)`;
   return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: outcomeOf(call) });
+}
+
+function lostMessage(): SmaltiError {
+  const text =
+    'the connection was lost while a message was being published; it may have been delivered, and is not sent again';
+  return new SmaltiError('LINK_LOST', text, { outcome: 'unknown' });
 }
 
 /** The snapshot of a paged read is on one node. */

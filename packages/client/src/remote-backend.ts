@@ -20,6 +20,7 @@ import { lostPages } from './calls.ts';
 import type { Connection } from './connection.ts';
 import type { Answer } from './protocol/frames.ts';
 import { decodePlain, encodePlain } from './protocol/plain-value.ts';
+import { remoteTopics } from './remote-topics.ts';
 import { RemoteFeed } from './subscriptions.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -71,6 +72,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
       feed: (request) => new RemoteFeed(subscriptions, request),
       mirror: (subject, options) => mirrors.open(subject, options),
     },
+    topics: remoteTopics(connection),
     clock: platform.clock,
     random: platform.random,
     logger: platform.logger,

@@ -79,12 +79,15 @@ export class Subscriptions {
 
   #send(id: number, subscription: Subscription): void {
     const request = subscription.request();
-    this.link.send({ id, ...request }, (request.follow?.subject ?? request.observe)?.length ?? 0);
+    this.link.send(
+      { id, ...request },
+      (request.follow?.subject ?? request.observe ?? request.subscribe)?.length ?? 0,
+    );
   }
 }
 
 export function tooManySubscriptions(): SmaltiError {
-  const text = `a client can have at most ${MAX_SUBSCRIPTIONS} watches, mirrors, paged reads and waits at a time: end some, or use a second client`;
+  const text = `a client can have at most ${MAX_SUBSCRIPTIONS} watches, subscriptions, mirrors, paged reads and waits at a time: end some, or use a second client`;
   return new SmaltiError('OVERLOADED', text, { retryable: true });
 }
 

@@ -13,10 +13,12 @@ export {
   READ_OPTIONS,
   type ReadConsistency,
   type ReadOptions,
+  type TopicListener,
+  type TopicPort,
 } from './typed/keyspace-client.ts';
 export { BARRIER, conditionsOn, LocalFeed, observedKeys } from './typed/local-view.ts';
 export { badOption, readOptions } from './typed/options.ts';
 export type * from './typed/state-view.ts';
-export { toText } from './typed/texts.ts';
+export { bytesOf, toText } from './typed/texts.ts';
 export { onAbort } from './waiting/abort.ts';
 export { type Listen, Notifier } from './waiting/deadline.ts';

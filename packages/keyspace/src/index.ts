@@ -29,6 +29,8 @@ export type {
   KvStep,
   KvTransaction,
 } from './machine/types.ts';
+export { normalizeEventFlags } from './notifications/flags.ts';
+export type { NotificationSink } from './notifications/notifier.ts';
 export { Tag } from './reads/nested.ts';
 export { type KvPage, KvStream, MAX_DIRECT_STEPS, READ_BARRIER } from './reads/stream.ts';
 export { MemberScan, MemberScans } from './scans/member-scans.ts';

@@ -29,4 +29,5 @@ export * from './settings/take.ts';
 export * from './settings/usage-error.ts';
 export * from './telemetry/index.ts';
 export * from './tickets/index.ts';
+export * from './topics/index.ts';
 export * from './version.ts';

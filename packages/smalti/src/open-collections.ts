@@ -1,7 +1,7 @@
 import { Collections, type KeyspaceClient, type KvMachine, type KvResult } from '@smalti/collections';
 import type { Clock, Random } from '@smalti/core';
 import type { KvGroup, KvTracer, Member, OpenTelemetryTracer } from '@smalti/node';
-import { CommandTracer, gatewayOf, TypedCalls } from '@smalti/node/internal';
+import { brokerOf, CommandTracer, gatewayOf, TypedCalls, typedTopics } from '@smalti/node/internal';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
 /** The platform services that the typed API needs. */
@@ -41,10 +41,8 @@ interface ClientDeps {
   readonly tracer: Pick<KvTracer, 'ofProgram'> | null;
 }
 
-export function clientOf(
-  { group, machine, calls, tracer }: ClientDeps,
-  { clock, random, logger }: CollectionsPlatform,
-): KeyspaceClient {
+export function clientOf(member: ClientDeps, { clock, random, logger }: CollectionsPlatform): KeyspaceClient {
+  const { group, machine, calls, tracer } = member;
   return {
     execute: (command, options) => {
       const execute = () => calls.execute(command, options);
@@ -70,6 +68,7 @@ export function clientOf(
     get systemChanges() {
       return machine.systemChanges;
     },
+    topics: typedTopics(brokerOf(member), calls),
     clock,
     random,
     logger: toLogger(logger),

@@ -6,6 +6,9 @@ export type {
   MemberChange,
   Memory,
   Presence,
+  TopicBatch,
+  TopicCount,
+  TopicMessage,
 } from './generated/typed-messages.ts';
 export { decodeMessage, encodeMessage } from './group-message.ts';
 export {

@@ -153,6 +153,16 @@ const EXAMPLES = {
     permitted: true,
     observer: false,
   },
+  'topic-batch': {
+    type: 'topic-batch',
+    number: 2,
+    counts: [{ name: 'a*', pattern: true, subscribers: 3 }],
+    complete: true,
+    messages: [{ topic: 'ab', payload: Uint8Array.of(1, 2) }],
+    lost: ['c'],
+    lostAll: false,
+  },
+  'topic-ack': { type: 'topic-ack', number: 2 },
 } satisfies {
   readonly [T in GroupMessage['type']]: { readonly type: T } & Omit<
     Plain<Extract<GroupMessage, { readonly type: T }>>,
@@ -208,6 +218,8 @@ describe('group messages', () => {
         "sync": "0defbeadde8201120a0a6c6f672d7265706c617910011a020405",
         "sync-offers": "0defbeadde8a01210a100a0a6c6f672d7265706c6179100118020a0b0a056f74686572100318041001",
         "timeout-now": "0defbeaddea201020809",
+        "topic-ack": "0defbeadded202020802",
+        "topic-batch": "0defbeaddeca021b080212080a02612a10011803180122080a026162120201022a0163",
         "vote": "0defbeadde421d08ffffffffffffff0f10ffffffffffffff0f18ffffffffffffff0f2001",
         "vote-reply": "0defbeadde4a0b080418012080d095ffbc31",
       }

@@ -157,8 +157,14 @@ export namespace smalti {
                 /** Request goodbye. */
                 goodbye?: (boolean|null);
 
+                /** Request publish. */
+                publish?: (smalti.client.v1.Publish.$Properties|null);
+
+                /** Request subscribe. */
+                subscribe?: (Uint8Array|null);
+
                 /** Request body. */
-                body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+                body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye"|"publish"|"subscribe");
 
                 /**
                  * Creates a new Request instance using the specified properties.
@@ -240,8 +246,14 @@ export namespace smalti {
                     /** Request goodbye */
                     goodbye?: (boolean|null);
 
+                    /** Request publish */
+                    publish?: (smalti.client.v1.Publish.$Properties|null);
+
+                    /** Request subscribe */
+                    subscribe?: (Uint8Array|null);
+
                     /** Request body */
-                    body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye");
+                    body?: ("write"|"read"|"hello"|"renew"|"openSession"|"resumeSession"|"nextPages"|"holds"|"reach"|"observe"|"follow"|"credit"|"cancel"|"ping"|"goodbye"|"publish"|"subscribe");
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -265,9 +277,11 @@ export namespace smalti {
                   cancel?: boolean|null;
                   ping?: boolean|null;
                   goodbye?: boolean|null;
+                  publish?: smalti.client.v1.Publish.$Shape|null;
+                  subscribe?: Uint8Array|null;
                   $unknowns?: Uint8Array[];
                 } & (
-                  ({ body?: undefined; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "renew"; write?: null; read?: null; hello?: null; renew: string; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; renew?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean })
+                  ({ body?: undefined; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "write"; write: smalti.client.v1.Write.$Shape; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "read"; write?: null; read: smalti.client.v1.Read.$Shape; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "hello"; write?: null; read?: null; hello: smalti.client.v1.Hello.$Shape; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "renew"; write?: null; read?: null; hello?: null; renew: string; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "openSession"; write?: null; read?: null; hello?: null; renew?: null; openSession: boolean; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "resumeSession"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession: Uint8Array; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "nextPages"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages: number; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "holds"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds: Uint8Array; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "reach"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach: number; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "observe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe: Uint8Array; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "follow"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow: smalti.client.v1.Follow.$Shape; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "credit"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit: number; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "cancel"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel: boolean; ping?: null; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "ping"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping: boolean; goodbye?: null; publish?: null; subscribe?: null }|{ body?: "goodbye"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye: boolean; publish?: null; subscribe?: null }|{ body?: "publish"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish: smalti.client.v1.Publish.$Shape; subscribe?: null }|{ body?: "subscribe"; write?: null; read?: null; hello?: null; renew?: null; openSession?: null; resumeSession?: null; nextPages?: null; holds?: null; reach?: null; observe?: null; follow?: null; credit?: null; cancel?: null; ping?: null; goodbye?: null; publish?: null; subscribe: Uint8Array })
                 );
             }
 
@@ -551,6 +565,77 @@ export namespace smalti {
             }
 
             /**
+             * Properties of a Publish.
+             * @deprecated Use smalti.client.v1.Publish.$Properties instead.
+             */
+            interface IPublish extends smalti.client.v1.Publish.$Properties {
+            }
+
+            /** Represents a Publish. */
+            class Publish {
+
+                /**
+                 * Constructs a new Publish.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.client.v1.Publish.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Publish topic. */
+                topic: Uint8Array;
+
+                /** Publish payload. */
+                payload: Uint8Array;
+
+                /**
+                 * Creates a new Publish instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Publish instance
+                 */
+                static create(properties: smalti.client.v1.Publish.$Shape): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
+                static create(properties?: smalti.client.v1.Publish.$Properties): smalti.client.v1.Publish;
+
+                /**
+                 * Encodes the specified Publish message. Does not implicitly {@link smalti.client.v1.Publish.verify|verify} messages.
+                 * @param message Publish message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.client.v1.Publish.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a Publish message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape} Publish
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
+            }
+
+            namespace Publish {
+
+                /** Properties of a Publish. */
+                interface $Properties {
+
+                    /** Publish topic */
+                    topic?: (Uint8Array|null);
+
+                    /** Publish payload */
+                    payload?: (Uint8Array|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a Publish. */
+                type $Shape = smalti.client.v1.Publish.$Properties;
+            }
+
+            /**
              * Properties of a Follow.
              * @deprecated Use smalti.client.v1.Follow.$Properties instead.
              */
@@ -781,8 +866,14 @@ export namespace smalti {
                 /** Reply closing. */
                 closing?: (smalti.client.v1.Failure.$Properties|null);
 
+                /** Reply message. */
+                message?: (Uint8Array|null);
+
+                /** Reply lagged. */
+                lagged?: (boolean|null);
+
                 /** Reply body. */
-                body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing");
+                body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing"|"message"|"lagged");
 
                 /**
                  * Creates a new Reply instance using the specified properties.
@@ -837,8 +928,14 @@ export namespace smalti {
                     /** Reply closing */
                     closing?: (smalti.client.v1.Failure.$Properties|null);
 
+                    /** Reply message */
+                    message?: (Uint8Array|null);
+
+                    /** Reply lagged */
+                    lagged?: (boolean|null);
+
                     /** Reply body */
-                    body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing");
+                    body?: ("answer"|"failure"|"welcome"|"change"|"content"|"closing"|"message"|"lagged");
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -853,9 +950,11 @@ export namespace smalti {
                   change?: smalti.client.v1.Change.$Shape|null;
                   content?: smalti.client.v1.Answer.$Shape|null;
                   closing?: smalti.client.v1.Failure.$Shape|null;
+                  message?: Uint8Array|null;
+                  lagged?: boolean|null;
                   $unknowns?: Uint8Array[];
                 } & (
-                  ({ body?: undefined; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "answer"; answer: smalti.client.v1.Answer.$Shape; failure?: null; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "failure"; answer?: null; failure: smalti.client.v1.Failure.$Shape; welcome?: null; change?: null; content?: null; closing?: null }|{ body?: "welcome"; answer?: null; failure?: null; welcome: smalti.client.v1.Welcome.$Shape; change?: null; content?: null; closing?: null }|{ body?: "change"; answer?: null; failure?: null; welcome?: null; change: smalti.client.v1.Change.$Shape; content?: null; closing?: null }|{ body?: "content"; answer?: null; failure?: null; welcome?: null; change?: null; content: smalti.client.v1.Answer.$Shape; closing?: null }|{ body?: "closing"; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing: smalti.client.v1.Failure.$Shape })
+                  ({ body?: undefined; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing?: null; message?: null; lagged?: null }|{ body?: "answer"; answer: smalti.client.v1.Answer.$Shape; failure?: null; welcome?: null; change?: null; content?: null; closing?: null; message?: null; lagged?: null }|{ body?: "failure"; answer?: null; failure: smalti.client.v1.Failure.$Shape; welcome?: null; change?: null; content?: null; closing?: null; message?: null; lagged?: null }|{ body?: "welcome"; answer?: null; failure?: null; welcome: smalti.client.v1.Welcome.$Shape; change?: null; content?: null; closing?: null; message?: null; lagged?: null }|{ body?: "change"; answer?: null; failure?: null; welcome?: null; change: smalti.client.v1.Change.$Shape; content?: null; closing?: null; message?: null; lagged?: null }|{ body?: "content"; answer?: null; failure?: null; welcome?: null; change?: null; content: smalti.client.v1.Answer.$Shape; closing?: null; message?: null; lagged?: null }|{ body?: "closing"; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing: smalti.client.v1.Failure.$Shape; message?: null; lagged?: null }|{ body?: "message"; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing?: null; message: Uint8Array; lagged?: null }|{ body?: "lagged"; answer?: null; failure?: null; welcome?: null; change?: null; content?: null; closing?: null; message?: null; lagged: boolean })
                 );
             }
 
@@ -976,6 +1075,9 @@ export namespace smalti {
                 /** Answer more. */
                 more: boolean;
 
+                /** Answer receivers. */
+                receivers: number;
+
                 /**
                  * Creates a new Answer instance using the specified properties.
                  * @param [properties] Properties to set
@@ -1022,6 +1124,9 @@ export namespace smalti {
 
                     /** Answer more */
                     more?: (boolean|null);
+
+                    /** Answer receivers */
+                    receivers?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -332,11 +332,13 @@ export const smalti = $root.smalti = (() => {
                 Request.prototype.cancel = null;
                 Request.prototype.ping = null;
                 Request.prototype.goodbye = null;
+                Request.prototype.publish = null;
+                Request.prototype.subscribe = null;
 
                 let $oneOfFields;
 
                 $Object.defineProperty(Request.prototype, "body", {
-                    get: $util.oneOfGetter($oneOfFields = ["write", "read", "hello", "renew", "openSession", "resumeSession", "nextPages", "holds", "reach", "observe", "follow", "credit", "cancel", "ping", "goodbye"]),
+                    get: $util.oneOfGetter($oneOfFields = ["write", "read", "hello", "renew", "openSession", "resumeSession", "nextPages", "holds", "reach", "observe", "follow", "credit", "cancel", "ping", "goodbye", "publish", "subscribe"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -383,6 +385,10 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(120).bool(message.ping);
                     if (message.goodbye != null && $Object.hasOwnProperty.call(message, "goodbye"))
                         writer.uint32(128).bool(message.goodbye);
+                    if (message.publish != null && $Object.hasOwnProperty.call(message, "publish"))
+                        $root.smalti.client.v1.Publish.encode(message.publish, writer.uint32(138).fork(), _depth + 1).ldelim();
+                    if (message.subscribe != null && $Object.hasOwnProperty.call(message, "subscribe"))
+                        writer.uint32(146).bytes(message.subscribe);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -528,6 +534,20 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.goodbye = reader.bool();
                                 message.body = "goodbye";
+                                continue;
+                            }
+                        case 17: {
+                                if (wireType !== 2)
+                                    break;
+                                message.publish = $root.smalti.client.v1.Publish.decode(reader, reader.size(), $undefined, _depth + 1, message.publish);
+                                message.body = "publish";
+                                continue;
+                            }
+                        case 18: {
+                                if (wireType !== 2)
+                                    break;
+                                message.subscribe = reader.bytes();
+                                message.body = "subscribe";
                                 continue;
                             }
                         }
@@ -982,6 +1002,104 @@ export const smalti = $root.smalti = (() => {
                 return Read;
             })();
 
+            v1.Publish = (function() {
+
+                const Publish = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                Publish.prototype.topic = $util.newBuffer([]);
+                Publish.prototype.payload = $util.newBuffer([]);
+
+                Publish.create = function(properties) {
+                    return new Publish(properties);
+                };
+
+                Publish.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.topic != null && $Object.hasOwnProperty.call(message, "topic") && message.topic.length)
+                        writer.uint32(10).bytes(message.topic);
+                    if (message.payload != null && $Object.hasOwnProperty.call(message, "payload") && message.payload.length)
+                        writer.uint32(18).bytes(message.payload);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                Publish.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.smalti.client.v1.Publish();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.bytes()).length)
+                                    message.topic = value;
+                                else
+                                    delete message.topic;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.bytes()).length)
+                                    message.payload = value;
+                                else
+                                    delete message.payload;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return Publish;
+            })();
+
             v1.Follow = (function() {
 
                 const Follow = function (properties) {
@@ -1295,11 +1413,13 @@ export const smalti = $root.smalti = (() => {
                 Reply.prototype.change = null;
                 Reply.prototype.content = null;
                 Reply.prototype.closing = null;
+                Reply.prototype.message = null;
+                Reply.prototype.lagged = null;
 
                 let $oneOfFields;
 
                 $Object.defineProperty(Reply.prototype, "body", {
-                    get: $util.oneOfGetter($oneOfFields = ["answer", "failure", "welcome", "change", "content", "closing"]),
+                    get: $util.oneOfGetter($oneOfFields = ["answer", "failure", "welcome", "change", "content", "closing", "message", "lagged"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -1328,6 +1448,10 @@ export const smalti = $root.smalti = (() => {
                         $root.smalti.client.v1.Answer.encode(message.content, writer.uint32(50).fork(), _depth + 1).ldelim();
                     if (message.closing != null && $Object.hasOwnProperty.call(message, "closing"))
                         $root.smalti.client.v1.Failure.encode(message.closing, writer.uint32(58).fork(), _depth + 1).ldelim();
+                    if (message.message != null && $Object.hasOwnProperty.call(message, "message"))
+                        writer.uint32(66).bytes(message.message);
+                    if (message.lagged != null && $Object.hasOwnProperty.call(message, "lagged"))
+                        writer.uint32(72).bool(message.lagged);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1410,6 +1534,20 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.closing = $root.smalti.client.v1.Failure.decode(reader, reader.size(), $undefined, _depth + 1, message.closing);
                                 message.body = "closing";
+                                continue;
+                            }
+                        case 8: {
+                                if (wireType !== 2)
+                                    break;
+                                message.message = reader.bytes();
+                                message.body = "message";
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 0)
+                                    break;
+                                message.lagged = reader.bool();
+                                message.body = "lagged";
                                 continue;
                             }
                         }
@@ -1569,6 +1707,7 @@ export const smalti = $root.smalti = (() => {
                 Answer.prototype.term = 0;
                 Answer.prototype.conditions = $util.newBuffer([]);
                 Answer.prototype.more = false;
+                Answer.prototype.receivers = 0;
 
                 Answer.create = function(properties) {
                     return new Answer(properties);
@@ -1592,6 +1731,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(34).bytes(message.conditions);
                     if (message.more != null && $Object.hasOwnProperty.call(message, "more") && message.more !== false)
                         writer.uint32(40).bool(message.more);
+                    if (message.receivers != null && $Object.hasOwnProperty.call(message, "receivers") && message.receivers !== 0)
+                        writer.uint32(48).uint32(message.receivers);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -1667,6 +1808,15 @@ export const smalti = $root.smalti = (() => {
                                     message.more = value;
                                 else
                                     delete message.more;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.receivers = value;
+                                else
+                                    delete message.receivers;
                                 continue;
                             }
                         }

@@ -14,6 +14,7 @@ export type Hello = smalti.client.v1.Hello;
 export type Write = smalti.client.v1.Write;
 export type Read = smalti.client.v1.Read;
 export type Follow = smalti.client.v1.Follow;
+export type Publish = smalti.client.v1.Publish;
 export type Welcome = smalti.client.v1.Welcome;
 export type Answer = smalti.client.v1.Answer;
 export type Failure = smalti.client.v1.Failure;
@@ -31,7 +32,7 @@ type Decoded<Message, Parts> = Omit<Message, keyof Parts> & {
 
 export type Request = Decoded<
   smalti.client.v1.Request,
-  { hello: Hello; write: Write; read: Read; follow: Follow }
+  { hello: Hello; write: Write; read: Read; follow: Follow; publish: Publish }
 >;
 export type Reply = Decoded<
   smalti.client.v1.Reply,

@@ -53,6 +53,7 @@ import { ReplicatedSet } from './replicated-set.ts';
 import { ReplicatedVec } from './replicated-vec.ts';
 import type { Backend } from './state-view.ts';
 import { type Name, toStored, toText } from './texts.ts';
+import { Topic } from './topic.ts';
 
 /** The options of `close`. */
 export interface CloseOptions {
@@ -291,6 +292,24 @@ export class Collections {
    */
   rateLimiter(name: Name, rate: RateLimit): RateLimiter {
     return new RateLimiter(this.#client, name, rate);
+  }
+
+  /**
+   * Returns a topic for publish and subscribe. It is the Redis channel of that name. Messages are not stored, and arrive at most once.
+   *
+   * @example
+   * ```ts
+   * import type { Collections } from '@smalti/collections';
+   *
+   * declare const smalti: Collections;
+   * const news = smalti.topic<string>('news');
+   * const subscription = await news.subscribe();
+   * await news.publish('Hello');
+   * for await (const event of subscription) if (event.type === 'message') console.log(event.value);
+   * ```
+   */
+  topic<T = unknown>(name: Name, options: ValueOptions<T> = {}): Topic<T> {
+    return new Topic(this.#client, name, options);
   }
 
   /**

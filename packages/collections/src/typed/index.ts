@@ -11,6 +11,8 @@ export type {
   ReadOptions,
   Schema,
   Seen,
+  TopicListener,
+  TopicPort,
   ValueOptions,
 } from './keyspace-client.ts';
 export {
@@ -34,4 +36,5 @@ export { ReplicatedVec, type Taken, type VecChange } from './replicated-vec.ts';
 export type { IncrementOptions, ReplaceOptions, Updated, Updater } from './single-value.ts';
 export type { Mirror, MirrorOptions } from './state-view.ts';
 export type { Name } from './texts.ts';
+export { type SubscribeOptions, Topic, type TopicEvent, type TopicSubscription } from './topic.ts';
 export type { Cleared, Lagged, Positioned, WatchOptions } from './watch.ts';

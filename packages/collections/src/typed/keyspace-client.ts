@@ -1,4 +1,4 @@
-import type { Clock, Codec, Cursor, Logger, OptionNames, Random } from '@smalti/core';
+import type { Clock, Codec, Cursor, Logger, OptionNames, Random, SmaltiError } from '@smalti/core';
 import {
   type Changes,
   type KvCommand,
@@ -60,6 +60,8 @@ export interface KeyspaceClient {
   readonly changes: Changes;
   /** The recent changes of the system database, which holds locks and job queues. */
   readonly systemChanges: Changes;
+  /** Optional. Without it, `topic` cannot be used. */
+  readonly topics?: TopicPort;
   readonly clock: Clock;
   readonly random: Random;
   /** Aborts when this process leaves the group. All calls fail from then on. */
@@ -71,6 +73,25 @@ export interface KeyspaceClient {
   applied(): number;
   /** Resolves when this process has applied the log entry at that index. */
   reaches(at: number, options?: CallOptions): Promise<unknown>;
+}
+
+/** Publish and subscribe, outside the log. Names and payloads are latin1 strings. */
+export interface TopicPort {
+  /** Sends a message after the earlier writes and messages of this process. Resolves with the number of subscribers. */
+  publish(name: string, payload: string, options: CallOptions): Promise<number>;
+  /** Returns the function that unsubscribes. */
+  subscribe(name: string, listener: TopicListener): () => void;
+}
+
+/** Receives the events of one subscription. Its methods must not throw. */
+export interface TopicListener {
+  /** Called once every connected node sends its messages here. */
+  subscribed(): void;
+  message(payload: string): void;
+  /** Called where messages may be missing. */
+  lost(): void;
+  /** Called if the subscription was refused or has ended. */
+  failed(error: SmaltiError): void;
 }
 
 /** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */

@@ -10,12 +10,15 @@ const json = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
-  readonly #at: StoredKey;
+  readonly #at: Pick<StoredKey, 'client'>;
   readonly #where: string;
   readonly codec: Codec<V>;
   readonly #schema: Schema<V> | null;
 
-  constructor(at: StoredKey, { codec = json as Codec<V>, schema }: ValueOptions<V> = {}) {
+  constructor(
+    at: Pick<StoredKey, 'client' | 'where'>,
+    { codec = json as Codec<V>, schema }: ValueOptions<V> = {},
+  ) {
     const { where } = at;
     if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
       throw bad(`${where}: codec is ${kindOf(codec)}, but must have encode and decode, like textCodec`);

@@ -10,7 +10,7 @@ import type {
   PeerId,
 } from '../vocabulary/ids.ts';
 
-/** A lane of a link: `control` for consensus, or `bulk` for state sync only, so that a transfer never delays a heartbeat. */
+/** A lane of a link: `control` for consensus, or `bulk` for state sync and published messages, so that a transfer never delays a heartbeat. */
 export type Lane = 'control' | 'bulk';
 
 /** A node's identity, which it sends in the handshake and authenticates with the group key. */

@@ -23,9 +23,11 @@ export interface KvContent {
  */
 export class Databases {
   /** Database 0, which the typed API and HTTP use. */
-  readonly main = new KvState();
+  readonly main = new KvState((key) => this.onExpired?.(0, key));
   /** Holds locks and job queues. Client commands cannot name it. */
   readonly system = new KvState();
+  /** Called when an expired key of a numbered database is removed or overwritten. */
+  onExpired: ((db: number, key: string) => void) | null = null;
   /** In ascending order. */
   #others = new Map<number, KvState>();
   readonly #watches: KeyWatches[] = [];
@@ -109,7 +111,7 @@ export class Databases {
   #create(db: number): KvState {
     if (!isDatabase(db))
       throw new RangeError(`database ${db} does not exist: use 0 to ${DATABASE_COUNT - 1}`);
-    const state = new KvState();
+    const state = new KvState((key) => this.onExpired?.(db, key));
     state.moveTo(this.main.time, 0);
     if (this.#inTransaction) state.begin();
     this.#others = new Map([...this.#others, [db, state] as const].sort(([a], [b]) => a - b));

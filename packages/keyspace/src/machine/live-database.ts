@@ -17,6 +17,8 @@ export class LiveDatabases {
   readonly databases: Databases;
   readonly turn: Turn;
   readonly system: LiveDatabase;
+  /** Set while the keyspace notifications of a step are recorded. */
+  onWrite: ((db: number, key: string) => void) | null = null;
   readonly #numbered: LiveDatabase[] = [];
 
   constructor(databases: Databases, turn: Turn) {
@@ -206,6 +208,7 @@ export class LiveDatabase implements Database {
   #written(key: string): void {
     if (this.#watches === null) return;
     this.#watches.written(key);
+    this.#all.onWrite?.(this.number, key);
     if (this.#all.databases.system.collection(this.#guardsKey) === undefined) return;
     this.system.change(this.#guardsKey, 'hash', (guards) => {
       guards.delete(key);

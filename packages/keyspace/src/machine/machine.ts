@@ -8,6 +8,8 @@ import {
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../changes/changes.ts';
 import { extendJobLeases } from '../jobs/take.ts';
 import { type KeyFilter, listKeys } from '../keys/list-keys.ts';
+import { type NotificationSink, Notifier } from '../notifications/notifier.ts';
+import { storedEventFlags } from '../notifications/operations.ts';
 import { KvStream, smallResult } from '../reads/stream.ts';
 import { cacheSize } from '../scripts/cache.ts';
 import { MISPLACED, type ScriptEffects, type ScriptRequest } from '../scripts/operations.ts';
@@ -22,6 +24,7 @@ import type { Cost } from './cost.ts';
 import { Databases } from './databases.ts';
 import { spend, spentBytes } from './ledger.ts';
 import { LiveDatabases } from './live-database.ts';
+import type { AnyOperation } from './operation.ts';
 import { isQueryNumber, operationOf } from './operations.ts';
 import { needsVersion } from './requirements.ts';
 import { type KvError, type KvResult, NONE } from './result.ts';
@@ -82,6 +85,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** Costs are computed on the same state with a turn of their own, so that they use up none of the entry's answer. */
   readonly #costTurn = new Turn();
   readonly #costDatabases = new LiveDatabases(this.#databases, this.#costTurn);
+  #notifier: Notifier | null = null;
+  /** The newest entry that was applied before a snapshot was installed. A repair applies entries up to it again. */
+  #repeatedThrough = 0;
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
@@ -139,12 +145,34 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
+  /** The flags of keyspace notifications that the group has stored, or null if it has stored none. */
+  get eventFlags(): string | null {
+    return storedEventFlags(this.#database);
+  }
+
+  /** Sends the keyspace notifications of the entries that are applied from now on to a sink, or with null to none. The state is unaffected. */
+  notifyTo(sink: NotificationSink | null): void {
+    const notifier = sink === null ? null : new Notifier(this.#live, sink);
+    this.#notifier = notifier;
+    this.#databases.onExpired = notifier === null ? null : (db, key) => notifier.expired(db, key);
+  }
+
   /**
    * Applies a command. Failures are returned as error results, so no other command that the codec accepts makes this throw.
    * @param evaluate is given only on the leader's fork. Without it, a script is not run.
    * @throws RejectCommand if the command is newer than the version in force.
    */
   apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
+    const result = this.#apply(command, context, evaluate);
+    this.#flushEvents();
+    return result;
+  }
+
+  #flushEvents(): void {
+    this.#notifier?.flush(this.#turn.index > this.#repeatedThrough);
+  }
+
+  #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     // A group passes the version in force. A standalone caller passes only the time, and gets the newest version.
     const { time, version = KV_VERSION }: KvContext & Partial<Pick<ApplyContext, 'version'>> = context;
     if (version < KV_VERSION && version < needsVersion(command)) {
@@ -159,10 +187,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (!conditions.every((each) => this.holds(each))) return NONE;
     const run = (step: KvStep): KvResult => this.#run(step, time, budget, evaluate);
     // A single step needs no rollback, because a step that fails changes nothing.
-    const undoable = whole && steps.length > 1 ? [this.#databases] : [];
-    for (const each of undoable) each.begin();
+    const undoable = whole && steps.length > 1 ? [this.#databases, this.#notifier] : [];
+    for (const each of undoable) each?.begin();
     const answer = carryOut(steps, this.#databases, this.#turn, run, whole);
-    for (const each of undoable) each.end(answer.results.at(-1)?.kind !== 'error');
+    for (const each of undoable) each?.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
   }
 
@@ -172,14 +200,20 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (step.op === 'effects') return this.#replay(step, time, budget);
     if (step.op === 'eval' && evaluate !== undefined)
       return this.#finishScript(evaluate(step, this.#scriptTarget), budget);
-    const database = this.#live.at(step.db);
-    if (budget === null) return operation.run(database, step);
+    if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);
     if ('kind' in cost) return cost;
     if (operation.shortens) this.#turn.shortenAnswer(budget.maxAnswerBytes);
-    const result = operation.run(database, step);
+    const result = this.#execute(operation, step);
     if (result.kind !== 'error') spend(this.#database, cost);
     return result;
+  }
+
+  #execute(operation: AnyOperation, step: KvStep): KvResult {
+    const database = this.#live.at(step.db);
+    return this.#notifier === null
+      ? operation.run(database, step)
+      : this.#notifier.run(operation, database, step);
   }
 
   #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {
@@ -194,7 +228,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   #runForScript(step: KvStep): KvResult {
     const operation = operationOf(step.op);
-    const result = this.#turn.apart(() => operation.run(this.#live.at(step.db), step));
+    const result = this.#turn.apart(() => this.#execute(operation, step));
     if (result.kind !== 'error' && !isQueryNumber(operation.number))
       this.#moveTo(this.time, REMOVED_BY_COMMAND);
     return result;
@@ -251,6 +285,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   tick({ time, at }: KvContext): void {
     this.#turn.begin(at?.index ?? this.#turn.index + 1);
     this.#moveTo(time, REMOVED_BY_TICK);
+    this.#flushEvents();
   }
 
   nextDeadline(): number | null {
@@ -366,5 +401,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   installSnapshot(snapshot: Snapshot): void {
     invariant(snapshot instanceof KvSnapshot, 'the snapshot to install is a KvSnapshot');
     this.#databases.replace(snapshot.content);
+    this.#repeatedThrough = Math.max(this.#repeatedThrough, this.#turn.index);
+    this.#notifier?.replaced();
   }
 }

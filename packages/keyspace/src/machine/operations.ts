@@ -8,6 +8,7 @@ import { databaseCommands } from '../keys/databases.ts';
 import { keyCommands, keyQueries } from '../keys/operations.ts';
 import { sortCommands, sortQueries } from '../keys/sort.ts';
 import { listCommands, listQueries } from '../lists/operations.ts';
+import { notificationCommands } from '../notifications/operations.ts';
 import { scriptCommands, scriptQueries } from '../scripts/operations.ts';
 import { setCommands, setQueries } from '../sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../sorted-sets/operations.ts';
@@ -66,6 +67,7 @@ const commands = [
   ...scheduleCommands,
   ...rateLimitCommands,
   ...guardCommands,
+  ...notificationCommands,
   ...scriptCommands(scriptStep),
 ] as const;
 

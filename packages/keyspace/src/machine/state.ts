@@ -53,6 +53,12 @@ export class KvState {
   /** The scan index exists only while clients scan, because it is costly to build and slows down adding and removing keys. */
   #scans: ScanOrder | null = null;
   #scannedAt = 0;
+  readonly #onExpired: ((key: string) => void) | undefined;
+
+  /** @param onExpired is called when an expired key is removed or overwritten. */
+  constructor(onExpired?: (key: string) => void) {
+    this.#onExpired = onExpired;
+  }
 
   /**
    * Returns the change feed, which starts at the first call and keeps at least `limits` from now on.
@@ -221,7 +227,7 @@ export class KvState {
       this.#remove(key);
       this.#scans?.add(key);
     } else if (before.at !== null) {
-      this.#deadlines.delete({ at: before.at, key });
+      this.#dropDeadline(before.at, key);
     }
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
     this.#collections.set(key, collection);
@@ -343,7 +349,7 @@ export class KvState {
     if (before === undefined) {
       if (this.#takeCollection(key) === undefined) this.#scans?.add(key);
     } else if (before !== null) {
-      this.#deadlines.delete({ at: before, key });
+      this.#dropDeadline(before, key);
     }
     const at = expiryOf(item);
     if (at !== null) this.#deadlines.set({ at, key }, undefined);
@@ -354,10 +360,15 @@ export class KvState {
     const before = this.#items.delete(key);
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
     if (before === undefined && collection === undefined) return false;
-    if (before != null) this.#deadlines.delete({ at: before, key });
+    if (before != null) this.#dropDeadline(before, key);
     this.#scans?.remove(key);
     if (collection !== undefined) return isThere(collection, this.#time);
     return before == null || before > this.#time;
+  }
+
+  #dropDeadline(at: KvInteger, key: string): void {
+    this.#deadlines.delete({ at, key });
+    if (at <= this.#time) this.#onExpired?.(key);
   }
 
   /** Removes the collection at the key, and returns it. */
@@ -365,7 +376,7 @@ export class KvState {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
     if (found === undefined) return undefined;
     this.#collections.set(key, null);
-    if (found.at !== null) this.#deadlines.delete({ at: found.at, key });
+    if (found.at !== null) this.#dropDeadline(found.at, key);
     return found;
   }
 }

@@ -17,6 +17,13 @@ export interface Script {
   readonly readOnly: boolean;
 }
 
+/** A message that a script publishes. */
+export interface ScriptMessage {
+  readonly kind: 'channel' | 'shard';
+  readonly channel: string;
+  readonly payload: string;
+}
+
 /** The state on which a script runs. Its methods throw {@link ScriptAborted}, which the engine must not let the script catch. */
 export interface ScriptHost {
   /** The leader's fork, for reads that are not steps. */
@@ -27,6 +34,8 @@ export interface ScriptHost {
   readonly maxMs: number;
   /** Runs a command or a query. */
   run(step: KvStep): KvResult;
+  /** Adds a message to the script's effects, and returns the number of its receivers. Nothing is sent yet. */
+  publish(message: ScriptMessage): number;
   /** Throws if the time limit has passed. */
   checkTime(): void;
 }

@@ -56,14 +56,16 @@ function effectsRow(step: Field<{ readonly op: string }>) {
       /** If true, `reply` is the message of an error that ends the whole command. Otherwise it is a reply in RESP3. */
       aborted: boolean,
       reply: text,
+      /** The kind, channel and payload of each published message. They follow `reply` in the result, and only its receiver sends them. */
+      messages: list(tuple(oneOf(['channel', 'shard']), text, text)),
     },
-    run(database, { grownBytes, cache, aborted, reply }) {
+    run(database, { grownBytes, cache, aborted, reply, messages }) {
       spend(database, { work: 0, retainedBytes: grownBytes });
       if (cache !== null) {
         const [sha, source, pinned] = cache;
         if (!cacheScript(database, sha, { source, pinned }) && pinned) return CACHE_FULL;
       }
-      return aborted ? error(reply) : { kind: 'values', values: [reply] };
+      return aborted ? error(reply) : { kind: 'values', values: [reply, ...messages.flat()] };
     },
   });
 }

@@ -4,7 +4,7 @@ import { isUnprepared } from '../machine/codecs.ts';
 import { sizeOf } from '../machine/demands.ts';
 import type { KvMachine } from '../machine/machine.ts';
 import type { KvCommand, KvStep } from '../machine/types.ts';
-import { ScriptAborted, type ScriptEngine } from './engine.ts';
+import { ScriptAborted, type ScriptEngine, type ScriptMessage } from './engine.ts';
 import type { ScriptEffects } from './operations.ts';
 import { type ScriptLimits, ScriptRun } from './script-run.ts';
 
@@ -18,6 +18,8 @@ export interface ScriptPreparerDeps {
   loadEngine(): Promise<ScriptEngine>;
   /** Returns the monotonic time, in milliseconds. */
   now(): number;
+  /** Returns the number of subscribers that a message would reach. Default: 0. */
+  receiversOf?(message: ScriptMessage): number;
 }
 
 /** The `preparer` of a key-value group: it runs scripts on the leader, and has their effects logged in their place. */
@@ -73,12 +75,14 @@ interface ForkLimits {
 export class ScriptFork {
   readonly machine: KvMachine;
   readonly #now: () => number;
+  readonly #receiversOf: (message: ScriptMessage) => number;
   readonly #engine: ScriptEngine;
   readonly #limits: ForkLimits;
 
   constructor(deps: ScriptPreparerDeps, engine: ScriptEngine, limits: ForkLimits) {
     this.machine = deps.machine.fork();
     this.#now = () => deps.now();
+    this.#receiversOf = (message) => deps.receiversOf?.(message) ?? 0;
     this.#engine = engine;
     this.#limits = limits;
   }
@@ -101,7 +105,7 @@ export class ScriptFork {
     const replaced = new Map<KvStep, ScriptEffects>();
     try {
       this.machine.apply(command, context, (request, target) => {
-        const effects = new ScriptRun(target, limits).evaluate(request, this.#engine);
+        const effects = new ScriptRun(target, limits, this.#receiversOf).evaluate(request, this.#engine);
         replaced.set(request, effects);
         return effects;
       });
@@ -111,7 +115,16 @@ export class ScriptFork {
         (command.op === 'transaction' ? 'EXECABORT Transaction discarded because of: ' : '') + error.message;
       const place = { index: context.at.index, time: context.time };
       return {
-        command: { op: 'effects', ...place, steps: [], grownBytes: 0, cache: null, aborted: true, reply },
+        command: {
+          op: 'effects',
+          ...place,
+          steps: [],
+          grownBytes: 0,
+          cache: null,
+          aborted: true,
+          reply,
+          messages: [],
+        },
         diverged: true,
       };
     }

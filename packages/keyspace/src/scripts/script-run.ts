@@ -8,13 +8,19 @@ import { encodeOperation, isQueryNumber, operationOf } from '../machine/operatio
 import type { KvError, KvResult } from '../machine/result.ts';
 import type { KvStep } from '../machine/types.ts';
 import { cachedScript, scriptBytes } from './cache.ts';
-import { type Script, ScriptAborted, type ScriptEngine, type ScriptHost } from './engine.ts';
+import {
+  type Script,
+  ScriptAborted,
+  type ScriptEngine,
+  type ScriptHost,
+  type ScriptMessage,
+} from './engine.ts';
 import type { ScriptEffects, ScriptRequest } from './operations.ts';
 
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
 /** An upper bound on the bytes of effects besides their steps, source and reply. */
 const EFFECTS_BYTES = 128;
-/** The most bytes that the length of a step takes. */
+/** The most bytes that the length of a step or a string takes. */
 const LENGTH_BYTES = 5;
 
 /** The access to a fork that the machine grants while it prepares a script. */
@@ -43,11 +49,14 @@ export class ScriptRun implements ScriptHost {
   readonly #target: ScriptTarget;
   readonly #limits: ScriptLimits;
   readonly #steps: KvStep[] = [];
+  readonly #messages: ScriptEffects['messages'][number][] = [];
+  readonly #receiversOf: (message: ScriptMessage) => number;
   readonly #memoryBefore: number;
   /** The bytes by which the state may have grown when the script ends. */
   readonly #allowance: number;
 
-  constructor(target: ScriptTarget, limits: ScriptLimits) {
+  constructor(target: ScriptTarget, limits: ScriptLimits, receiversOf: (message: ScriptMessage) => number) {
+    this.#receiversOf = receiversOf;
     this.machine = target.machine;
     this.#target = target;
     this.#limits = limits;
@@ -110,6 +119,13 @@ export class ScriptRun implements ScriptHost {
     return result;
   }
 
+  publish(message: ScriptMessage): number {
+    const { kind, channel, payload } = message;
+    this.#reserveEntry(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
+    this.#messages.push([kind, channel, payload]);
+    return this.#receiversOf(message);
+  }
+
   checkTime(): void {
     if (!this.#limits.isLate()) return;
     throw new ScriptAborted(
@@ -137,6 +153,16 @@ export class ScriptRun implements ScriptHost {
     this.#reserveEntry(EFFECTS_BYTES + reply.length + (cache?.[1].length ?? 0));
     const { index, time } = this.#target.database;
     const grownBytes = this.#grownBytes + (cache === null ? 0 : scriptBytes(cache[1]));
-    return { op: 'effects', index, time, steps: this.#steps, grownBytes, cache, aborted: false, reply };
+    return {
+      op: 'effects',
+      index,
+      time,
+      steps: this.#steps,
+      grownBytes,
+      cache,
+      aborted: false,
+      reply,
+      messages: this.#messages,
+    };
   }
 }

@@ -12,6 +12,7 @@ const NO_EFFECTS = {
   cache: null,
   aborted: false,
   reply: ':1\r\n',
+  messages: [],
 } as const;
 const write = { op: 'incrby', key: 'k', delta: 2, db: 1 } as const;
 const request = {
@@ -26,7 +27,7 @@ const request = {
 const LOG: readonly KvCommand[] = [
   { ...NO_EFFECTS, index: 1, cache: ['a', 'flushed', true] },
   { op: 'scriptflush' },
-  { ...NO_EFFECTS, index: 3, cache: ['b', 'loaded', true] },
+  { ...NO_EFFECTS, messages: [['shard', 'c', 'm']], index: 3, cache: ['b', 'loaded', true] },
   { ...NO_EFFECTS, index: 4, cache: ['c', 'evaluated', false], steps: [write], grownBytes: 100 },
   { ...NO_EFFECTS, index: 5, aborted: true, reply: 'ERR stopped' },
   { op: 'transaction', conditions: [], steps: [request, { op: 'scriptexists', shas: ['b'] }] },

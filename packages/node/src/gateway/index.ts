@@ -1,3 +1,3 @@
-export { type Admitted, Gateway, gatewayOf, type Refusal } from './gateway.ts';
+export { type Admitted, Gateway, type GatewayDeps, gatewayOf, type Refusal } from './gateway.ts';
 export { guardedGroup, guardedHandle } from './guarded-group.ts';
 export { type CallsTo, TypedCalls } from './typed-calls.ts';

@@ -60,6 +60,11 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     return this.#end.signal;
   }
 
+  /** True while a write other than a lease renewal has not settled. */
+  get hasWrites(): boolean {
+    return this.#writes.size > 0;
+  }
+
   execute(command: Command, options: CallOptions = {}): Promise<Executed<Result>> {
     const priority = this.#gateway.rules.priorityOf(command);
     if (priority === 'renewal') return this.#renewals.execute(command, options, true);

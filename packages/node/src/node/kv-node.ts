@@ -29,6 +29,7 @@ import {
   openTelemetryApi,
   reportMetrics,
 } from '../telemetry/index.ts';
+import { brokerOf } from '../topics/index.ts';
 import { VERSION } from '../version.ts';
 import { awaitedPeers } from './awaited-peers.ts';
 import { broadcastEvents } from './broadcast-events.ts';
@@ -95,6 +96,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   node: KvService['node'];
   readonly machine: Machine;
   readonly electionMinMs: number | undefined;
+  readonly notifyKeyspaceEvents: string | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
@@ -133,6 +135,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { id, listen, resp, http, timing, plugins } = settings;
     this.machine = createMachine(settings) as Machine;
     this.electionMinMs = timing.electionMinMs;
+    this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
     this.#parts = parts;
     this.ports = parts.ports ?? { clock: nodeClock, random: nodeRandom };
     this.plugins = new NodePlugins(parts.plugins, plugins);
@@ -230,6 +233,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       isDraining = true;
       await this.calls?.flush();
       await this.#servers?.drain(DRAIN_MS);
+      await this.#flushMessages();
     };
     this.#isLeaving = true;
     try {
@@ -250,11 +254,20 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     await this.calls?.flush();
     await this.#handOver();
     await this.#servers?.drain(DRAIN_MS);
+    await this.#flushMessages();
     const failures: unknown[] = [];
     for (let close = this.#closers.pop(); close !== undefined; close = this.#closers.pop()) {
       await close().catch((error: unknown) => failures.push(error));
     }
     if (failures.length > 0) throw failures[0];
+  }
+
+  /** Gives the messages that were published here time to reach the other members. */
+  #flushMessages(): Promise<void> {
+    const topics = this.group?.topics;
+    return new Promise((resolve) =>
+      topics === undefined ? resolve() : topics.whenFlushed(DRAIN_MS, () => resolve()),
+    );
   }
 
   /** True if the node has files that it reloads while running. */
@@ -330,7 +343,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     if (this.#parts.ports === undefined) this.memory = this.#watchMemory(settings, platform);
     const loadEngine = () => loadScriptEngine(this.#parts.loadProtocols, logger);
     const preparer = isKeyspace(this.machine)
-      ? new ScriptPreparer({ machine: this.machine, loadEngine, now: () => platform.clock.now() })
+      ? new ScriptPreparer({
+          machine: this.machine,
+          loadEngine,
+          now: () => platform.clock.now(),
+          receiversOf: ({ kind, channel }) => brokerOf(this).receiversOf(kind, channel),
+        })
       : null;
     const ordered = (order: Order): void => this.#ordered(order);
     try {

@@ -53,6 +53,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly memory?: KvMemory | null;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
+  /** The flags of keyspace notifications, unless the group has stored others. Default: none. */
+  readonly notifyKeyspaceEvents?: string | undefined;
   /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
   /** The view of the whole cluster; null or absent if the node provides none. */

@@ -10,6 +10,7 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
+import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isWildcard, splitAddress } from '../service/index.ts';
 import { mistypedIn, unreplacedIn } from './typing-hints.ts';
@@ -118,6 +119,12 @@ export function oneOf<const T extends string>(words: readonly T[]): Check<T> {
     return found;
   };
 }
+
+export const eventFlags: Check<string> = (value) => {
+  const flags = typeof value === 'string' ? normalizeEventFlags(value) : null;
+  if (flags === null) throw new RangeError('must consist of the characters KEAg$lshzxtn, such as KEA');
+  return flags;
+};
 
 /** The names that other programs use for our log levels. */
 const LEVEL_ALIASES = new Map(

@@ -376,6 +376,14 @@ export const SETTINGS = {
     help: 'Refuse writes that need memory once the node uses this much, such as 2G. A bare number is MiB.',
     optionHelp: 'Refuse writes that need memory once this process uses this many bytes.',
   },
+  notifyKeyspaceEvents: {
+    flag: 'notify-keyspace-events',
+    option: 'notifyKeyspaceEvents',
+    type: valueType(checks.eventFlags, 'flags'),
+    default: '',
+    defaultText: 'none',
+    help: "Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes.",
+  },
   sync: {
     flag: 'sync',
     type: valueType(checks.oneOf(['auto', 'replay', 'snapshot']), 'way'),

@@ -72,6 +72,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly servers: Partial<ServerLimits>;
   /** The node's memory limit in bytes; null or absent for three quarters of what is available to Node.js. */
   readonly maxMemoryBytes?: number | null;
+  /** The flags of keyspace notifications, as in Redis. Default: none. */
+  readonly notifyKeyspaceEvents?: string;
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;

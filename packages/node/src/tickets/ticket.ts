@@ -77,6 +77,13 @@ export class Ticket {
     for (const [right, name] of touches) this.require(right, name);
   }
 
+  /** Checks `read` to subscribe to a topic, or `write` to publish. @throws SmaltiError `DENIED` */
+  authorizeTopic(right: 'read' | 'write', name: string): void {
+    if (this.#grants.all !== true && /^__key(?:space|event)@/.test(name))
+      throw denied('the ticket does not allow the topics of keyspace notifications, which can name any key');
+    this.require(right, name);
+  }
+
   /** Checks a call to a custom machine. @throws SmaltiError `DENIED` */
   authorizeCustom(kind: 'commands' | 'queries'): void {
     if (this.#grants.all !== true && this.#grants[kind] !== true)

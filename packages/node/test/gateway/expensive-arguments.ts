@@ -271,8 +271,18 @@ export function expensiveArguments(
     guard: () => [{ keys: existing() }],
     eval: () => [{ mode: 'write', sha: '', source: long(), keys: existing(), args: [] }],
     effects: () => [
-      { index: 0, time: 0, steps: [], grownBytes: 0, cache: ['', long(), true], aborted: false, reply: '' },
+      {
+        index: 0,
+        time: 0,
+        steps: [],
+        grownBytes: 0,
+        cache: ['', long(), true],
+        aborted: false,
+        reply: '',
+        messages: [],
+      },
     ],
+    notify: () => [{ flags: long() }],
     scriptflush: () => [{}],
     scriptexists: () => [{ shas: existing() }],
   };

@@ -33,6 +33,7 @@ import type { CommandPreparer } from './preparer.ts';
 import type { GroupQuestions } from './questions.ts';
 import type { SkipOptions, SkippedCommand } from './skips.ts';
 import type { GroupStatus } from './status.ts';
+import type { GroupTopics } from './topics.ts';
 import type { When } from './when.ts';
 
 /** A metrics port that can also observe groups, so that it can read their status on demand. */
@@ -370,6 +371,8 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   readonly memory: GroupMemory;
   /** Exchanges application-defined requests between members, outside the log. */
   readonly questions: GroupQuestions;
+  /** Carries published messages between members, outside the log. Every group that `join` returns has it. */
+  readonly topics?: GroupTopics;
   /** Lists this node's checkpoints and takes new ones. */
   readonly checkpoints: Checkpoints;
   handle(): GroupHandle<Command, Query, Result>;

@@ -8,7 +8,18 @@ import { messageOf } from './peer-wire.ts';
 /** The messages that only an initialized node can process. */
 type MemberBody = Exclude<
   GroupMessage,
-  { type: 'birth' | 'greeting' | 'mark' | 'memory' | 'presence' | 'question' | 'question-reply' }
+  {
+    type:
+      | 'birth'
+      | 'greeting'
+      | 'mark'
+      | 'memory'
+      | 'presence'
+      | 'question'
+      | 'question-reply'
+      | 'topic-ack'
+      | 'topic-batch';
+  }
 >;
 
 /** Handles the start and end of bonds, and routes incoming messages to the group's components. */
@@ -32,6 +43,7 @@ export class Arrivals implements BondEvents {
     marks.tell(bond);
     memory.tell(bond);
     this.#group.presences.bonded(bond, this.#group.greetings.isEphemeral(bond));
+    this.#group.topics.bonded(bond);
     // The end of an older bond that this one replaces may never be reported.
     if (key === nodeState.followed) this.#group.leaderLost();
     membership.bonded(key);
@@ -71,6 +83,7 @@ export class Arrivals implements BondEvents {
     events.emit({ type: 'unbonded', peer, incarnation, code, reason: detail });
     memory.left(key);
     this.#group.presences.unbonded(key);
+    this.#group.topics.unbonded(key);
     // The peer may never return, and its pending replies would otherwise be kept for as long as this node leads.
     proposals.forget(key);
     // Another incarnation with the same id may still be connected.
@@ -86,6 +99,7 @@ export class Arrivals implements BondEvents {
 
   writable(bond: Bond, lane: Lane): void {
     if (lane === 'bulk') this.#group.sync?.writable(bond.peer.id);
+    this.#group.topics.wake();
     this.#group.wake();
   }
 
@@ -99,8 +113,8 @@ export class Arrivals implements BondEvents {
     const { health, wire, greetings, marks, memory, ownCluster } = this.#group;
     if (health.over) return;
     const body = wire.open(bond, bytes);
-    // Sync messages use the bulk lane, and no other message does.
-    if (body === null || (lane === 'bulk') !== (body.type === 'sync')) return;
+    // Sync messages and batches of published messages use the bulk lane, and no other message does.
+    if (body === null || (lane === 'bulk') !== (body.type === 'sync' || body.type === 'topic-batch')) return;
     if (body.type === 'greeting') {
       if (!greetings.received(bond, body)) return;
       marks.greeted(bond, body);
@@ -114,6 +128,8 @@ export class Arrivals implements BondEvents {
         ownCluster.check();
       } else if (body.type === 'question' || body.type === 'question-reply')
         this.#group.questions.heard(bond, body);
+      else if (body.type === 'topic-ack' || body.type === 'topic-batch')
+        this.#group.topics.received(bond, body);
       else if (this.#group.replica !== null) this.#take(bond, body);
     }
   }

@@ -25,6 +25,7 @@ import type { Age } from '../status/age.ts';
 import type { GroupEvents } from '../status/events.ts';
 import type { Health } from '../status/health.ts';
 import type { NodeState } from '../status/node-state.ts';
+import type { MemberTopics } from '../topics/member-topics.ts';
 import type { Bonds } from './bonds.ts';
 import type { GroupContext } from './context.ts';
 import type { Driver } from './driver.ts';
@@ -49,6 +50,7 @@ export interface GroupComponents extends GroupContext {
   readonly marks: GroupMarks;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
+  readonly topics: MemberTopics;
   readonly presences: Presences;
   readonly ownCluster: OwnCluster;
   readonly membership: Membership;

@@ -152,6 +152,7 @@ export class Endings implements GroupEndings {
     this.#group.sync = null;
     membership.close(why);
     this.#group.presences.close();
+    this.#group.topics.close(why());
     this.#group.ownCluster.close();
     replica?.checkpoints?.close(why());
     replica?.close(why());

@@ -21,6 +21,7 @@ import type { CallOptions } from '../api/options.ts';
 import type { GroupQuestions } from '../api/questions.ts';
 import type { SkipOptions, SkippedCommand } from '../api/skips.ts';
 import type { GroupStatus } from '../api/status.ts';
+import type { GroupTopics } from '../api/topics.ts';
 import { atOnce, checkTimeout, waitFor } from '../api/wait-for.ts';
 import type { When } from '../api/when.ts';
 import { Handle } from '../calls/handle.ts';
@@ -71,6 +72,10 @@ export class GroupFacade<Command, Query, Result>
 
   get questions(): GroupQuestions {
     return this.#runtime.questions;
+  }
+
+  get topics(): GroupTopics {
+    return this.#runtime.topics;
   }
 
   get members(): Members {

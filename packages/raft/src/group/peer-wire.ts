@@ -25,6 +25,8 @@ const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set([
   'mark',
   'memory',
   'presence',
+  'topic-ack',
+  'topic-batch',
 ]);
 
 /** A newer message of these types supersedes older ones that are still queued for the same peer. */

@@ -47,6 +47,7 @@ import { GroupEvents, type GroupNow } from '../status/events.ts';
 import { Health } from '../status/health.ts';
 import { NodeState } from '../status/node-state.ts';
 import { ViewNews } from '../status/view-news.ts';
+import { MemberTopics } from '../topics/member-topics.ts';
 import { Arrivals } from './arrivals.ts';
 import { Bonds } from './bonds.ts';
 import type { GroupComponents } from './components.ts';
@@ -79,6 +80,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   readonly marks: GroupMarks;
   readonly memory: MemberMemory;
   readonly questions: MemberQuestions;
+  readonly topics: MemberTopics;
   readonly presences: Presences;
   readonly greetings: Greetings;
   readonly ownCluster: OwnCluster;
@@ -118,6 +120,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     });
     this.memory = new MemberMemory(this, this.bonds, this.wire, () => this.replica?.checkpoints?.spare());
     this.questions = new MemberQuestions(this, this.bonds, this.wire);
+    this.topics = new MemberTopics(this, this.bonds, this.wire);
     this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
     const greeting = () => ({ founders: this.ownCluster.founders, ephemeral: options.ephemeral });
     this.greetings = new Greetings(this.wire, greeting, this.marks, machine.signature);

@@ -139,6 +139,11 @@ export class ClientCalls {
     this.#add(read.weak ? this.#weak : this.#ordered, read.query.length, () => this.#ask(id, read));
   }
 
+  /** Starts a call in its turn, once the earlier writes have settled. `start` returns false if the call has to wait. */
+  afterWrites(bytes: number, start: () => boolean): void {
+    this.#add(this.#ordered, bytes, () => this.#inFlight.writes + this.#inFlight.fills === 0 && start());
+  }
+
   /** Starts the waiting calls for which there is room. */
   pump(): void {
     for (const line of [this.#ordered, this.#weak]) {

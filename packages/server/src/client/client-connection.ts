@@ -6,6 +6,7 @@ import {
   MAX_LANE_BYTES,
   type OutgoingReply,
   PROTOCOL_VERSION,
+  type Publish,
   type Request,
 } from '@smalti/client/internal';
 import { SmaltiError } from '@smalti/core';
@@ -14,6 +15,7 @@ import { callErrorOf } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import { ClientRights } from './client-rights.ts';
+import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
 
 /** A node that is behind a new client has this long to catch up. */
@@ -45,6 +47,7 @@ export class ClientConnection implements Outbox {
   readonly #rights: ClientRights;
   readonly #views: ClientViews;
   readonly #calls: ClientCalls;
+  readonly #topics: ClientTopics;
   #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
   #reason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
@@ -60,6 +63,7 @@ export class ClientConnection implements Outbox {
     this.#rights = new ClientRights(context, this);
     this.#views = new ClientViews(context, this, this.#rights);
     this.#calls = new ClientCalls(context, this, this.#rights, this.#views);
+    this.#topics = new ClientTopics(context, this, this.#rights);
   }
 
   /** True once the client has been authenticated, until the connection ends. */
@@ -69,7 +73,7 @@ export class ClientConnection implements Outbox {
 
   /** The memory of the calls that wait, and of the replies that are unsent. */
   get heldBytes(): number {
-    return this.#calls.waitingBytes + this.#unsentBytes;
+    return this.#calls.waitingBytes + this.#topics.queuedBytes + this.#unsentBytes;
   }
 
   get isCongested(): boolean {
@@ -139,6 +143,7 @@ export class ClientConnection implements Outbox {
     this.#rights.close();
     this.#calls.stop();
     this.#views.close();
+    this.#topics.close();
   }
 
   #serve(request: Request): void {
@@ -159,8 +164,17 @@ export class ClientConnection implements Outbox {
     else if (request.follow != null) views.follow(id, request.follow);
     else if (request.credit != null) views.grant(id, request.credit);
     else if (request.renew != null) void this.#renew(id, request.renew);
-    else if (request.cancel != null) views.cancel(id);
+    else if (request.publish != null) this.#publish(id, request.publish);
+    else if (request.subscribe != null) this.#topics.subscribe(id, request.subscribe);
+    else if (request.cancel != null) for (const each of [views, this.#topics]) each.cancel(id);
     else throw protocolError('its kind is unknown');
+  }
+
+  #publish(id: number, request: Publish): void {
+    this.#calls.afterWrites(
+      request.topic.length + request.payload.length,
+      this.#topics.publisher(id, request),
+    );
   }
 
   #greet(hello: Hello): void {
@@ -202,6 +216,7 @@ export class ClientConnection implements Outbox {
     try {
       await this.#rights.renew(ticket);
       this.#views.reauthorize();
+      this.#topics.reauthorize();
       this.#welcome();
       this.send({ id, answer: {} });
     } catch (error) {
@@ -234,6 +249,7 @@ export class ClientConnection implements Outbox {
     // A reply that is sent from here on would schedule an empty frame.
     this.#isDue = true;
     const caughtUp = this.#views.poll();
+    this.#topics.poll();
     this.#isDue = false;
     const replies = this.#replies;
     const isHeldUp = this.isCongested || this.#views.hasMore;

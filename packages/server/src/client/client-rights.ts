@@ -66,6 +66,11 @@ export class ClientRights {
     return call;
   }
 
+  /** Checks the right to subscribe to a topic, or to publish. @throws SmaltiError `DENIED` */
+  authorizeTopic(right: 'read' | 'write', name: string): void {
+    this.#ticket?.authorizeTopic(right, name);
+  }
+
   /** Ends the connection if its ticket has expired. Timers can be late, so this precedes each frame in either direction. */
   checkExpiry(): void {
     if (this.#ticket !== null && !this.#isClosed && this.expiresInMs <= 0) this.#outbox.end(ticketExpired());

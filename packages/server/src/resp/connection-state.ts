@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { KvCommand } from '@smalti/keyspace';
-import type { Access, Gateway, KvHandle, KvService } from '@smalti/node/internal';
+import type { Access, Gateway, KvHandle, KvService, TopicBroker } from '@smalti/node/internal';
 import type { CommandOptions } from '@smalti/raft';
 import { CommandRun } from './command-run.ts';
 import type { CommandStats } from './command-stats.ts';
@@ -9,6 +9,7 @@ import type { Protocol } from './reply.ts';
 import type { ScriptWindow } from './script-window.ts';
 import type { SlowLog } from './slow-log.ts';
 import type { Answered } from './steps.ts';
+import { Subscriptions } from './subscriptions.ts';
 import { Transaction } from './transaction.ts';
 import { WeakReads } from './weak-reads.ts';
 import type { WriteBatcher } from './write-batcher.ts';
@@ -42,6 +43,8 @@ export class ConnectionState {
   /** The batch of commands that were received together. */
   readonly run: CommandRun;
   transaction: Transaction;
+  /** Null until the client first subscribes. */
+  subscriptions: Subscriptions | null = null;
   /** True once the client has given a password, or if none was required when it connected. */
   authenticated: boolean;
   #handle: KvHandle | null = null;
@@ -64,6 +67,25 @@ export class ConnectionState {
     this.authenticated = !server.access.needsPassword;
     this.transaction = new Transaction(server.maxCommandBytes);
     this.run = new CommandRun(server, (command, answered) => this.submit(command, answered));
+  }
+
+  get isSubscribed(): boolean {
+    return this.subscriptions?.isEmpty === false;
+  }
+
+  /** True if the client could not tell replies from messages, so that it may send only the commands of a subscriber. */
+  get isSubscriberOnly(): boolean {
+    return this.protocol === 2 && this.isSubscribed;
+  }
+
+  /** True once the connection has closed. */
+  get hasEnded(): boolean {
+    return this.#ended;
+  }
+
+  openSubscriptions(): Subscriptions {
+    this.subscriptions ??= new Subscriptions(this.server.broker, this);
+    return this.subscriptions;
   }
 
   /** False while there is no group. */
@@ -102,6 +124,7 @@ export class ConnectionState {
   reset(): void {
     this.endTransaction();
     this.server.monitors.delete(this);
+    this.subscriptions?.clear();
     this.protocol = 2;
     this.db = 0;
     this.name = '';
@@ -121,6 +144,7 @@ export class ConnectionState {
   /** Cleans up after the connection has closed. Commands in flight continue. */
   end(): void {
     this.#ended = true;
+    this.subscriptions?.clear();
     this.server.monitors.delete(this);
     this.transaction.release();
     if (this.#retained) return;
@@ -148,7 +172,7 @@ export interface ClientLink {
   readonly held: number;
   /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
   unblock(error: string | null): void;
-  /** Sends a message that answers no request, behind the pending replies. A client that falls too far behind is disconnected. */
+  /** Sends a message that answers no request, behind the pending replies except that of a blocked command. A client that falls too far behind is disconnected. */
   push(message: string): void;
   /** Closes the connection at once, or after its pending replies. */
   kill(afterReplies: boolean): void;
@@ -187,6 +211,7 @@ export interface ServerFacts {
   /** The machine version that is active on this node. */
   readonly machineVersion: number;
   readonly gateway: Gateway;
+  readonly broker: TopicBroker;
   readonly httpWarning: HttpWarning;
   readonly writeBatcher: WriteBatcher;
   readonly scriptWindow: ScriptWindow;

@@ -91,13 +91,14 @@ export class ReplyQueue {
     this.stop(false);
   }
 
-  /** Appends a message that answers no request. */
+  /** Appends a message that answers no request. It goes ahead of a blocked request, which is always the last one. */
   push(message: string): void {
     const place = new Place(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
     place.pushed = true;
     place.text = message;
     this.#pushedBytes += place.held;
-    this.#places.push(place);
+    if (this.waits) this.#places.splice(-1, 0, place);
+    else this.#places.push(place);
     this.#owner.replied();
   }
 

@@ -89,6 +89,11 @@ export function sharing(head: string, items: readonly string[]): string {
   return text;
 }
 
+/** Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with those of other subscribers. */
+export function push(items: readonly string[], protocol: Protocol): string {
+  return sharing(`${protocol === 3 ? '>' : '*'}${items.length}\r\n`, items);
+}
+
 /** Encodes a set, or an array in RESP2. */
 export function set(items: readonly string[], protocol: Protocol): string {
   return `${protocol === 3 ? '~' : '*'}${items.length}\r\n${items.join('')}`;

@@ -123,8 +123,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   get held(): number {
     if (this.#socket.destroyed) return 0;
-    const { transaction } = this.state;
-    return this.#parser.held + this.#replies.held + transaction.held + this.#socket.writableLength;
+    const { transaction, subscriptions } = this.state;
+    const ofState = transaction.held + (subscriptions?.held ?? 0);
+    return this.#parser.held + this.#replies.held + ofState + this.#socket.writableLength;
   }
 
   /**

@@ -4,12 +4,14 @@ import type { Logger } from '@smalti/core';
 import {
   Access,
   boundAddress,
+  brokerOf,
   type Gateway,
   gatewayOf,
   type KvService,
   listenOn,
   type NodeTls,
   type ServerCounts,
+  type TopicBroker,
 } from '@smalti/node/internal';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
@@ -54,6 +56,7 @@ export class RespServer implements ServerFacts {
   readonly httpWarning: HttpWarning;
   readonly access: Access;
   readonly gateway: Gateway;
+  readonly broker: TopicBroker;
   readonly writeBatcher: WriteBatcher;
   readonly #service: KvService;
   readonly #logger: Logger;
@@ -86,6 +89,7 @@ export class RespServer implements ServerFacts {
     this.httpWarning = new HttpWarning(logger);
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
     this.gateway = gatewayOf(service);
+    this.broker = brokerOf(service);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
     this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);

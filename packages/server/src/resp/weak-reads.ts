@@ -1,5 +1,5 @@
 /**
- * Orders a connection's weak reads after its own earlier writes, which gives read-your-writes on the local state. A read runs
+ * Orders a connection's weak reads and published messages after its own earlier writes, which gives read-your-writes on the local state. A read runs
  * synchronously when the last of those writes settles, so it sees none of the connection's later writes.
  */
 export class WeakReads {
@@ -7,6 +7,10 @@ export class WeakReads {
   /** Writes that have not settled, in their order. */
   readonly #open = new Set<number>();
   readonly #waiting: { readonly after: number; readonly run: () => void }[] = [];
+
+  get hasOpenWrites(): boolean {
+    return this.#open.size > 0;
+  }
 
   /** Registers a write, and returns the function to call when it has settled. */
   write(): () => void {

@@ -13,7 +13,15 @@ const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script')
 const UNTIMED_CALLS = 64;
 
 /** Besides the commands that read or write keys, scripts may call these. The others need a client's connection or a server. */
-const KEYLESS_COMMANDS: ReadonlySet<string> = new Set(['ping', 'echo', 'select', 'time', 'command']);
+const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
+  'ping',
+  'echo',
+  'select',
+  'time',
+  'command',
+  'publish',
+  'spublish',
+]);
 
 /** The part of a connection that the commands of a script use. */
 type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {

@@ -166,7 +166,7 @@ describe('RespServer', () => {
       'AUTH x',
       'HELLO 4',
       'HELLO 3 AUTH a b',
-      'SUBSCRIBE a',
+      'SUBSCRIBE',
       'MONITOR now',
       'ASKING',
       'CLIENT TRACKING ON',

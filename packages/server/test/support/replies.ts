@@ -39,7 +39,9 @@ class Reader {
     const items = Array.from({ length: kind === '%' ? 2 * length : length }, () => {
       return this.next().replaceAll('\n', ' ');
     });
-    return [line, ...(kind === '*' ? items : grouped(items, kind === '%' ? 2 : 1))].join('\n');
+    return [line, ...(kind === '*' || kind === '>' ? items : grouped(items, kind === '%' ? 2 : 1))].join(
+      '\n',
+    );
   }
 }
 

@@ -113,8 +113,14 @@ export namespace smalti {
                 /** GroupMessage presence. */
                 presence?: (smalti.group.v1.Presence.$Properties|null);
 
+                /** GroupMessage topicBatch. */
+                topicBatch?: (smalti.group.v1.TopicBatch.$Properties|null);
+
+                /** GroupMessage topicAck. */
+                topicAck?: (smalti.group.v1.TopicAck.$Properties|null);
+
                 /** GroupMessage body. */
-                body?: ("append"|"appendReply"|"heartbeat"|"heartbeatReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"readIndex"|"readIndexReply"|"forward"|"forwardReply"|"birth"|"catchUp"|"sync"|"syncOffers"|"timeoutNow"|"removed"|"memberRequest"|"memberReply"|"checkpointReport"|"greeting"|"mark"|"memory"|"question"|"questionReply"|"presence");
+                body?: ("append"|"appendReply"|"heartbeat"|"heartbeatReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"readIndex"|"readIndexReply"|"forward"|"forwardReply"|"birth"|"catchUp"|"sync"|"syncOffers"|"timeoutNow"|"removed"|"memberRequest"|"memberReply"|"checkpointReport"|"greeting"|"mark"|"memory"|"question"|"questionReply"|"presence"|"topicBatch"|"topicAck");
 
                 /**
                  * Creates a new GroupMessage instance using the specified properties.
@@ -232,8 +238,14 @@ export namespace smalti {
                     /** GroupMessage presence */
                     presence?: (smalti.group.v1.Presence.$Properties|null);
 
+                    /** GroupMessage topicBatch */
+                    topicBatch?: (smalti.group.v1.TopicBatch.$Properties|null);
+
+                    /** GroupMessage topicAck */
+                    topicAck?: (smalti.group.v1.TopicAck.$Properties|null);
+
                     /** GroupMessage body */
-                    body?: ("append"|"appendReply"|"heartbeat"|"heartbeatReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"readIndex"|"readIndexReply"|"forward"|"forwardReply"|"birth"|"catchUp"|"sync"|"syncOffers"|"timeoutNow"|"removed"|"memberRequest"|"memberReply"|"checkpointReport"|"greeting"|"mark"|"memory"|"question"|"questionReply"|"presence");
+                    body?: ("append"|"appendReply"|"heartbeat"|"heartbeatReply"|"preVote"|"preVoteReply"|"vote"|"voteReply"|"readIndex"|"readIndexReply"|"forward"|"forwardReply"|"birth"|"catchUp"|"sync"|"syncOffers"|"timeoutNow"|"removed"|"memberRequest"|"memberReply"|"checkpointReport"|"greeting"|"mark"|"memory"|"question"|"questionReply"|"presence"|"topicBatch"|"topicAck");
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -269,9 +281,11 @@ export namespace smalti {
                   question?: smalti.group.v1.Question.$Shape|null;
                   questionReply?: smalti.group.v1.QuestionReply.$Shape|null;
                   presence?: smalti.group.v1.Presence.$Shape|null;
+                  topicBatch?: smalti.group.v1.TopicBatch.$Shape|null;
+                  topicAck?: smalti.group.v1.TopicAck.$Shape|null;
                   $unknowns?: Uint8Array[];
                 } & (
-                  ({ body?: undefined; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "append"; append: smalti.group.v1.Append.$Shape; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "appendReply"; append?: null; appendReply: smalti.group.v1.AppendReply.$Shape; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "heartbeat"; append?: null; appendReply?: null; heartbeat: smalti.group.v1.Heartbeat.$Shape; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "heartbeatReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply: smalti.group.v1.HeartbeatReply.$Shape; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "preVote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote: smalti.group.v1.Vote.$Shape; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "preVoteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply: smalti.group.v1.VoteReply.$Shape; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "vote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote: smalti.group.v1.Vote.$Shape; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "voteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply: smalti.group.v1.VoteReply.$Shape; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "readIndex"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex: smalti.group.v1.ReadIndex.$Shape; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "readIndexReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply: smalti.group.v1.ReadIndexReply.$Shape; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "forward"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward: smalti.group.v1.Forward.$Shape; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "forwardReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply: smalti.group.v1.ForwardReply.$Shape; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "birth"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth: smalti.group.v1.Birth.$Shape; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "catchUp"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp: smalti.group.v1.CatchUp.$Shape; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "sync"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync: smalti.group.v1.SyncMessage.$Shape; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "syncOffers"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers: smalti.group.v1.SyncOffers.$Shape; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "timeoutNow"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow: smalti.group.v1.TimeoutNow.$Shape; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "removed"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed: smalti.group.v1.Removed.$Shape; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "memberRequest"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest: smalti.group.v1.MemberRequest.$Shape; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "memberReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply: smalti.group.v1.MemberReply.$Shape; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "checkpointReport"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport: smalti.group.v1.CheckpointReport.$Shape; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "greeting"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting: smalti.group.v1.Greeting.$Shape; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "mark"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark: smalti.group.v1.Mark.$Shape; memory?: null; question?: null; questionReply?: null; presence?: null }|{ body?: "memory"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory: smalti.group.v1.Memory.$Shape; question?: null; questionReply?: null; presence?: null }|{ body?: "question"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question: smalti.group.v1.Question.$Shape; questionReply?: null; presence?: null }|{ body?: "questionReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply: smalti.group.v1.QuestionReply.$Shape; presence?: null }|{ body?: "presence"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence: smalti.group.v1.Presence.$Shape })
+                  ({ body?: undefined; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "append"; append: smalti.group.v1.Append.$Shape; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "appendReply"; append?: null; appendReply: smalti.group.v1.AppendReply.$Shape; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "heartbeat"; append?: null; appendReply?: null; heartbeat: smalti.group.v1.Heartbeat.$Shape; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "heartbeatReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply: smalti.group.v1.HeartbeatReply.$Shape; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "preVote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote: smalti.group.v1.Vote.$Shape; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "preVoteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply: smalti.group.v1.VoteReply.$Shape; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "vote"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote: smalti.group.v1.Vote.$Shape; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "voteReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply: smalti.group.v1.VoteReply.$Shape; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "readIndex"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex: smalti.group.v1.ReadIndex.$Shape; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "readIndexReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply: smalti.group.v1.ReadIndexReply.$Shape; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "forward"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward: smalti.group.v1.Forward.$Shape; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "forwardReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply: smalti.group.v1.ForwardReply.$Shape; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "birth"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth: smalti.group.v1.Birth.$Shape; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "catchUp"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp: smalti.group.v1.CatchUp.$Shape; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "sync"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync: smalti.group.v1.SyncMessage.$Shape; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "syncOffers"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers: smalti.group.v1.SyncOffers.$Shape; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "timeoutNow"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow: smalti.group.v1.TimeoutNow.$Shape; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "removed"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed: smalti.group.v1.Removed.$Shape; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "memberRequest"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest: smalti.group.v1.MemberRequest.$Shape; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "memberReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply: smalti.group.v1.MemberReply.$Shape; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "checkpointReport"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport: smalti.group.v1.CheckpointReport.$Shape; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "greeting"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting: smalti.group.v1.Greeting.$Shape; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "mark"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark: smalti.group.v1.Mark.$Shape; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "memory"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory: smalti.group.v1.Memory.$Shape; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "question"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question: smalti.group.v1.Question.$Shape; questionReply?: null; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "questionReply"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply: smalti.group.v1.QuestionReply.$Shape; presence?: null; topicBatch?: null; topicAck?: null }|{ body?: "presence"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence: smalti.group.v1.Presence.$Shape; topicBatch?: null; topicAck?: null }|{ body?: "topicBatch"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch: smalti.group.v1.TopicBatch.$Shape; topicAck?: null }|{ body?: "topicAck"; append?: null; appendReply?: null; heartbeat?: null; heartbeatReply?: null; preVote?: null; preVoteReply?: null; vote?: null; voteReply?: null; readIndex?: null; readIndexReply?: null; forward?: null; forwardReply?: null; birth?: null; catchUp?: null; sync?: null; syncOffers?: null; timeoutNow?: null; removed?: null; memberRequest?: null; memberReply?: null; checkpointReport?: null; greeting?: null; mark?: null; memory?: null; question?: null; questionReply?: null; presence?: null; topicBatch?: null; topicAck: smalti.group.v1.TopicAck.$Shape })
                 );
             }
 
@@ -451,6 +465,314 @@ export namespace smalti {
 
                 /** Shape of a Presence. */
                 type $Shape = smalti.group.v1.Presence.$Properties;
+            }
+
+            /**
+             * Properties of a TopicBatch.
+             * @deprecated Use smalti.group.v1.TopicBatch.$Properties instead.
+             */
+            interface ITopicBatch extends smalti.group.v1.TopicBatch.$Properties {
+            }
+
+            /** Represents a TopicBatch. */
+            class TopicBatch {
+
+                /**
+                 * Constructs a new TopicBatch.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.group.v1.TopicBatch.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** TopicBatch number. */
+                number: number;
+
+                /** TopicBatch counts. */
+                counts: smalti.group.v1.TopicCount.$Properties[];
+
+                /** TopicBatch complete. */
+                complete: boolean;
+
+                /** TopicBatch messages. */
+                messages: smalti.group.v1.TopicMessage.$Properties[];
+
+                /** TopicBatch lost. */
+                lost: string[];
+
+                /** TopicBatch lostAll. */
+                lostAll: boolean;
+
+                /**
+                 * Creates a new TopicBatch instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns TopicBatch instance
+                 */
+                static create(properties: smalti.group.v1.TopicBatch.$Shape): smalti.group.v1.TopicBatch & smalti.group.v1.TopicBatch.$Shape;
+                static create(properties?: smalti.group.v1.TopicBatch.$Properties): smalti.group.v1.TopicBatch;
+
+                /**
+                 * Encodes the specified TopicBatch message. Does not implicitly {@link smalti.group.v1.TopicBatch.verify|verify} messages.
+                 * @param message TopicBatch message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.group.v1.TopicBatch.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a TopicBatch message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.group.v1.TopicBatch & smalti.group.v1.TopicBatch.$Shape} TopicBatch
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.group.v1.TopicBatch & smalti.group.v1.TopicBatch.$Shape;
+            }
+
+            namespace TopicBatch {
+
+                /** Properties of a TopicBatch. */
+                interface $Properties {
+
+                    /** TopicBatch number */
+                    number?: (number|null);
+
+                    /** TopicBatch counts */
+                    counts?: (smalti.group.v1.TopicCount.$Properties[]|null);
+
+                    /** TopicBatch complete */
+                    complete?: (boolean|null);
+
+                    /** TopicBatch messages */
+                    messages?: (smalti.group.v1.TopicMessage.$Properties[]|null);
+
+                    /** TopicBatch lost */
+                    lost?: (string[]|null);
+
+                    /** TopicBatch lostAll */
+                    lostAll?: (boolean|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a TopicBatch. */
+                type $Shape = smalti.group.v1.TopicBatch.$Properties;
+            }
+
+            /**
+             * Properties of a TopicCount.
+             * @deprecated Use smalti.group.v1.TopicCount.$Properties instead.
+             */
+            interface ITopicCount extends smalti.group.v1.TopicCount.$Properties {
+            }
+
+            /** Represents a TopicCount. */
+            class TopicCount {
+
+                /**
+                 * Constructs a new TopicCount.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.group.v1.TopicCount.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** TopicCount name. */
+                name: string;
+
+                /** TopicCount pattern. */
+                pattern: boolean;
+
+                /** TopicCount subscribers. */
+                subscribers: number;
+
+                /**
+                 * Creates a new TopicCount instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns TopicCount instance
+                 */
+                static create(properties: smalti.group.v1.TopicCount.$Shape): smalti.group.v1.TopicCount & smalti.group.v1.TopicCount.$Shape;
+                static create(properties?: smalti.group.v1.TopicCount.$Properties): smalti.group.v1.TopicCount;
+
+                /**
+                 * Encodes the specified TopicCount message. Does not implicitly {@link smalti.group.v1.TopicCount.verify|verify} messages.
+                 * @param message TopicCount message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.group.v1.TopicCount.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a TopicCount message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.group.v1.TopicCount & smalti.group.v1.TopicCount.$Shape} TopicCount
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.group.v1.TopicCount & smalti.group.v1.TopicCount.$Shape;
+            }
+
+            namespace TopicCount {
+
+                /** Properties of a TopicCount. */
+                interface $Properties {
+
+                    /** TopicCount name */
+                    name?: (string|null);
+
+                    /** TopicCount pattern */
+                    pattern?: (boolean|null);
+
+                    /** TopicCount subscribers */
+                    subscribers?: (number|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a TopicCount. */
+                type $Shape = smalti.group.v1.TopicCount.$Properties;
+            }
+
+            /**
+             * Properties of a TopicMessage.
+             * @deprecated Use smalti.group.v1.TopicMessage.$Properties instead.
+             */
+            interface ITopicMessage extends smalti.group.v1.TopicMessage.$Properties {
+            }
+
+            /** Represents a TopicMessage. */
+            class TopicMessage {
+
+                /**
+                 * Constructs a new TopicMessage.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.group.v1.TopicMessage.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** TopicMessage topic. */
+                topic: string;
+
+                /** TopicMessage payload. */
+                payload: Uint8Array;
+
+                /**
+                 * Creates a new TopicMessage instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns TopicMessage instance
+                 */
+                static create(properties: smalti.group.v1.TopicMessage.$Shape): smalti.group.v1.TopicMessage & smalti.group.v1.TopicMessage.$Shape;
+                static create(properties?: smalti.group.v1.TopicMessage.$Properties): smalti.group.v1.TopicMessage;
+
+                /**
+                 * Encodes the specified TopicMessage message. Does not implicitly {@link smalti.group.v1.TopicMessage.verify|verify} messages.
+                 * @param message TopicMessage message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.group.v1.TopicMessage.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a TopicMessage message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.group.v1.TopicMessage & smalti.group.v1.TopicMessage.$Shape} TopicMessage
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.group.v1.TopicMessage & smalti.group.v1.TopicMessage.$Shape;
+            }
+
+            namespace TopicMessage {
+
+                /** Properties of a TopicMessage. */
+                interface $Properties {
+
+                    /** TopicMessage topic */
+                    topic?: (string|null);
+
+                    /** TopicMessage payload */
+                    payload?: (Uint8Array|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a TopicMessage. */
+                type $Shape = smalti.group.v1.TopicMessage.$Properties;
+            }
+
+            /**
+             * Properties of a TopicAck.
+             * @deprecated Use smalti.group.v1.TopicAck.$Properties instead.
+             */
+            interface ITopicAck extends smalti.group.v1.TopicAck.$Properties {
+            }
+
+            /** Represents a TopicAck. */
+            class TopicAck {
+
+                /**
+                 * Constructs a new TopicAck.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: smalti.group.v1.TopicAck.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** TopicAck number. */
+                number: number;
+
+                /**
+                 * Creates a new TopicAck instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns TopicAck instance
+                 */
+                static create(properties: smalti.group.v1.TopicAck.$Shape): smalti.group.v1.TopicAck & smalti.group.v1.TopicAck.$Shape;
+                static create(properties?: smalti.group.v1.TopicAck.$Properties): smalti.group.v1.TopicAck;
+
+                /**
+                 * Encodes the specified TopicAck message. Does not implicitly {@link smalti.group.v1.TopicAck.verify|verify} messages.
+                 * @param message TopicAck message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: smalti.group.v1.TopicAck.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes a TopicAck message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {smalti.group.v1.TopicAck & smalti.group.v1.TopicAck.$Shape} TopicAck
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.group.v1.TopicAck & smalti.group.v1.TopicAck.$Shape;
+            }
+
+            namespace TopicAck {
+
+                /** Properties of a TopicAck. */
+                interface $Properties {
+
+                    /** TopicAck number */
+                    number?: (number|null);
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of a TopicAck. */
+                type $Shape = smalti.group.v1.TopicAck.$Properties;
             }
 
             /**

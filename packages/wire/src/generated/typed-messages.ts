@@ -35,7 +35,9 @@ export type GroupMessage =
   | ({ readonly type: 'memory' } & Memory)
   | ({ readonly type: 'question' } & Question)
   | ({ readonly type: 'question-reply' } & QuestionReply)
-  | ({ readonly type: 'presence' } & Presence);
+  | ({ readonly type: 'presence' } & Presence)
+  | ({ readonly type: 'topic-batch' } & TopicBatch)
+  | ({ readonly type: 'topic-ack' } & TopicAck);
 
 /** What a decoded message holds. @param body which of its fields that is. */
 export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: NonNullable<smalti.group.v1.GroupMessage['body']>): GroupMessage {
@@ -315,6 +317,25 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         observer: raw.observer,
       };
     }
+    case 'topicBatch': {
+      const raw = message.topicBatch as smalti.group.v1.TopicBatch;
+      return {
+        type: 'topic-batch',
+        number: raw.number,
+        counts: raw.counts.map((each) => readTopicCount(each as smalti.group.v1.TopicCount)),
+        complete: raw.complete,
+        messages: raw.messages.map((each) => readTopicMessage(each as smalti.group.v1.TopicMessage)),
+        lost: raw.lost,
+        lostAll: raw.lostAll,
+      };
+    }
+    case 'topicAck': {
+      const raw = message.topicAck as smalti.group.v1.TopicAck;
+      return {
+        type: 'topic-ack',
+        number: raw.number,
+      };
+    }
   }
 }
 
@@ -376,6 +397,10 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
       return smalti.group.v1.QuestionReply.encode(body as object, writer.uint32(274).fork()).ldelim();
     case 'presence':
       return smalti.group.v1.Presence.encode(body as object, writer.uint32(322).fork()).ldelim();
+    case 'topic-batch':
+      return smalti.group.v1.TopicBatch.encode(body as object, writer.uint32(330).fork()).ldelim();
+    case 'topic-ack':
+      return smalti.group.v1.TopicAck.encode(body as object, writer.uint32(338).fork()).ldelim();
   }
 }
 
@@ -409,6 +434,45 @@ export interface Presence {
   readonly permitted: boolean;
   /** With `discovered`: true if the sender never votes. */
   readonly observer: boolean;
+}
+
+/** Since version 3: published messages and changes of the sender's subscribers, on the bulk lane. None is sent before a TopicAck has arrived. */
+export interface TopicBatch {
+  /** Counts the sender's batches on this bond, from 1. */
+  readonly number: number;
+  readonly counts: readonly TopicCount[];
+  /** True if, with these counts, the receiver has all current counts of the sender. */
+  readonly complete: boolean;
+  readonly messages: readonly TopicMessage[];
+  /** The topics on which the sender has dropped messages for the receiver, after those of this batch. */
+  readonly lost: readonly string[];
+  /** True if it has dropped messages on more topics than a batch can list. */
+  readonly lostAll: boolean;
+}
+
+/** The sender's number of subscribers to a topic or a pattern. */
+export interface TopicCount {
+  readonly name: string;
+  readonly pattern: boolean;
+  readonly subscribers: number;
+}
+
+function readTopicCount(raw: smalti.group.v1.TopicCount): TopicCount {
+  return { name: raw.name, pattern: raw.pattern, subscribers: raw.subscribers };
+}
+
+export interface TopicMessage {
+  readonly topic: string;
+  readonly payload: Uint8Array;
+}
+
+function readTopicMessage(raw: smalti.group.v1.TopicMessage): TopicMessage {
+  return { topic: raw.topic, payload: raw.payload };
+}
+
+/** Since version 3: acknowledges all batches up to `number`. With 0, it asks for the first batch. */
+export interface TopicAck {
+  readonly number: number;
 }
 
 /**

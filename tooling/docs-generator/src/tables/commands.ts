@@ -37,6 +37,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   generic: 'Keys',
   transactions: 'Transactions',
   scripting: 'Scripting',
+  pubsub: 'Channels',
   smalti: 'Exactly-once writes',
   connection: 'The connection',
   server: 'The server',

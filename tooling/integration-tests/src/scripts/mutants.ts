@@ -1,12 +1,5 @@
-import type { Mutant } from '@smalti/simulation/plant';
+import type { ScenarioMutant } from '../find-mutant.ts';
 import type { ScenarioName } from './scenarios.ts';
-
-/** A bug in running scripts, and the scenario that must find it. */
-export interface ScriptMutant extends Mutant {
-  readonly scenario: ScenarioName;
-  /** Matches the problem that the bug causes. Another problem does not count as finding it. */
-  readonly symptom: RegExp;
-}
 
 const ROUND = 'packages/raft/src/calls/prepared-round.ts';
 const MACHINE = 'packages/keyspace/src/machine/machine.ts';
@@ -18,7 +11,7 @@ const steady = {
   symptom: /the fork differs|two commands counted/,
 } as const;
 
-export const MUTANTS: readonly ScriptMutant[] = [
+export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
   {
     ...steady,
     id: 'run-before-the-log-is-applied',

@@ -106,6 +106,10 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],
+  'bounds published messages, which only the scenarios of topics have': [
+    'raft/topic-link',
+    'raft/member-topics',
+  ],
   'a guard against input that no member sends': [
     'core/bond-table',
     'core/link-session:MAX_FAILURES_OF_A_STRANGER',

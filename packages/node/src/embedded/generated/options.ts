@@ -42,6 +42,8 @@ export interface MemberOptions extends ServerOptions {
   readonly joinTicket?: string | undefined;
   /** Refuse writes that need memory once this process uses this many bytes. Default: derived from the heap and the container, which also cap it. */
   readonly maxMemoryBytes?: number;
+  /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
+  readonly notifyKeyspaceEvents?: string;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */

@@ -1,7 +1,9 @@
+import { type KvPlainCommand, normalizeEventFlags } from '@smalti/keyspace';
 import type { ConnectionState } from '../connection-state.ts';
 import { bulk, failure, map, OK } from '../reply.ts';
 import { MAX_SLOW_LOG_LENGTH } from '../slow-log.ts';
-import { type Call, type RespCommand, word } from './command.ts';
+import { submit } from './calls.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
 import { matchesGlob } from './glob.ts';
 import { SYNTAX } from './set-options.ts';
 import { subcommands } from './subcommands.ts';
@@ -11,6 +13,8 @@ interface Parameter {
   get(connection: ConnectionState): string | number;
   /** Returns a function that stores the value, or the reason why it is invalid. If absent, the setting cannot be changed. */
   parse?(value: string, connection: ConnectionState): (() => void) | string;
+  /** Replaces `parse` for a setting of the whole cluster. Returns the command that stores the value, or the reason why it is invalid. */
+  replicate?(value: string): KvPlainCommand | string;
 }
 
 const fixed = (value: string | number): Parameter => ({ get: () => value });
@@ -25,7 +29,15 @@ const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
     maxclients: { get: ({ server }) => server.maxConnections },
     maxmemory: { get: ({ service }) => service.memory?.use.limit ?? 0 },
     'maxmemory-policy': fixed('noeviction'),
-    'notify-keyspace-events': fixed(''),
+    'notify-keyspace-events': {
+      get: ({ service }) => service.machine.eventFlags ?? service.notifyKeyspaceEvents ?? '',
+      replicate(value) {
+        const flags = normalizeEventFlags(value);
+        return flags === null
+          ? "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."
+          : { op: 'notify', flags };
+      },
+    },
     port: { get: ({ service: { node } }) => node.resp.slice(node.resp.lastIndexOf(':') + 1) },
     save: fixed(''),
     'slowlog-log-slower-than': slowLogParameter('thresholdUs', -1, Number.MAX_SAFE_INTEGER),
@@ -42,7 +54,7 @@ export const configCommand: RespCommand = {
   group: 'server',
   summary: 'Returns the settings that Redis clients commonly read, and resets the statistics.',
   differs:
-    'Supports `GET`, `RESETSTAT`, and `SET` of `slowlog-log-slower-than` and `slowlog-max-len`, which last until the node restarts.',
+    'Supports `GET`, `RESETSTAT`, and `SET` of `slowlog-log-slower-than` and `slowlog-max-len`, which last until the node restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
   run: subcommands({
     get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: get },
     set: { arity: -4, help: '<name> <value> ...: Change settings.', run: set },
@@ -81,21 +93,31 @@ function get({ words, connection }: Call): string {
 }
 
 /** Changes all of the settings, or none. A setting that cannot be changed accepts the value that it has. */
-function set(call: Call): string {
+function set(call: Call): string | null {
   const { words, connection } = call;
   if (words.length % 2 === 1) return SYNTAX;
   const changes: (() => void)[] = [];
+  let replicated: KvPlainCommand | null = null;
   for (let at = 2; at < words.length; at += 2) {
     const [name, value] = [word(call, at).slice(0, 128), word(call, at + 1)];
     const parameter = PARAMETERS.get(name.toLowerCase());
     if (parameter === undefined)
       return failure(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
-    if (String(parameter.get(connection)) === value) continue;
-    const change = parameter.parse?.(value, connection) ?? "can't set immutable config";
+    // This node's copy of a replicated setting may be stale.
+    if (parameter.replicate === undefined && String(parameter.get(connection)) === value) continue;
+    const change =
+      parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? "can't set immutable config";
     if (typeof change === 'string')
       return failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${change}`);
-    changes.push(change);
+    if (typeof change === 'function') changes.push(change);
+    else replicated = change;
   }
-  for (const change of changes) change();
-  return OK;
+  const finish = (): string => {
+    for (const change of changes) change();
+    return OK;
+  };
+  if (replicated === null) return finish();
+  // A later CONFIG GET reads this node's state.
+  call.weigh(ALL_BYTES);
+  return submit(call, replicated, (result, plain) => (result.kind === 'error' ? plain(result) : finish()));
 }

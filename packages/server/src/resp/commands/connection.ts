@@ -26,6 +26,7 @@ export const connectionCommands: readonly RespCommand[] = [
     summary: 'Returns PONG, or the message.',
     run(call) {
       if (call.words.length > 2) return failure(wrongArity('ping'));
+      if (call.connection.isSubscriberOnly) return array([bulk('pong'), bulk(word(call, 1))]);
       return call.words.length === 2 ? bulk(word(call, 1)) : simple('PONG');
     },
   },

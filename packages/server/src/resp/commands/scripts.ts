@@ -91,6 +91,7 @@ function send(call: Call, request: Extract<Parameters<typeof submit>[1], { op: '
   const { protocol } = call.connection;
   return submit(call, request, (result, plain) => {
     if (result.kind !== 'values') return plain(result);
+    call.connection.server.broker.publishForScript(result.values);
     const reply = result.values[0] ?? '';
     return protocol === 3 ? reply : toResp2(reply);
   });

@@ -14,6 +14,7 @@ import { refuseHttp } from './http-lines.ts';
 import { keyspaceCommands } from './keyspace.ts';
 import { listCommands } from './lists.ts';
 import { feedMonitors, monitorCommands } from './monitor.ts';
+import { pubsubCommands, refuseWhileSubscribed } from './pubsub.ts';
 import { NO_AUTH, refusalOf } from './refuse-command.ts';
 import { scanCommands } from './scans.ts';
 import { scriptCommands } from './scripts.ts';
@@ -51,6 +52,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...streamGroupCommands,
     ...transactionCommands,
     ...scriptCommands,
+    ...pubsubCommands,
     ...connectionCommands,
     clientCommand,
     ...serverCommands(() => TABLE),
@@ -74,7 +76,7 @@ export function runCommand(call: ClientCall): string | null {
   const { connection } = call;
   call.command = command;
   connection.lastCommand = command.name;
-  const refusal = refusalOf(call, command);
+  const refusal = refusalOf(call, command) ?? refuseWhileSubscribed(call, name);
   if (refusal !== null) return refused(call, name, refusal);
   call.accepted = true;
   if (connection.server.monitors.size > 0) feedMonitors(call, command);

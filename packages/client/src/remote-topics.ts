@@ -1,0 +1,36 @@
+import { bytesOf, type TopicPort } from '@smalti/collections/backend';
+import { latin1Of } from '@smalti/keyspace/wire';
+import type { Connection } from './connection.ts';
+
+/** Returns the topics of a client. A subscription is repeated on every new connection, and then reports the gap. */
+export function remoteTopics(connection: Connection): TopicPort {
+  const { subscriptions } = connection;
+  return {
+    async publish(name, text, options) {
+      // The call's limits count the name too.
+      const payload = bytesOf(name + text);
+      const request = {
+        publish: { topic: payload.subarray(0, name.length), payload: payload.subarray(name.length) },
+      };
+      const { answer } = await connection.call(
+        { kind: 'publish', payload, request, operation: null },
+        options,
+      );
+      return answer.receivers;
+    },
+    subscribe(name, listener) {
+      let hasSubscribed = false;
+      const id = subscriptions.add({
+        request: () => ({ subscribe: bytesOf(name) }),
+        receive({ answer, message }) {
+          if (message != null) listener.message(latin1Of(message, 0));
+          else if (answer == null || hasSubscribed) listener.lost();
+          else listener.subscribed();
+          hasSubscribed ||= answer != null;
+        },
+        fail: (error) => listener.failed(error),
+      });
+      return () => subscriptions.remove(id);
+    },
+  };
+}

@@ -1,0 +1,11 @@
+export { matchesGlob } from './glob.ts';
+export {
+  type ChannelKind,
+  matchBudget,
+  matchesChannel,
+  type Subscriber,
+  type SubscriptionKind,
+  type TopicDelivery,
+} from './subscribers.ts';
+export { brokerOf, TopicBroker } from './topic-broker.ts';
+export { typedTopics } from './typed-topics.ts';

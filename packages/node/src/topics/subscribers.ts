@@ -1,0 +1,104 @@
+import { type GlobBudget, matchesGlob } from './glob.ts';
+
+/** Sharded channels have names of their own, which no pattern matches. They behave like other channels otherwise. */
+export type ChannelKind = 'channel' | 'shard';
+export type SubscriptionKind = ChannelKind | 'pattern';
+
+/** A message for one subscription. Names and payloads are latin1 strings. */
+export interface TopicDelivery {
+  readonly kind: ChannelKind;
+  readonly channel: string;
+  readonly payload: string;
+  /** The pattern of the subscription, if it has one. */
+  readonly pattern: string | null;
+}
+
+/** Receives messages. Its methods may unsubscribe, and must not throw. */
+export interface Subscriber {
+  message(delivery: TopicDelivery): void;
+  /** Called when a message for one of its subscriptions was dropped. */
+  lost(): void;
+}
+
+/** Matching one channel against all patterns takes at most this many steps, which is about a tenth of a second. */
+const MAX_MATCH_STEPS = 10_000_000;
+/** The memory of a name on every member, besides its characters. */
+const NAME_BYTES = 128;
+
+const NO_SUBSCRIBERS: ReadonlySet<Subscriber> = new Set();
+
+/** The subscribers of one node. */
+export class Subscribers {
+  /** The estimated memory of the names that have subscribers. */
+  bytes = 0;
+  readonly #tables: Record<SubscriptionKind, Map<string, Set<Subscriber>>> = {
+    channel: new Map(),
+    shard: new Map(),
+    pattern: new Map(),
+  };
+
+  names(kind: SubscriptionKind): IterableIterator<string> {
+    return this.#tables[kind].keys();
+  }
+
+  /** Returns the number of names that have subscribers. */
+  size(kind: SubscriptionKind): number {
+    return this.#tables[kind].size;
+  }
+
+  of(kind: SubscriptionKind, name: string): ReadonlySet<Subscriber> {
+    return this.#tables[kind].get(name) ?? NO_SUBSCRIBERS;
+  }
+
+  add(kind: SubscriptionKind, name: string, subscriber: Subscriber): void {
+    const table = this.#tables[kind];
+    if (!table.has(name)) this.bytes += NAME_BYTES + name.length;
+    table.set(name, (table.get(name) ?? new Set<Subscriber>()).add(subscriber));
+  }
+
+  remove(kind: SubscriptionKind, name: string, subscriber: Subscriber): void {
+    const subscribers = this.#tables[kind].get(name);
+    if (!subscribers?.delete(subscriber) || subscribers.size > 0) return;
+    this.#tables[kind].delete(name);
+    this.bytes -= NAME_BYTES + name.length;
+  }
+
+  /** Delivers a message once for each subscription that matches, and returns their number. A null payload reports a loss instead. */
+  deliver(kind: ChannelKind, channel: string, payload: string | null): number {
+    let count = 0;
+    const deliverTo = (subscribers: ReadonlySet<Subscriber>, pattern: string | null, isLost: boolean) => {
+      const delivery = isLost || payload === null ? null : { kind, channel, payload, pattern };
+      if (delivery !== null) count += subscribers.size;
+      for (const subscriber of subscribers) {
+        if (delivery === null) subscriber.lost();
+        else subscriber.message(delivery);
+      }
+    };
+    deliverTo(this.of(kind, channel), null, false);
+    if (kind === 'shard') return count;
+    const budget = matchBudget();
+    for (const [pattern, subscribers] of this.#tables.pattern) {
+      const matches = matchesChannel(pattern, channel, budget);
+      if (matches !== false) deliverTo(subscribers, pattern, matches === null);
+    }
+    return count;
+  }
+
+  /** Reports a loss to the subscribers of each name that `isAffected` accepts. */
+  lose(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
+    for (const kind of ['channel', 'shard', 'pattern'] as const) {
+      for (const [name, subscribers] of this.#tables[kind])
+        if (isAffected(kind, name)) for (const subscriber of subscribers) subscriber.lost();
+    }
+  }
+}
+
+export function matchBudget(): GlobBudget {
+  return { steps: MAX_MATCH_STEPS };
+}
+
+/** Returns null if the budget is used up. As in Redis, the empty channel matches only the empty pattern. */
+export function matchesChannel(pattern: string, channel: string, budget: GlobBudget): boolean | null {
+  const matches = channel === '' ? pattern === '' : matchesGlob(pattern, channel, budget);
+  return budget.steps < 0 ? null : matches;
+}

@@ -1,0 +1,36 @@
+import { SmaltiError } from '@smalti/core';
+import { READ_BARRIER } from '@smalti/keyspace';
+import type { CallOptions } from '@smalti/raft';
+import type { TypedCalls } from '../gateway/index.ts';
+import type { ChannelListener, TopicBroker } from './topic-broker.ts';
+
+/** Returns the topics of a member's typed API. Messages are sent in call order, each after the writes that were called before it. */
+export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
+  /** Settles once the newest message has been sent or refused. */
+  let sent: Promise<unknown> = Promise.resolve();
+  return {
+    async publish(name: string, payload: string, options: CallOptions): Promise<number> {
+      // A strong read waits for the earlier writes, and applies the timeout and the signal.
+      const barrier =
+        calls.hasWrites || !broker.isReady ? calls.query(READ_BARRIER, 'strong', options) : null;
+      barrier?.catch(() => {});
+      const sending = sent.then(async () => {
+        await barrier;
+        await broker.ready();
+        if (calls.ended.aborted) throw notSent('GROUP_CLOSED', 'this member has closed');
+        if (options.signal?.aborted) throw notSent('ABORTED', 'the call was aborted by its caller');
+        return broker.publish('channel', name, payload);
+      });
+      sent = sending.catch(() => {});
+      const count = await sending;
+      if (typeof count !== 'number') throw count;
+      await new Promise<void>((resolve) => broker.whenUncongested(resolve));
+      return count;
+    },
+    subscribe: (name: string, listener: ChannelListener) => broker.follow(name, listener),
+  };
+}
+
+function notSent(code: 'GROUP_CLOSED' | 'ABORTED', text: string): SmaltiError {
+  return new SmaltiError(code, text, { outcome: 'not-applied' });
+}

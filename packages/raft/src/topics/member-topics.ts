@@ -1,0 +1,184 @@
+import {
+  type Bond,
+  type Configuration,
+  keyOf,
+  type MemberKey,
+  membersOf,
+  SmaltiError,
+  type Timer,
+} from '@smalti/core';
+import type { GroupMessage } from '@smalti/wire';
+import type { GroupTopics, TopicInterest, TopicListener } from '../api/topics.ts';
+import { type Bonds, keyOfBond } from '../group/bonds.ts';
+import type { GroupContext } from '../group/context.ts';
+import { ITEM_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
+
+/** The first group protocol version that has topics. An older peer would end the bond at an unknown message. */
+const TOPICS_SINCE = 3;
+
+type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
+
+/** A caller that waits until no connected member blocks it. */
+interface Waiter {
+  isBlockedBy(link: TopicLink): boolean;
+  /** Receives the members that still block it at its timeout, or the error that ended the group. */
+  done(outcome: readonly TopicLink[] | SmaltiError): void;
+  readonly timer: Timer;
+}
+
+/** Carries published messages between members. A group in which no member uses topics sends nothing for them. */
+export class MemberTopics implements GroupTopics {
+  readonly #context: Context;
+  readonly #bonds: Pick<Bonds, 'entries'>;
+  readonly #deps: TopicLinkDeps;
+  readonly #own = { topics: new Map<string, number>(), patterns: new Map<string, number>(), version: 0 };
+  /** The link of each peer's current bond; null until topics are first used. */
+  #links: Map<MemberKey, TopicLink> | null = null;
+  /** The links to the members of one configuration. */
+  #members: { readonly of: Configuration; readonly links: readonly TopicLink[] } | null = null;
+  readonly #waiters = new Set<Waiter>();
+  #listener: TopicListener | null = null;
+  #isFlushDue = false;
+  #ended: SmaltiError | null = null;
+
+  constructor(context: Context, bonds: Pick<Bonds, 'entries'>, wire: TopicLinkDeps['wire']) {
+    this.#context = context;
+    this.#bonds = bonds;
+    this.#deps = { wire, own: this.#own, carriedBytes: context.limits.carriedBytes, wake: () => this.wake() };
+  }
+
+  get maxMessageBytes(): number {
+    return this.#deps.carriedBytes - ITEM_BYTES;
+  }
+
+  listen(listener: TopicListener): void {
+    this.#listener = listener;
+  }
+
+  announce(table: keyof TopicInterest, name: string, subscribers: number): void {
+    if (subscribers === 0) this.#own[table].delete(name);
+    else this.#own[table].set(name, subscribers);
+    this.#own.version++;
+    for (const link of this.#activate().values()) link.changed(table, name);
+    this.wake();
+  }
+
+  whenAnnounced(timeoutMs: number, done: (error: SmaltiError | null) => void): void {
+    const { version } = this.#own;
+    this.#wait(
+      timeoutMs,
+      (link) => link.ackedVersion < version,
+      (late) => {
+        if (late instanceof SmaltiError) done(late);
+        else done(late.length === 0 ? null : unacknowledged(late, timeoutMs));
+      },
+    );
+  }
+
+  peers(): readonly TopicLink[] {
+    const { configuration } = this.#context.consensus;
+    if (this.#members?.of !== configuration) {
+      const all = this.#activate();
+      const links = membersOf(configuration).flatMap((member) => all.get(keyOf(member)) ?? []);
+      this.#members = { of: configuration, links: [...new Set(links)] };
+    }
+    return this.#members.links;
+  }
+
+  whenUncongested(timeoutMs: number, done: () => void): void {
+    this.#wait(
+      timeoutMs,
+      (link) => link.isCongested,
+      (late) => {
+        for (const link of late instanceof SmaltiError ? [] : late) link.isSlow = true;
+        done();
+      },
+    );
+  }
+
+  whenFlushed(timeoutMs: number, done: () => void): void {
+    if (this.#links === null) done();
+    else this.#wait(timeoutMs, (link) => !link.isFlushed, done);
+  }
+
+  /** Starts afresh with a peer: the end of its older bond may never be reported. */
+  bonded(bond: Bond): void {
+    if (this.#links === null) return;
+    this.#links.delete(keyOfBond(bond));
+    if (bond.protocol >= TOPICS_SINCE) this.#links.set(keyOfBond(bond), new TopicLink(bond, this.#deps));
+    this.#members = null;
+    this.wake();
+  }
+
+  unbonded(peer: MemberKey): void {
+    this.#links?.delete(peer);
+    this.#members = null;
+    this.wake();
+  }
+
+  received(bond: Bond, body: Extract<GroupMessage, { type: 'topic-ack' | 'topic-batch' }>): void {
+    const link = this.#activate().get(keyOfBond(bond));
+    // A late message of an older bond would arrive after those of the current one.
+    if (link?.bond !== bond) return;
+    this.wake();
+    if (body.type === 'topic-ack') {
+      link.acknowledged(body.number);
+      return;
+    }
+    link.received(body);
+    if (!this.peers().includes(link)) return;
+    for (const { topic, payload } of body.messages) this.#listener?.message(topic, payload);
+    if (body.lostAll || body.lost.length > 0) this.#listener?.lost(body.lostAll ? null : body.lost);
+  }
+
+  /** Schedules sending for the end of the turn, so that a turn's messages share a batch. */
+  wake(): void {
+    if (this.#isFlushDue || this.#links === null) return;
+    this.#isFlushDue = true;
+    this.#context.platform.scheduler.endOfTurn(() => this.#flush());
+  }
+
+  close(why: SmaltiError): void {
+    this.#ended = why;
+    this.#links = new Map();
+    this.#members = null;
+    for (const waiter of this.#waiters) this.#settle(waiter, why);
+  }
+
+  #activate(): Map<MemberKey, TopicLink> {
+    if (this.#links !== null) return this.#links;
+    this.#links = new Map();
+    for (const [, bond] of this.#bonds.entries()) this.bonded(bond);
+    return this.#links;
+  }
+
+  #flush(): void {
+    this.#isFlushDue = false;
+    for (const link of this.#activate().values()) link.flush();
+    for (const waiter of this.#waiters) if (!this.peers().some(waiter.isBlockedBy)) this.#settle(waiter, []);
+  }
+
+  #wait(timeoutMs: number, isBlockedBy: Waiter['isBlockedBy'], done: Waiter['done']): void {
+    if (this.#ended !== null || !this.peers().some(isBlockedBy)) {
+      done(this.#ended ?? []);
+      return;
+    }
+    const timer = this.#context.platform.clock.setTimer(timeoutMs, () =>
+      this.#settle(waiter, this.peers().filter(isBlockedBy)),
+    );
+    const waiter = { isBlockedBy, done, timer };
+    this.#waiters.add(waiter);
+  }
+
+  #settle(waiter: Waiter, outcome: readonly TopicLink[] | SmaltiError): void {
+    this.#waiters.delete(waiter);
+    waiter.timer.cancel();
+    waiter.done(outcome);
+  }
+}
+
+function unacknowledged(links: readonly TopicLink[], timeoutMs: number): SmaltiError {
+  const peers = links.map(({ bond }) => bond.peer.id).join(', ');
+  const text = `timed out after ${timeoutMs} ms waiting for ${peers} to acknowledge a subscription: check that node, and subscribe again`;
+  return new SmaltiError('TIMEOUT', text, { retryable: true });
+}

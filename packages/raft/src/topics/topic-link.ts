@@ -1,0 +1,211 @@
+import type { Bond } from '@smalti/core';
+import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire';
+import type { TopicInterest, TopicPeer } from '../api/topics.ts';
+import type { PeerWire } from '../group/peer-wire.ts';
+
+/** The encoding of one message or count takes at most this much besides its name and payload. */
+export const ITEM_BYTES = 32;
+/** A batch holds at most this many bytes, or else a single item. */
+const MAX_BATCH_BYTES = 256 * 1024;
+/** No batch is sent while this many bytes are unacknowledged, which leaves most of the bulk lane to state sync. */
+const MAX_UNACKED_BYTES = 1024 * 1024;
+/** Publishers wait while this many bytes are queued. */
+const CONGESTED_BYTES = 2 * 1024 * 1024;
+/** Messages are dropped while this many bytes are queued, and then until the queue is empty. */
+const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
+/** A peer with more interest than this is sent every message. */
+const MAX_INTEREST_BYTES = 64 * 1024 * 1024;
+
+const TABLES = ['topics', 'patterns'] as const;
+
+/** This node's interest. `version` counts its changes. */
+export interface OwnInterest extends TopicInterest {
+  readonly version: number;
+}
+
+/** The dependencies that all links of a group share. */
+export interface TopicLinkDeps {
+  readonly wire: Pick<PeerWire, 'sendControl' | 'sendBulk'>;
+  readonly own: OwnInterest;
+  /** The largest batch that the transport carries. */
+  readonly carriedBytes: number;
+  /** Schedules {@link TopicLink.flush}. */
+  wake(): void;
+}
+
+interface Outgoing {
+  readonly batch: TopicBatch & { readonly type: 'topic-batch' };
+  readonly bytes: number;
+  /** The version of this node's interest that the peer has after this batch; null if further changes follow. */
+  readonly version: number | null;
+}
+
+/**
+ * Publish and subscribe over one bond: the peer's interest, and the queue of messages for it. Batches use the bulk lane, so that a flood
+ * cannot displace votes or appends. The lanes are not ordered, so the first batch waits for an acknowledgement of number 0, which follows
+ * the peer's greeting on the control lane.
+ */
+export class TopicLink implements TopicPeer {
+  readonly bond: Bond;
+  readonly topics = new Map<string, number>();
+  readonly patterns = new Map<string, number>();
+  /** The version of this node's interest that the peer has acknowledged. */
+  ackedVersion = 0;
+  /** True from a publisher's timeout until the queue is empty. */
+  isSlow = false;
+  readonly #deps: TopicLinkDeps;
+  /** The names whose counts the peer has not been sent. */
+  readonly #changed: Record<keyof TopicInterest, Set<string>>;
+  #interestBytes = 0;
+  #hasWholeInterest = false;
+  #hasOverflowed = false;
+  #queue: TopicMessage[] = [];
+  #queuedBytes = 0;
+  /** The topics of dropped messages, or `all` if they do not fit into a batch. */
+  #lost: Set<string> | 'all' | null = null;
+  #lostBytes = 0;
+  #isOpen = false;
+  #batches = 0;
+  /** The batch that the bulk lane has refused. */
+  #refused: Outgoing | null = null;
+  readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number })[] = [];
+  #unackedBytes = 0;
+  #ackDue: number | null = 0;
+
+  constructor(bond: Bond, deps: TopicLinkDeps) {
+    this.bond = bond;
+    this.#deps = deps;
+    this.#changed = { topics: new Set(deps.own.topics.keys()), patterns: new Set(deps.own.patterns.keys()) };
+    deps.wake();
+  }
+
+  get wantsAll(): boolean {
+    return !this.#hasWholeInterest || this.#hasOverflowed;
+  }
+
+  get isCongested(): boolean {
+    return this.#queuedBytes >= CONGESTED_BYTES && !this.isSlow;
+  }
+
+  /** True if the peer has acknowledged every message. */
+  get isFlushed(): boolean {
+    return this.#queue.length === 0 && this.#refused === null && this.#unacked.length === 0;
+  }
+
+  send(topic: string, payload: Uint8Array): void {
+    if (this.#lost !== null || this.#queuedBytes >= MAX_QUEUED_BYTES) {
+      this.#drop(topic);
+      return;
+    }
+    this.#queue.push({ topic, payload });
+    this.#queuedBytes += bytesOf(topic) + payload.length;
+    this.#deps.wake();
+  }
+
+  /** Records that this node's count for a name has changed. */
+  changed(table: keyof TopicInterest, name: string): void {
+    this.#changed[table].add(name);
+  }
+
+  /** Applies the peer's changes of interest, and schedules the acknowledgement. */
+  received({ number, counts, complete }: TopicBatch): void {
+    for (const count of counts) this.#applyCount(count);
+    this.#hasWholeInterest ||= complete;
+    this.#ackDue = number;
+  }
+
+  acknowledged(number: number): void {
+    this.#isOpen = true;
+    for (
+      let first = this.#unacked[0];
+      first !== undefined && first.number <= number;
+      first = this.#unacked[0]
+    ) {
+      this.#unacked.shift();
+      this.#unackedBytes -= first.bytes;
+      this.ackedVersion = first.version ?? this.ackedVersion;
+    }
+  }
+
+  /** Sends as much as the window and the lanes take. The rest is sent after an acknowledgement or `writable`. */
+  flush(): void {
+    const { wire } = this.#deps;
+    if (this.#ackDue !== null && wire.sendControl(this.bond, { type: 'topic-ack', number: this.#ackDue }))
+      this.#ackDue = null;
+    while (this.#isOpen && this.#unackedBytes < MAX_UNACKED_BYTES) {
+      const next = this.#refused ?? this.#nextBatch();
+      if (next === null) return;
+      this.#refused = wire.sendBulk(this.bond, next.batch) ? null : next;
+      if (this.#refused !== null) return;
+      this.#unacked.push({ number: next.batch.number, bytes: next.bytes, version: next.version });
+      this.#unackedBytes += next.bytes;
+    }
+  }
+
+  get #maxBatchBytes(): number {
+    return Math.min(MAX_BATCH_BYTES, this.#deps.carriedBytes);
+  }
+
+  /** Changes of interest go first, because subscribers wait for them. The report of lost messages follows the messages before the loss. */
+  #nextBatch(): Outgoing | null {
+    const { own } = this.#deps;
+    let bytes = 0;
+    const fits = (more: number): boolean => {
+      if (bytes > 0 && bytes + more > this.#maxBatchBytes) return false;
+      bytes += more;
+      return true;
+    };
+    const counts: TopicCount[] = [];
+    for (const table of TABLES) {
+      for (const name of this.#changed[table]) {
+        if (!fits(bytesOf(name))) break;
+        this.#changed[table].delete(name);
+        counts.push({ name, pattern: table === 'patterns', subscribers: own[table].get(name) ?? 0 });
+      }
+    }
+    const complete = TABLES.every((table) => this.#changed[table].size === 0);
+    const countBytes = bytes;
+    const end = this.#queue.findIndex(({ topic, payload }) => !fits(bytesOf(topic) + payload.length));
+    const messages = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
+    this.#queuedBytes -= bytes - countBytes;
+    if (end < 0) this.isSlow = false;
+    const lost = end < 0 && this.#lost !== null && fits(this.#lostBytes) ? this.#lost : null;
+    if (lost !== null) this.#lost = null;
+    if (bytes === 0 && this.#batches > 0) return null;
+    const losses = { lost: lost === null || lost === 'all' ? [] : [...lost], lostAll: lost === 'all' };
+    const batch = {
+      type: 'topic-batch',
+      number: ++this.#batches,
+      counts,
+      complete,
+      messages,
+      ...losses,
+    } as const;
+    return { batch, bytes, version: complete ? own.version : null };
+  }
+
+  #drop(topic: string): void {
+    if (this.#lost === null) [this.#lost, this.#lostBytes] = [new Set(), 0];
+    if (this.#lost === 'all' || this.#lost.has(topic)) return;
+    this.#lost.add(topic);
+    this.#lostBytes += bytesOf(topic);
+    if (this.#lostBytes > this.#maxBatchBytes) [this.#lost, this.#lostBytes] = ['all', ITEM_BYTES];
+  }
+
+  #applyCount({ name, pattern, subscribers }: TopicCount): void {
+    const table = pattern ? this.patterns : this.topics;
+    if (table.delete(name)) this.#interestBytes -= bytesOf(name);
+    if (subscribers === 0) return;
+    if (this.#interestBytes + bytesOf(name) > MAX_INTEREST_BYTES) {
+      this.#hasOverflowed = true;
+      return;
+    }
+    table.set(name, subscribers);
+    this.#interestBytes += bytesOf(name);
+  }
+}
+
+/** A latin1 character takes up to two bytes in UTF-8. */
+function bytesOf(name: string): number {
+  return ITEM_BYTES + 2 * name.length;
+}

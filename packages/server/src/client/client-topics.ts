@@ -1,0 +1,138 @@
+import { MAX_SUBSCRIPTIONS, type Publish, tooManySubscriptions } from '@smalti/client/internal';
+import type { SmaltiError } from '@smalti/core';
+import { Fifo, latin1Of } from '@smalti/keyspace/wire';
+import { brokerOf, type TopicBroker } from '@smalti/node/internal';
+import { callErrorOf, isNodeFault } from './call-codec.ts';
+import type { ClientContext, Outbox } from './client-context.ts';
+import type { ClientRights } from './client-rights.ts';
+
+/** Messages are dropped while this many bytes of them wait for the client. */
+const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+/** The memory of a queued message besides its payload. */
+const MESSAGE_BYTES = 64;
+
+interface Subscription {
+  readonly name: string;
+  readonly unsubscribe: () => void;
+}
+
+/** The topics of one connection: its subscriptions, the messages that wait for its socket, and its publishing. */
+export class ClientTopics {
+  queuedBytes = 0;
+  readonly #broker: TopicBroker;
+  readonly #outbox: Outbox;
+  readonly #rights: ClientRights;
+  readonly #subscriptions = new Map<number, Subscription>();
+  /** A null payload marks a place where messages are missing. */
+  readonly #queue = new Fifo<{ readonly id: number; readonly payload: string | null }>();
+  /** The subscriptions whose newest item in the queue is such a mark. */
+  readonly #lagging = new Set<number>();
+  /** The wait for the node to become ready, or the reason why it has not. */
+  #readiness: 'waiting' | SmaltiError | null = null;
+
+  constructor({ service }: ClientContext, outbox: Outbox, rights: ClientRights) {
+    this.#broker = brokerOf(service);
+    this.#outbox = outbox;
+    this.#rights = rights;
+  }
+
+  /** Returns the function that sends a message. It returns false while the message has to wait. */
+  publisher(id: number, request: Publish): () => boolean {
+    const [name, payload] = [latin1Of(request.topic, 0), latin1Of(request.payload, 0)];
+    return () => {
+      try {
+        this.#rights.authorizeTopic('write', name);
+        if (!this.#isReady()) return false;
+        const receivers = this.#broker.publish('channel', name, payload);
+        if (typeof receivers !== 'number') throw receivers;
+        this.#broker.whenUncongested(() => this.#outbox.send({ id, answer: { receivers } }));
+      } catch (error) {
+        this.#outbox.fail(id, callErrorOf(error));
+      }
+      return true;
+    };
+  }
+
+  subscribe(id: number, topic: Uint8Array): void {
+    const name = latin1Of(topic, 0);
+    this.cancel(id);
+    if (this.#subscriptions.size >= MAX_SUBSCRIPTIONS) this.#outbox.fail(id, tooManySubscriptions());
+    else if (this.#isAllowed(id, name))
+      this.#subscriptions.set(id, { name, unsubscribe: this.#follow(id, name) });
+  }
+
+  cancel(id: number): void {
+    this.#subscriptions.get(id)?.unsubscribe();
+    this.#subscriptions.delete(id);
+  }
+
+  /** Sends the queued messages, as far as the client reads them. */
+  poll(): void {
+    while (!this.#outbox.isCongested) {
+      const next = this.#queue.shift();
+      if (next === undefined) return;
+      const { id, payload } = next;
+      this.queuedBytes -= MESSAGE_BYTES + (payload?.length ?? 0);
+      if (payload === null) this.#lagging.delete(id);
+      if (!this.#subscriptions.has(id)) continue;
+      if (payload === null) this.#outbox.send({ id, lagged: true });
+      else this.#outbox.send({ id, message: Buffer.from(payload, 'latin1') }, payload.length);
+    }
+  }
+
+  /** Ends the subscriptions that a renewed ticket does not allow. */
+  reauthorize(): void {
+    for (const [id, { name }] of this.#subscriptions) if (!this.#isAllowed(id, name)) this.cancel(id);
+  }
+
+  close(): void {
+    for (const id of this.#subscriptions.keys()) this.cancel(id);
+  }
+
+  #follow(id: number, name: string): () => void {
+    const enqueue = (given: string | null): void => {
+      const payload = this.queuedBytes < MAX_QUEUED_BYTES ? given : null;
+      if (payload !== null) this.#lagging.delete(id);
+      else if (this.#lagging.has(id)) return;
+      else this.#lagging.add(id);
+      this.#queue.add({ id, payload });
+      this.queuedBytes += MESSAGE_BYTES + (payload?.length ?? 0);
+      this.#outbox.wake();
+    };
+    return this.#broker.follow(name, {
+      subscribed: () => this.#outbox.send({ id, answer: {} }),
+      message: enqueue,
+      lost: () => enqueue(null),
+      failed: (error) => {
+        this.cancel(id);
+        // The client subscribes again on its next connection.
+        if (isNodeFault(error) && error.code !== 'OVERLOADED') this.#outbox.end(error);
+        else this.#outbox.fail(id, error);
+      },
+    });
+  }
+
+  /** Fails the subscription unless the ticket allows it. */
+  #isAllowed(id: number, name: string): boolean {
+    try {
+      this.#rights.authorizeTopic('read', name);
+      return true;
+    } catch (error) {
+      this.#outbox.fail(id, callErrorOf(error));
+      return false;
+    }
+  }
+
+  /** @throws SmaltiError once, if the wait has failed. */
+  #isReady(): boolean {
+    if (this.#broker.isReady) return true;
+    const readiness = this.#readiness;
+    if (readiness === 'waiting') return false;
+    this.#readiness = readiness === null ? 'waiting' : null;
+    if (readiness !== null) throw readiness;
+    this.#broker.ready().catch((error: unknown) => {
+      this.#readiness = callErrorOf(error);
+    });
+    return false;
+  }
+}

@@ -1,0 +1,216 @@
+import { READ_BARRIER } from '@smalti/keyspace';
+import { type ChannelKind, matchBudget, matchesChannel, type SubscriptionKind } from '@smalti/node/internal';
+import { errorReply } from '../error-reply.ts';
+import { array, bulk, failure, integer, nil, push } from '../reply.ts';
+import { LOADING } from './calls.ts';
+import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
+import { subcommands } from './subcommands.ts';
+
+const KINDS = [
+  { kind: 'channel', prefix: '', subject: 'channels' },
+  { kind: 'pattern', prefix: 'p', subject: 'the channels that match patterns' },
+  { kind: 'shard', prefix: 's', subject: 'sharded channels' },
+] as const;
+
+const common = { keys: [0, 0, 0], group: 'pubsub' } as const;
+const subscribing = {
+  ...common,
+  flags: ['pubsub', 'noscript', 'loading', 'stale'],
+  inTransaction: 'never',
+} as const;
+const publishing = {
+  ...common,
+  arity: 3,
+  flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
+  differs: 'See [publish and subscribe](#publish-and-subscribe).',
+} as const;
+
+const inspect = subcommands({
+  channels: {
+    arity: -2,
+    help: '[<pattern>]: Return the channels that have subscribers.',
+    run: (call) => listChannels(call, 'channel'),
+  },
+  numpat: {
+    arity: 2,
+    help: 'Return the number of patterns that have subscribers.',
+    run: ({ connection }) => integer(connection.server.broker.names('pattern').size),
+  },
+  numsub: {
+    arity: -2,
+    help: '[<channel> ...]: Return the number of subscribers of each channel, without those of patterns.',
+    run: (call) => countSubscribers(call, 'channel'),
+  },
+  shardchannels: {
+    arity: -2,
+    help: '[<pattern>]: Like CHANNELS, for sharded channels.',
+    run: (call) => listChannels(call, 'shard'),
+  },
+  shardnumsub: {
+    arity: -2,
+    help: '[<shardchannel> ...]: Like NUMSUB, for sharded channels.',
+    run: (call) => countSubscribers(call, 'shard'),
+  },
+});
+
+/** The commands of publish and subscribe. Messages travel between nodes outside the log. */
+export const pubsubCommands: readonly RespCommand[] = [
+  ...KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
+    {
+      ...subscribing,
+      name: `${prefix}subscribe`,
+      arity: -2,
+      summary: `Subscribes to ${subject}.`,
+      run: (call) => whenReady(call, () => subscribe(call, kind, `${prefix}subscribe`)),
+    },
+    {
+      ...subscribing,
+      name: `${prefix}unsubscribe`,
+      arity: -1,
+      summary: `Unsubscribes from ${subject}.`,
+      run: (call) => afterWrites(call, ALL_BYTES, () => unsubscribe(call, kind, `${prefix}unsubscribe`)),
+    },
+  ]),
+  {
+    ...publishing,
+    name: 'publish',
+    summary: 'Sends a message to the subscribers of a channel.',
+    run: (call) => publish(call, 'channel'),
+  },
+  {
+    ...publishing,
+    name: 'spublish',
+    summary: 'Sends a message to the subscribers of a sharded channel.',
+    run: (call) => publish(call, 'shard'),
+  },
+  {
+    ...common,
+    name: 'pubsub',
+    arity: -2,
+    flags: ['pubsub', 'noscript', 'loading', 'stale'],
+    summary: 'Lists channels, and counts subscribers.',
+    differs: 'It covers all connected nodes.',
+    run: (call) => (call.collect === undefined ? whenReady(call, () => inspect(call)) : inspect(call)),
+  },
+];
+
+/** Returns the error for a command that a RESP2 connection must not send while it has subscriptions; otherwise null. */
+export function refuseWhileSubscribed({ connection }: Call, name: string): string | null {
+  if (!connection.isSubscriberOnly || /^(?:[ps]?(?:un)?subscribe|ping|quit|reset)$/.test(name)) return null;
+  return failure(
+    `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
+  );
+}
+
+/**
+ * Runs a command once the connection's earlier writes have settled, so that a subscriber who reads a key finds what the publisher wrote.
+ * @param weight counts for the request while it waits. `ALL_BYTES` holds later requests back.
+ */
+function afterWrites(call: Call, weight: number | null, run: () => string | null): null {
+  const { run: batch, weakReads } = call.connection;
+  batch.flush();
+  if (weight !== null && weakReads.hasOpenWrites) call.weigh(weight);
+  weakReads.read(() => {
+    const reply = run();
+    if (reply !== null) call.reply(reply);
+  });
+  return null;
+}
+
+/** Like {@link afterWrites}, and first waits until this node knows whether all members have publish and subscribe. */
+function whenReady(call: Call, run: () => string | null, weight: number | null = ALL_BYTES): string | null {
+  const { connection } = call;
+  const { broker } = connection.server;
+  if (!connection.isServed) return LOADING;
+  if (broker.isReady) return afterWrites(call, weight, run);
+  call.weigh(ALL_BYTES);
+  broker.ready().then(
+    () => afterWrites(call, null, run),
+    (error: unknown) => call.reply(errorReply(error)),
+  );
+  return null;
+}
+
+function subscribe(call: Call, kind: SubscriptionKind, command: string): string | null {
+  const { connection } = call;
+  // The connection has closed while the command waited.
+  if (connection.hasEnded) return '';
+  const subscriptions = connection.openSubscriptions();
+  let reply = '';
+  for (const name of call.words.slice(1)) {
+    const refusal = subscriptions.add(kind, name);
+    reply += refusal === null ? confirmation(call, command, name, kind) : errorReply(refusal);
+    if (refusal !== null) break;
+  }
+  connection.server.broker.whenSubscribed((error) => {
+    if (error === null) return call.reply(reply);
+    // Later confirmations already count these subscriptions, so the client must start again on a new connection.
+    subscriptions.clear();
+    call.hangUp();
+    call.reply(errorReply(error));
+  });
+  return null;
+}
+
+function unsubscribe(call: Call, kind: SubscriptionKind, command: string): string {
+  const { subscriptions } = call.connection;
+  const names = call.words.length > 1 ? call.words.slice(1) : [...(subscriptions?.names(kind) ?? [])];
+  if (names.length === 0) return confirmation(call, command, null, kind);
+  let reply = '';
+  for (const name of names) {
+    subscriptions?.remove(kind, name);
+    reply += confirmation(call, command, name, kind);
+  }
+  return reply;
+}
+
+function confirmation(
+  { connection }: Call,
+  command: string,
+  name: string | null,
+  kind: SubscriptionKind,
+): string {
+  const { protocol, subscriptions } = connection;
+  const count = integer(subscriptions?.count(kind) ?? 0);
+  return push([bulk(command), name === null ? nil(protocol) : bulk(name), count], protocol);
+}
+
+function publish(call: Call, kind: ChannelKind): string | null {
+  const [channel, payload] = [word(call, 1), word(call, 2)];
+  if (call.script !== undefined) return integer(call.script.publish({ kind, channel, payload }));
+  const { broker } = call.connection.server;
+  const send = (): string => {
+    const count = broker.publish(kind, channel, payload);
+    return typeof count === 'number' ? integer(count) : errorReply(count);
+  };
+  if (call.collect !== undefined) {
+    // The reply of a step is rendered once, on this node, after the transaction has been applied.
+    call.collect(READ_BARRIER, send);
+    return null;
+  }
+  const sendWithBackpressure = (): null => {
+    const reply = send();
+    broker.whenUncongested(() => call.reply(reply));
+    return null;
+  };
+  return whenReady(call, sendWithBackpressure, null);
+}
+
+function listChannels(call: Call, kind: ChannelKind): string {
+  const [, subcommand, pattern, ...more] = call.words;
+  if (more.length > 0)
+    return failure(
+      `ERR unknown subcommand or wrong number of arguments for '${subcommand}'. Try PUBSUB HELP.`,
+    );
+  const names = [...call.connection.server.broker.names(kind)];
+  const budget = matchBudget();
+  const found = pattern === undefined ? names : names.filter((name) => matchesChannel(pattern, name, budget));
+  if (budget.steps < 0)
+    return failure('ERR matching the channels takes too long: use a simpler pattern, or none');
+  return array(found.map(bulk));
+}
+
+function countSubscribers({ words, connection }: Call, kind: ChannelKind): string {
+  const { broker } = connection.server;
+  return array(words.slice(2).flatMap((name) => [bulk(name), integer(broker.subscribersOf(kind, name))]));
+}
