@@ -6,6 +6,8 @@ export type Name = string | Uint8Array;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+/** An ASCII string is its own stored form, which saves the encoder's costly allocation. */
+const NOT_ASCII = /[\u0080-\uffff]/;
 
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const texts: Codec<string> = {
@@ -25,7 +27,7 @@ export const texts: Codec<string> = {
  * @throws SmaltiError `BAD_OPTION` if it is neither text nor bytes.
  */
 export function toStored(name: Name, what: string): string {
-  if (typeof name === 'string') return latin1Of(encoder.encode(name), 0);
+  if (typeof name === 'string') return NOT_ASCII.test(name) ? latin1Of(encoder.encode(name), 0) : name;
   if (isBytes(name)) return latin1Of(name, 0);
   const text = `${what} is ${kindOf(name)}, but must be a string or bytes`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
@@ -53,5 +55,5 @@ export function bytesOf(stored: string): Uint8Array {
 
 /** Converts a stored string back to text. Invalid UTF-8 becomes U+FFFD. */
 export function toText(stored: string): string {
-  return decoder.decode(bytesOf(stored));
+  return NOT_ASCII.test(stored) ? decoder.decode(bytesOf(stored)) : stored;
 }

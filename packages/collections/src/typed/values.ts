@@ -83,6 +83,9 @@ export class Values<V> {
   /** Encodes a value without validating it, to look it up. @throws SmaltiError `ENCODING` */
   encoded(value: V): string {
     try {
+      // These two codecs write UTF-8, which `toStored` can produce without an array in between.
+      const text = this.codec === json ? JSON.stringify(value) : this.codec === textCodec ? value : null;
+      if (typeof text === 'string') return toStored(text, 'its text');
       const bytes = this.codec.encode(value);
       if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
         const advice = value === undefined ? 'delete it instead' : 'JSON omits it';
