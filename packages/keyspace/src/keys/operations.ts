@@ -2,7 +2,7 @@ import { DecodeError } from '@smalti/core';
 import type { Database } from '../machine/database.ts';
 import { integer, list, natural, oneOf, optional, rest, text } from '../machine/fields.ts';
 import { addIntegers, type KvInteger } from '../machine/integer.ts';
-import { Latin1Writer, varintBytes } from '../machine/latin1-bytes.ts';
+import { Latin1Writer } from '../machine/latin1-bytes.ts';
 import { operation } from '../machine/operation.ts';
 import { type KvResult, NO, NONE, OK, TOO_LATE, YES } from '../machine/result.ts';
 import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../machine/touches.ts';
@@ -128,7 +128,7 @@ const scan = operation({
   fields: { after: optional(rest), count: natural },
   codec: {
     encode: (number, { after, count }) =>
-      new Latin1Writer(2 + varintBytes(count) + (after?.length ?? 0))
+      new Latin1Writer(2 + natural.bytes(count) + (after?.length ?? 0))
         .u8(number)
         .u8(after === null ? 0 : 1)
         .varint(count)

@@ -127,7 +127,7 @@ export const float: Field<number> = {
 /** An expiry: a TTL of 1 or more milliseconds, `keep` to retain the current expiry, or `never`. */
 export const expiry: Field<KvInteger | 'keep' | 'never'> = {
   bytes(value) {
-    if (typeof value === 'string') return 1;
+    if (value === 'never' || value === 'keep') return 1;
     if (value <= 0) throw unwritable(value);
     return 1 + integer.bytes(value);
   },

@@ -52,8 +52,10 @@ export function writeText(bytes: HostBuffer, text: string, at: number): void {
   else for (let i = 0; i < length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
-/** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. */
+/** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. @throws RangeError above 2^53 - 1. */
 export function varintBytes(value: number): number {
+  // Neither this loop nor that of the writer would end for an infinite value.
+  if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} is too large for a varint`);
   let bytes = 1;
   for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes++;
   return bytes;

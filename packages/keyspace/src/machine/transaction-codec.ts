@@ -1,5 +1,5 @@
 import { DecodeError } from '@smalti/core';
-import { atLeast, databaseNumber, natural, optional, position, text, tuple } from './fields.ts';
+import { atLeast, databaseNumber, integer, natural, optional, position, text, tuple } from './fields.ts';
 import { compact } from './integer.ts';
 import { expiryOf, type KvItem, textOf } from './item.ts';
 import { fieldBytes, type Latin1Reader, Latin1Writer, varintBytes } from './latin1-bytes.ts';
@@ -57,7 +57,8 @@ export function conditionBytes(condition: KvCondition): number {
   if ('member' in condition) return key + entry.bytes([condition.member, condition.held]);
   const { held } = condition;
   if (held === null) return key;
-  return key + (expiryOf(held) === null ? 0 : 8) + fieldBytes(textOf(held));
+  const at = expiryOf(held);
+  return key + (at === null ? 0 : integer.bytes(at)) + fieldBytes(textOf(held));
 }
 
 const revision = tuple(position, natural);

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import type { Database } from '../machine/database.ts';
-import { boolean, expiry, oneOf, rest, text } from '../machine/fields.ts';
+import { boolean, expiry, integer, oneOf, rest, text } from '../machine/fields.ts';
 import { addIntegers, compact, type KvInteger } from '../machine/integer.ts';
 import { textOf } from '../machine/item.ts';
 import { fieldBytes, type Latin1Reader, Latin1Writer } from '../machine/latin1-bytes.ts';
@@ -31,7 +31,9 @@ export const set = operation({
     encode(number, { key, value, when, expiry, get }) {
       const timed = expiry !== 'keep' && expiry !== 'never';
       const kind = timed ? Expiry.in : Expiry[expiry];
-      const writer = new Latin1Writer(2 + (timed ? 8 : 0) + fieldBytes(key) + value.length);
+      const writer = new Latin1Writer(
+        2 + (timed ? integer.bytes(expiry) : 0) + fieldBytes(key) + value.length,
+      );
       writer.u8(number).u8(SET_IF.indexOf(when) | (kind << 2) | (get ? GET_BIT : 0));
       if (timed) writer.i64(BigInt(expiry));
       return writer.field(key).raw(value).finish();
