@@ -124,6 +124,14 @@ export class Gateway<Command = KvCommand> {
     return needsMemory(older) ? verdict : this.admit(older as Command);
   }
 
+  /** Returns true if answering a query of the keyspace in one piece would take more work than a command may do. */
+  exceedsWork(query: Command): boolean {
+    const { machine } = this.#deps;
+    if (!isKeyspace(machine) || !this.rules.demandsOf(query).dependsOnState) return false;
+    const limits = { work: this.#maxWork, allowance: UNLIMITED_BYTES, spent: machine.spentBytes, spare: 0 };
+    return machine.estimate(query as KvCommand, limits) === TOO_MUCH_WORK;
+  }
+
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
   release({ bytes, kind }: Admitted<Command>): void {
     this.#reservedBytes -= bytes;

@@ -16,6 +16,9 @@ import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 /** A node keeps the request of a subscription for as long as that lasts. It names one collection, lock or queue. */
 const MAX_SUBSCRIPTION_BYTES = 16 * 1024;
 
+/** The message of a decoder may quote a value of any size. */
+const MAX_REASON_LENGTH = 300;
+
 const FEED_TYPES: ReadonlySet<unknown> = new Set(['string', 'hash', 'list', 'set', 'zset']);
 
 /** These errors describe this node and not the call. The client repeats the call on another connection. */
@@ -108,7 +111,7 @@ function decoded<T>(subject: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    const text = `invalid ${subject}: ${error instanceof Error ? error.message : String(error)}`;
+    const text = `invalid ${subject}: ${callErrorOf(error).message.slice(0, MAX_REASON_LENGTH)}`;
     throw new SmaltiError('ENCODING', text, { outcome: subject === 'command' ? 'not-applied' : 'none' });
   }
 }

@@ -286,6 +286,12 @@ export class ClientCalls {
     let query: unknown;
     try {
       query = this.#rights.authorized('queries', decodeQuery(service, read.query));
+      // A short query can ask for millions of random members. Pages are computed in turns, but any other read blocks the node.
+      if (!read.paged && this.#rights.hasTicket && this.#gateway.exceedsWork(query))
+        throw new SmaltiError(
+          'DENIED',
+          'a ticket does not allow a read this large: read fewer values at once',
+        );
     } catch (error) {
       this.#fail(id, error);
       return true;

@@ -9,7 +9,7 @@ import {
   type Publish,
   type Request,
 } from '@smalti/client/internal';
-import { SmaltiError } from '@smalti/core';
+import { DecodeError, SmaltiError } from '@smalti/core';
 import { usesKeyspace } from '@smalti/node/internal';
 import { callErrorOf } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
@@ -93,7 +93,9 @@ export class ClientConnection implements Outbox {
       if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
         throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
     } catch (error) {
-      this.end(callErrorOf(error));
+      this.end(
+        error instanceof DecodeError ? new SmaltiError('ENCODING', error.message) : callErrorOf(error),
+      );
     }
   }
 

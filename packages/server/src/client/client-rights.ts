@@ -26,6 +26,10 @@ export class ClientRights {
     return this.#ticket?.principal ?? '';
   }
 
+  get hasTicket(): boolean {
+    return this.#ticket !== null;
+  }
+
   get mayWrite(): boolean {
     return this.#ticket?.mayWrite ?? true;
   }

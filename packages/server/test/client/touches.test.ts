@@ -1,0 +1,127 @@
+import { downgrade, type KvCommand, operations, type Touches, touchesOf } from '@smalti/keyspace';
+import { describe, expect, it, vi } from 'vitest';
+import {
+  drawOperations,
+  isQuery,
+  machineWith,
+  NAMES,
+  type Operation,
+  type Row,
+  run,
+  TYPES,
+} from './drawn-operations.ts';
+
+type Database = Parameters<Row['run']>[0];
+type Use = readonly [right: 'read' | 'write' | 'system' | 'all', key: string];
+
+/** The right that each member of `Database` needs on its first arguments. Any other member can reach every key. */
+const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
+  ...Object.fromEntries(
+    ['read', 'text', 'item', 'expiry', 'memoryOf', 'typeOf'].map((name) => [name, ['read']]),
+  ),
+  ...Object.fromEntries(['change', 'put', 'remove', 'expire'].map((name) => [name, ['write']])),
+  ...Object.fromEntries(['number', 'time', 'index', 'mayAnswer', 'mayLook'].map((name) => [name, []])),
+  rename: ['write', 'write'],
+  copy: ['read', 'write'],
+};
+/** The counter of fencing tokens and the guards hold no data of any name. */
+const SHARED_SYSTEM_KEYS = ['t', 'w'];
+
+function recording(database: Database, uses: Use[], isSystem = false): Database {
+  return new Proxy(database, {
+    get(target, member: string) {
+      if (member === 'system') return recording(target.system, uses, true);
+      const value: unknown = Reflect.get(target, member);
+      const rights = RIGHTS[member];
+      if (rights === undefined) uses.push(['all', member]);
+      if (typeof value !== 'function') return value;
+      return (...given: string[]) => {
+        for (const [at, right] of rights?.entries() ?? [])
+          uses.push([isSystem ? 'system' : right, given[at] as string]);
+        if (member === 'copy' && given[2] !== undefined) uses.push(['all', 'copy']);
+        return Reflect.apply(value, target, given);
+      };
+    },
+  });
+}
+
+function covers(touches: Touches, [needed, key]: Use): boolean {
+  if (touches === 'all' || (needed === 'system' && SHARED_SYSTEM_KEYS.includes(key))) return true;
+  return touches.some(([right, name]) =>
+    right === 'read' || right === 'write'
+      ? name === key && (needed === right || needed === 'read')
+      : needed === 'system' && key.endsWith(name),
+  );
+}
+
+/** These rows reach keys that they do not name. A script's effects cannot be drawn, and no gateway admits them. */
+const UNSCOPED = operations.filter(({ op }) => op === 'effects');
+const ROWS = operations.filter((row) => !UNSCOPED.includes(row));
+
+it.each(ROWS)('$op uses only the names that its row declares', (row) => {
+  const drawn = drawOperations(row, 20, [...NAMES, 'k*', '1', '2', '3']).filter(
+    (each) => touchesOf(each) !== 'all',
+  );
+  const uses: Use[] = [];
+  for (const method of ['run', 'cost', 'list'] as const) {
+    const original = row[method] as ((...given: unknown[]) => never) | undefined;
+    if (original === undefined) continue;
+    vi.spyOn(row as Required<Row>, method).mockImplementation((database: Database, ...more: unknown[]) =>
+      original(recording(database, uses), ...more),
+    );
+  }
+  let used = 0;
+  for (const type of TYPES) {
+    const machine = machineWith(type);
+    for (const operation of drawn) {
+      uses.length = 0;
+      run(machine, operation);
+      const streamed = isQuery(operation) ? machine.read(operation as never, true) : null;
+      if (streamed?.kind === 'stream') streamed.release();
+      expect(uses.filter((use) => !covers(touchesOf(operation), use))).toEqual([]);
+      used += uses.length;
+    }
+  }
+  vi.restoreAllMocks();
+  expect(used > 0).toBe(drawn.length > 0);
+});
+
+it('no fallback uses a name that its operation does not', () => {
+  for (const row of ROWS.filter(({ fallback }) => fallback !== undefined)) {
+    for (const operation of drawOperations(row, 5)) {
+      const touches = touchesOf(operation);
+      const older = touchesOf(downgrade(operation as KvCommand, 3));
+      if (touches !== 'all') expect(touches, row.op).toEqual(expect.arrayContaining([...older]));
+    }
+  }
+});
+
+describe('touchesOf', () => {
+  const get = { op: 'get', key: 'a' } as const;
+  const sort = { key: 'a', by: null, get: [], offset: 0, count: null, descending: false, alpha: false };
+  const when = (...conditions: object[]) => ({ op: 'transaction', conditions, steps: [] });
+  const contended = '\0transaction\0a\0member';
+
+  it.each<[string, object, Touches]>([
+    ['the read barrier', { op: 'exists', keys: [] }, []],
+    ['a row that yields no name', { op: 'del', keys: [] }, 'all'],
+    ['another database', { ...get, db: 1 }, 'all'],
+    ['a script', { op: 'eval', keys: ['a'] }, 'all'],
+    ['the effects of a script', { op: 'effects' }, 'all'],
+    ['SORT with constant patterns', { op: 'sort', ...sort, by: 'nosort', get: ['#'] }, [['read', 'a']]],
+    ['SORT BY', { op: 'sort', ...sort, by: 'a*' }, 'all'],
+    ['SORT GET STORE', { op: 'sortstore', ...sort, get: ['a*->f'], to: 'a' }, 'all'],
+    ['a step in another database', { ...when(), steps: [get, { ...get, db: 1 }] }, 'all'],
+    ['a step without a key', { ...when(), steps: [get, { op: 'flushall' }] }, 'all'],
+    ['a condition on a member', when({ key: 'a', member: 'b', held: null }), [['read', 'a']]],
+    ['a condition in another database', when({ key: 'a', held: null, db: 1 }), 'all'],
+    ['the token of a lock', when({ key: 'la', member: 'b', token: 1 }), [['lock', 'a']]],
+    ['the token of a job', when({ key: 'qa', member: 'b', token: 1 }), [['work', 'a']]],
+    ['the token of a guard', when({ key: 'w', member: 'b', token: 1 }), [['read', 'b']]],
+    ['any other system key', when({ key: 't', member: '', token: 1 }), 'all'],
+    ['the lock of a contended key', { op: 'lock', name: contended }, [['write', 'a']]],
+    ['a look at that lock', { op: 'lockturn', name: contended }, [['read', 'a']]],
+  ])('handles %s', (_, operation, touches) => {
+    expect(touchesOf(operation as Operation)).toEqual(touches);
+  });
+});
