@@ -1,5 +1,11 @@
 /** The kinds of plugin that can be created. */
-export type PluginKind = 'storage' | 'transport' | 'state-sync' | 'state-machine' | 'discovery';
+export type PluginKind =
+  | 'storage'
+  | 'transport'
+  | 'state-sync'
+  | 'state-machine'
+  | 'discovery'
+  | 'ticket-validator';
 
 /** The starting point for a new plugin of one kind. */
 export interface KindFacts {
@@ -49,6 +55,13 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/plugins.md',
   },
+  'ticket-validator': {
+    title: 'how the tickets of clients are verified',
+    example: 'token-table',
+    needs: [],
+    testsNeed: ['@smalti/compliance'],
+    guide: 'docs/plugins.md',
+  },
 };
 
 export const kinds = Object.keys(KINDS) as readonly PluginKind[];
@@ -59,6 +72,8 @@ export function kindOf(answer: string): PluginKind {
     .trim()
     .toLowerCase()
     .replace(/[\s_]+/g, '-');
+  // This abbreviation is part of the released prompt, although two kinds start with it.
+  if (said === 't') return 'transport';
   const meant = kinds.filter((kind) => said !== '' && kind.startsWith(said));
   if (meant[0] === undefined || meant.length > 1)
     throw new Error(`${answer || 'that'} is not one of ${kinds.join(', ')}`);

@@ -2,7 +2,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Machine } from '../machine.ts';
 
-const KINDS = ['storage', 'transport', 'state-sync', 'state-machine'] as const;
+const KINDS = [
+  'storage',
+  'transport',
+  'state-sync',
+  'state-machine',
+  'discovery',
+  'ticket-validator',
+] as const;
 
 /**
  * Creates a plugin of each kind in an empty folder, as its author would, installs its dependencies, and runs its suite and
