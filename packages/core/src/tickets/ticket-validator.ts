@@ -3,12 +3,13 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 /**
  * The rights of a ticket's holder. Everything that is not granted is denied.
  *
- * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Collections, locks and job queues have separate names.
+ * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters have names of their own, whereas
+ * collections and topics share theirs.
  */
 export interface TicketGrants {
-  /** The collections and keys that the holder may read, watch and mirror. */
+  /** The collections and keys that the holder may read, watch and mirror, and the topics to which it may subscribe. */
   readonly read?: readonly string[];
-  /** The collections and keys that the holder may change. This includes `read`, because writes return data. */
+  /** The collections and keys that the holder may change, and the topics to which it may publish. This includes `read`, because writes return data. */
   readonly write?: readonly string[];
   /** The locks and elections in which the holder may take part. */
   readonly lock?: readonly string[];
