@@ -1672,6 +1672,9 @@ importers:
       redlock:
         specifier: 'catalog:'
         version: 4.2.0
+      rolldown:
+        specifier: 'catalog:'
+        version: 1.2.19
       smalti:
         specifier: workspace:^
         version: link:../../packages/smalti

@@ -1,0 +1,125 @@
+import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { registerCases, ticketValidatorSuite } from '@smalti/compliance';
+import { describe, expect, it } from 'vitest';
+import { issueTicket, JwtValidator, signingKeyIn, signTicket } from '../../src/tickets/index.ts';
+
+const [SECRET, OTHER] = ['s'.repeat(32), 'o'.repeat(32)];
+const claims = { subject: 'ada', grants: { read: ['prices'] } };
+const pem = (key: KeyObject) =>
+  key.export({ format: 'pem', type: key.type === 'public' ? 'spki' : 'pkcs8' }) as string;
+const jwk = (key: KeyObject) => key.export({ format: 'jwk' });
+const validate = (keys: string | string[], ticket: string, audience?: string) =>
+  new JwtValidator(audience).accept(keys).validate(ticket, Date.now());
+
+/** Signs any header and payload with HMAC, as another library would. */
+function handmade(payload: object, secret = SECRET, alg = 'HS256'): string {
+  const signed = [{ alg }, payload]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  return `${signed}.${alg === 'none' ? '' : createHmac('sha256', secret).update(signed).digest('base64url')}`;
+}
+
+registerCases(
+  { describe, it },
+  'the JWT validator',
+  ticketValidatorSuite(async () => ({
+    validator: new JwtValidator().accept(SECRET),
+    issue: (given) => signTicket(signingKeyIn(SECRET), given),
+    forge: (given) => signTicket(signingKeyIn(OTHER), given),
+  })),
+);
+
+describe('the keys', () => {
+  it.each([
+    ['Ed25519', () => generateKeyPairSync('ed25519')],
+    ['P-256', () => generateKeyPairSync('ec', { namedCurve: 'P-256' })],
+    ['RSA', () => generateKeyPairSync('rsa', { modulusLength: 2_048 })],
+  ])('may be a pair of type %s, in PEM or JWK format', async (_, generate) => {
+    const { privateKey, publicKey } = generate();
+    const unrelated = generateKeyPairSync('ed25519').publicKey;
+    const forms = [
+      [pem(privateKey), `# A comment\n${pem(unrelated)}${pem(publicKey)}`],
+      [JSON.stringify(jwk(privateKey)), JSON.stringify({ keys: [jwk(unrelated), jwk(publicKey)] })],
+    ] as const;
+    for (const [key, keys] of forms)
+      expect(await validate([SECRET, keys], await issueTicket({ ...claims, key }))).toMatchObject(claims);
+  });
+
+  it('may be several secrets, of which the first signs', async () => {
+    const ticket = await issueTicket({ ...claims, key: `# new\n${SECRET}\n${OTHER}\n` });
+    expect(await validate(`${OTHER}\r\n${SECRET}`, ticket)).toMatchObject(claims);
+    await expect(validate(OTHER, ticket)).rejects.toThrow(/matches none/);
+  });
+
+  it.each([
+    ['', /contains no key/],
+    ['short', /32 bytes or more/],
+    ['# a comment that is longer than thirty-two bytes', /without spaces/],
+    [`ssh-ed25519 ${'A'.repeat(68)}`, /without spaces/],
+    ['-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----', /valid public key in PEM/],
+    ['{"keys":[{"kty":"OKP"}]}', /valid public key in JWK/],
+    [pem(generateKeyPairSync('x25519').publicKey), /unsupported x25519 key/],
+    [`${SECRET}\n`.repeat(17), /more than 16 keys/],
+  ])('are refused if invalid (%#)', (text, rule) => {
+    expect(() => new JwtValidator().accept(text)).toThrow(rule);
+  });
+});
+
+describe('a JWT from another library', () => {
+  const payload = { iss: 'backend', sub: 'ada', exp: 4e9, smalti: claims.grants };
+  const publicKey = pem(generateKeyPairSync('ed25519').publicKey);
+
+  it('is accepted', async () => {
+    expect(await validate(SECRET, handmade(payload))).toEqual({
+      ...claims,
+      issuer: 'backend',
+      expiresAt: 4e12,
+    });
+    expect(await validate(SECRET, handmade({ ...payload, aud: ['a', 'b'] }), 'b')).toMatchObject(claims);
+  });
+
+  it.each<[string, string, string?, string?]>([
+    ['has no signature', handmade(payload, '', 'none')],
+    ['uses the public key as a secret', handmade(payload, publicKey), publicKey],
+    ['never expires', handmade({ ...payload, exp: undefined })],
+    ['is not valid yet', handmade({ ...payload, nbf: 3.9e9 })],
+    ['has no subject', handmade({ ...payload, sub: undefined })],
+    ['was issued for another purpose', handmade({ ...payload, smalti: undefined })],
+    ['has an audience, but the node has none', handmade({ ...payload, aud: 'a' })],
+    ['has another audience', handmade({ ...payload, aud: 'a' }), SECRET, 'b'],
+    ['has no audience, but the node has one', handmade(payload), SECRET, 'b'],
+  ])('is denied if it %s', async (_, ticket, key = SECRET, audience = undefined) => {
+    await expect(validate(key, ticket, audience)).rejects.toMatchObject({ code: 'DENIED' });
+  });
+});
+
+describe('issueTicket', () => {
+  it.each([
+    [undefined, 900_000],
+    ['1h', 3_600_000],
+  ])('with the lifetime %s expires after %i ms', async (ttlMs, lifeMs) => {
+    const before = Date.now();
+    const { expiresAt } = await validate(SECRET, await issueTicket({ ...claims, key: SECRET, ttlMs }));
+    expect(expiresAt).toBeGreaterThanOrEqual(before + lifeMs);
+    expect(expiresAt).toBeLessThanOrEqual(Date.now() + lifeMs + 1_000);
+  });
+
+  it.each([
+    [{ key: undefined }, /key: must be a non-empty string/],
+    [{ key: 'a-short-secret' }, /^issueTicket: key: must contain secrets/],
+    [{ key: pem(generateKeyPairSync('ed25519').publicKey) }, /valid private key/],
+    [{ subject: '' }, /subject/],
+    [{ ttl: 5 }, /ttl: is unknown/],
+    [{ ttlMs: 60 }, /must be a duration from 1s/],
+    [{ grants: { raed: ['a'] } }, /include raed/],
+    [{ grants: { read: 'a' } }, /a list of names as read/],
+    [{ grants: { read: ['a*b'] } }, /only at the end/],
+    [{ grants: { read: ['a'.repeat(7_000)] } }, /the limit is 8192/],
+  ])('refuses invalid options (%#)', async (options, message) => {
+    const issued = issueTicket({ ...claims, key: SECRET, ...(options as object) });
+    await expect(issued).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      message: expect.stringMatching(message),
+    });
+  });
+});

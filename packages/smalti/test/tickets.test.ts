@@ -1,0 +1,290 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect as connectTcp } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type ClientSessionId, silentLogger } from '@smalti/core';
+import { HTTP_ROUTES } from '@smalti/server/reference';
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import {
+  type ConnectOptions,
+  connectSmalti,
+  issueTicket,
+  openSmalti,
+  SmaltiError,
+  type TicketGrants,
+  type TicketValidator,
+} from '../src/index.ts';
+import { freeAddresses } from './free-addresses.ts';
+import { shop } from './shop.config.ts';
+
+const home = mkdtempSync(join(tmpdir(), 'smalti-tickets-'));
+const [key, password] = ['t'.repeat(32), 'the password of the ticket tests'];
+const ticketKeyFile = join(home, 'ticket.key');
+writeFileSync(ticketKeyFile, key);
+const listens = await freeAddresses(2);
+const logger = silentLogger;
+const served = { http: '127.0.0.1:0', password, logger };
+const placeOf = (at: number) => ({
+  id: `n${at}`,
+  data: join(home, `n${at}`),
+  listen: listens[at] as string,
+  key: 'the key of the ticket tests',
+});
+const member = await openSmalti({
+  ...placeOf(0),
+  ...served,
+  redis: '127.0.0.1:0',
+  ticketKeyFile,
+  requireJoinTicket: true,
+});
+const address = member.servers.http as string;
+afterAll(async () => {
+  await member.close();
+  rmSync(home, { recursive: true });
+});
+
+const PATIENT = { timeout: 60_000 };
+const DENIED = { code: 'DENIED' };
+const issue = (grants: TicketGrants, ttlMs?: number) => issueTicket({ key, subject: 'ada', grants, ttlMs });
+
+async function connect(ticket: ConnectOptions['ticket']) {
+  const client = await connectSmalti(address, { ticket, logger });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+describe('a client with a ticket', PATIENT, () => {
+  it('can watch one map, and can do nothing else', async () => {
+    const client = await connect(await issue({ read: ['preisübersicht'] }));
+    const prices = client.map<number>('preisübersicht');
+    using _ = await prices.mirror();
+    await client.reaches((await member.map('preisübersicht').set('tea', 3)).at);
+    expect([prices.peek('tea'), await prices.get('tea')]).toEqual([3, 3]);
+    const calls = [
+      prices.set('tea', 0),
+      prices.update('tea', () => 0),
+      client.map('users').get('ada'),
+      client.map('users').mirror(),
+      client.map('users').watch()[Symbol.asyncIterator]().next(),
+      client.lock('preisübersicht').acquire(),
+      client.queue('preisübersicht').put(1),
+      client.queue('preisübersicht').take(),
+    ];
+    await Promise.all(calls.map((call) => expect(call).rejects.toMatchObject(DENIED)));
+    expect(await prices.get('tea')).toBe(3);
+  });
+
+  it('uses the collections, locks and queues that it grants', async () => {
+    const client = await connect(
+      await issue({ write: ['ada:*'], lock: ['report'], put: ['in'], work: ['out'] }),
+    );
+    await Promise.all([
+      client.cell('ada:cell').set(1),
+      client.vec('ada:vec').push(1),
+      client.priorityQueue('ada:tasks').set('a', 1, 1),
+    ]);
+    const refused = {
+      ...DENIED,
+      outcome: 'not-applied',
+      message: 'the ticket does not grant write on "bob:cell"',
+    };
+    await expect(client.cell('bob:cell').set(1)).rejects.toMatchObject(refused);
+    await client.lock('report').run(() => client.queue('in').put('question'));
+    await expect(client.queue('in').take()).rejects.toMatchObject(DENIED);
+    await member.queue('out').put('answer');
+    await (await client.queue('out').take())?.done();
+    expect([await client.queue('in').size(), await client.queue('out').size()]).toEqual([1, 0]);
+  });
+
+  it('completes contended transactions, also if it may only read the contended key', async () => {
+    const client = await connect(await issue({ write: ['total'], read: ['rate'] }));
+    for (const contended of ['total', 'rate']) {
+      let attempts = 0;
+      await client.transaction(async (tx) => {
+        await tx.on(client.cell(contended)).get();
+        if (++attempts <= 4) await member.cell(contended).set(attempts);
+        tx.on(client.cell('total')).set(contended);
+      });
+      expect([attempts, await member.cell('total').get()]).toEqual([5, contended]);
+    }
+  });
+
+  it('fails when its ticket expires, unless it has a function that fetches the next one', async () => {
+    const lives = [2_000];
+    const fetchTicket = vi.fn(() => issue({ read: ['news'] }, lives.shift()));
+    const renewing = await connect(fetchTicket);
+    const fixed = await connect(await issue({ read: ['news'] }, 2_000));
+    const changes = renewing.cell('news').watch()[Symbol.asyncIterator]();
+    expect(await fixed.failed).toMatchObject({ ...DENIED, message: expect.stringMatching(/has expired/) });
+    await member.cell('news').set('later');
+    expect((await changes.next()).value).toMatchObject({ value: 'later' });
+    expect(fetchTicket).toHaveBeenCalledTimes(2);
+  });
+
+  it('gains and loses rights by a renewal', async () => {
+    const client = await connect(await issue({ read: ['a'] }));
+    const watched = client.cell('a').watch()[Symbol.asyncIterator]().next();
+    const ended = expect(watched).rejects.toMatchObject(DENIED);
+    await client.renew(await issue({ write: ['b'] }));
+    await ended;
+    await client.cell('b').set(1);
+  });
+
+  // The node polls its files every two seconds.
+  it.runIf(process.env.SMALTI_THOROUGH)(
+    'is denied with a ticket from another key, until the key file has that key too',
+    async () => {
+      const next = 'n'.repeat(32);
+      const ticket = await issueTicket({ key: next, subject: 'ada', grants: {} });
+      await expect(connect(ticket)).rejects.toMatchObject(DENIED);
+      writeFileSync(ticketKeyFile, `${next}\n${key}\n`);
+      await vi.waitFor(() => connect(ticket), { timeout: 30_000, interval: 250 });
+    },
+  );
+
+  it('whose session was evicted gets the outcome unknown, and continues in a new session', async () => {
+    const opened = vi.spyOn(member.group, 'openSession');
+    const client = await connect(await issue({ write: ['evicted'] }));
+    const counters = client.map<number>('evicted');
+    await counters.increment('n', 1);
+    const session = (await opened.mock.results[0]?.value) as ClientSessionId;
+    member.group.closeSession?.(session);
+    await vi.waitFor(
+      () =>
+        expect(member.group.outcome({ session, sequence: 1 })).rejects.toMatchObject({
+          code: 'SESSION_UNKNOWN',
+        }),
+      30_000,
+    );
+    const lost = [counters.increment('n', 10), counters.increment('n', 100)];
+    const unknown = { code: 'SESSION_UNKNOWN', outcome: 'unknown' };
+    await Promise.all(lost.map((write) => expect(write).rejects.toMatchObject(unknown)));
+    expect(await counters.increment('n', 1)).toMatchObject({ value: 2 });
+    expect(opened).toHaveBeenCalledTimes(2);
+  });
+});
+
+describe('the other entry points', PATIENT, async () => {
+  const ticket = await issue({ read: ['public'], write: ['ada:*'] });
+  const request = (method: string, path: string, token: string, headers = {}) =>
+    fetch(`http://${address}${path}`, { method, headers: { authorization: `Bearer ${token}`, ...headers } });
+
+  it.each([
+    ['PUT', '/kv/ada:1', 204],
+    ['GET', '/kv/%61da:1', 200],
+    ['DELETE', '/kv/ada:1', 204],
+    ['GET', '/kv/public', 404],
+    ['PUT', '/kv/public', 403],
+    ['DELETE', '/kv/public', 403],
+    ['GET', '/kv/bob:1', 403],
+    ['HEAD', '/kv/bob:1', 403],
+  ])('HTTP answers %s %s with %i', async (method, path, status) => {
+    expect((await request(method, path, ticket)).status).toBe(status);
+  });
+
+  it('HTTP denies every other route and client sessions, even with the grant all', async () => {
+    const all = await issue({ all: true });
+    const routes = HTTP_ROUTES.filter(({ path }) => !/^\/(kv\/|healthz|readyz)/.test(path));
+    expect(routes.length).toBeGreaterThan(10);
+    for (const { method, path } of [...routes, { method: 'GET', path: '/page/keys' }])
+      expect((await request(method, path, all)).status, path).toBe(403);
+    const numbered = { 'smalti-session': '0'.repeat(32), 'smalti-number': '1' };
+    expect((await request('PUT', '/kv/a', all, numbered)).status).toBe(403);
+    expect((await request('GET', '/kv/a', `${all}x`)).status).toBe(401);
+  });
+
+  it('the Redis port does not accept a ticket', async () => {
+    const [host, port] = (member.servers.redis as string).split(':');
+    const socket = connectTcp(Number(port), host).setEncoding('latin1');
+    socket.end(`AUTH ${ticket}\r\nHELLO 3 AUTH default ${ticket}\r\nGET public\r\n`);
+    expect((await socket.toArray()).join('').match(/^-\w+/gm)).toEqual([
+      '-WRONGPASS',
+      '-WRONGPASS',
+      '-NOAUTH',
+    ]);
+  });
+
+  it('the client endpoint drops a socket whose message is too large, before and after the hello', async () => {
+    const hello = Uint8Array.of(
+      10,
+      6 + 2 + password.length,
+      34,
+      4 + 2 + password.length,
+      8,
+      1,
+      16,
+      1,
+      26,
+      password.length,
+      ...Buffer.from(password),
+    );
+    for (const [isWelcome, bytes] of [
+      [false, 17 * 1024],
+      [true, (4096 + 512) * 1024 + 1],
+    ] as const) {
+      const socket = new WebSocket(`ws://${address}/client`);
+      await once(socket, 'open');
+      if (isWelcome) await Promise.all([once(socket, 'message'), socket.send(hello)]);
+      const received = vi.fn();
+      socket.addEventListener('message', received);
+      socket.send(new Uint8Array(bytes));
+      await new Promise((resolve) => socket.addEventListener('close', resolve));
+      // A message that was decoded would get a reply with the reason.
+      expect(received).not.toHaveBeenCalled();
+    }
+  });
+});
+
+describe('a node', PATIENT, () => {
+  it('adds a process only with a ticket that grants its id, and never asks a member again', async () => {
+    const joining = { ...placeOf(1), join: [listens[0] as string], preference: 'observer' } as const;
+    const refusals = [
+      [undefined, /requires a ticket to join/],
+      [await issue({ join: ['other'], all: true }), /does not grant join on "n1"/],
+    ] as const;
+    for (const [joinTicket, reason] of refusals) {
+      const refused = new AbortController();
+      const warn = (message: string) => reason.test(message) && refused.abort();
+      const opening = openSmalti({ ...joining, joinTicket, logger: { warn }, signal: refused.signal });
+      await expect(opening).rejects.toMatchObject({ code: 'ABORTED' });
+      expect(member.group.members.list()).toHaveLength(1);
+    }
+    await (await openSmalti({ ...joining, logger, joinTicket: await issue({ join: ['n*'] }) })).close();
+    await using returned = await openSmalti({ ...joining, logger, preference: 'reluctant' });
+    await returned.cell('joined').set(true);
+    await vi.waitFor(
+      () => expect(member.group.members.list().map((each) => each.preference)).toContain('reluctant'),
+      30_000,
+    );
+  });
+
+  it('uses a validator plugin for the calls to a custom machine', async () => {
+    const ticketValidator: TicketValidator = {
+      descriptor: { name: 'badges', version: '1.0.0', contract: 'ticket-validator', contractVersion: 1 },
+      async validate(ticket, now) {
+        if (ticket !== 'queries' && ticket !== 'commands') throw new SmaltiError('DENIED', 'unknown badge');
+        return { subject: ticket, expiresAt: now + 600_000, grants: { [ticket]: true } };
+      },
+    };
+    await using node = await openSmalti({ ...served, machine: shop, plugins: { ticketValidator } });
+    const open = (ticket: string) => connectSmalti(node.servers.http as string, { machine: shop, ticket });
+    await expect(open('other')).rejects.toThrow('unknown badge');
+    await using reader = await open('queries');
+    await using writer = await open('commands');
+    await writer.commands.supply({ item: 'tea', count: 1 });
+    await expect(reader.commands.sell('tea')).rejects.toMatchObject(DENIED);
+    await expect(writer.queries.stock('tea')).rejects.toMatchObject(DENIED);
+    expect(await reader.queries.stock('tea')).toBe(1);
+  });
+
+  it.each([
+    [{ http: '127.0.0.1:0', ticketKey: key }, /accepts tickets needs a password/],
+    [{ ticketKey: 'short' }, /^ticketKey: must contain secrets/],
+    [{ ticketAudience: 'a' }, /needs ticketKeyFile/],
+    [{ requireJoinTicket: true }, /needs ticketKeyFile or plugins.ticketValidator/],
+    [{ plugins: { ticketValidator: {} } }, /must be a ticket validator/],
+  ])('refuses the options %j', async (options, message) => {
+    await expect(openSmalti({ logger, ...(options as object) })).rejects.toThrow(message);
+  });
+});
