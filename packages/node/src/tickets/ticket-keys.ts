@@ -21,7 +21,8 @@ const ALGORITHMS: Readonly<Record<string, readonly [string, ...string[]]>> = {
 
 /** A key, with the only algorithms that may use it. A ticket can therefore never pass a public key off as a shared secret. */
 export interface TicketKey {
-  readonly key: KeyObject;
+  /** A `KeyObject`. Its type is not named, because the published declarations must compile without the types of Node.js. */
+  readonly key: { readonly type: string };
   readonly algorithms: readonly [string, ...string[]];
 }
 
