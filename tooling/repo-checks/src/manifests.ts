@@ -7,6 +7,9 @@ import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
 
+/** This package imports no other of Smalti, and its types extend those of frameworks for Node.js. */
+export const ADAPTERS = '@smalti/adapters';
+
 export function publishedPackages(repository: Repository): Package[] {
   return repository.packages.filter(({ manifest }) => manifest.private !== true);
 }
@@ -91,7 +94,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
     for (const [name, range] of Object.entries(ranges)) {
-      const wanted = name.startsWith('@smalti/') ? 'workspace:^' : catalog;
+      const wanted = name === 'smalti' || name.startsWith('@smalti/') ? 'workspace:^' : catalog;
       expect(range === wanted, `${name} is '${range}' and not '${wanted}'`);
     }
   }
@@ -99,7 +102,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
     expect(name in devDependencies, `${name} is a peer but not in devDependencies: its tests cannot find it`);
   }
   // Applications are exempt, because they own their dependencies.
-  if (folder.startsWith('packages/') && !byItself && manifest.name !== core) {
+  if (folder.startsWith('packages/') && !byItself && manifest.name !== core && manifest.name !== ADAPTERS) {
     const isPeer = core in peerDependencies && !(core in dependencies);
     expect(isPeer, `${core} is not a peer, and an application may get it more than once`);
   }

@@ -103,6 +103,14 @@ export const zones: readonly Zone[] = [
   // The single entry package for programs, which combines the others.
   { folder: 'packages/smalti/src', portsOnly: false, mayImport: ['@smalti/*', node] },
 
+  // The adapters import no package of Smalti, so they also work beside the single package, which bundles its own copies.
+  { folder: 'packages/adapters/src', portsOnly: false, mayImport: [anyLibrary, node] },
+
+  {
+    folder: 'apps/web-service/src',
+    portsOnly: false,
+    mayImport: ['smalti', '@smalti/adapters', anyLibrary, node],
+  },
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 

@@ -6,7 +6,7 @@ import { checks } from '../src/all.ts';
 import { checkConsumer } from '../src/consumers.ts';
 import { checkParts } from '../src/doc-parts.ts';
 import { checkExamples, examplesOf, readComments, readDocuments } from '../src/docs.ts';
-import { checkPublished, publishedPackages } from '../src/manifests.ts';
+import { ADAPTERS, checkPublished, publishedPackages } from '../src/manifests.ts';
 import { format, readRepository, repositoryRoot } from '../src/repository.ts';
 
 const repository = readRepository();
@@ -30,7 +30,8 @@ describe('this repository', () => {
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {
-      const published = publishedPackages(repository);
+      // The test of the single package compiles the packed adapters, with the types of their frameworks.
+      const published = publishedPackages(repository).filter(({ manifest }) => manifest.name !== ADAPTERS);
       expect(checkConsumer(repositoryRoot, published, host).map(format)).toEqual([]);
     },
   );

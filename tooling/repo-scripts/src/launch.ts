@@ -34,6 +34,7 @@ function thoroughTests(...args: readonly string[]): Command {
 const COMMANDS: Readonly<Record<string, Command>> = {
   start: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js', 'start'] },
   smalti: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js'] },
+  example: { build: ['@smalti/web-service...'], args: ['apps/web-service/src/start.ts'] },
   sim: {
     build: [SEEDS],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],

@@ -1,7 +1,16 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
@@ -70,6 +79,33 @@ it('bundles smalti/client for browsers, with no imports left', () => {
     const { output } = await build({ input: './dist/esm/client.js', platform: 'browser', write: false });
     console.log(JSON.stringify(output[0].imports));`;
   expect(run(root, '--input-type=module', '-e', program)).toBe('[]');
+});
+
+it('works with the packed adapters, whose types fit both it and their frameworks', () => {
+  const [source, modules] = [join(root, 'packages/adapters'), join(project, 'node_modules')];
+  const [tarball, installed] = [join(home, 'adapters.tgz'), join(modules, '@smalti/adapters')];
+  execFileSync('pnpm', ['pack', '--out', tarball], { cwd: source });
+  mkdirSync(installed, { recursive: true });
+  execFileSync('tar', ['-xzf', tarball, '-C', installed, '--strip-components=1']);
+  const { dependencies, devDependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
+    readFileSync(join(installed, 'package.json'), 'utf8'),
+  );
+  const required = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional);
+  expect([dependencies, required]).toEqual([undefined, []]);
+  // An adapter loads without the frameworks of the others.
+  const imports = ['keyv', 'fastify-session', 'express-rate-limit'].map(
+    (name) => `require('@smalti/adapters/${name}');`,
+  );
+  run(project, '-e', imports.join(''));
+
+  for (const name of Object.keys(devDependencies).filter((each) => !each.includes('smalti'))) {
+    mkdirSync(dirname(join(modules, name)), { recursive: true });
+    symlinkSync(realpathSync(join(source, 'node_modules', name)), join(modules, name), 'junction');
+  }
+  cpSync(join(import.meta.dirname, '../programs/adapters.mts'), join(project, 'adapters.mts'));
+  const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
+  expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'adapters.mts')).toBe('');
+  expect(run(project, 'adapters.mts')).toBe('works');
 });
 
 /** Each of these is defined only in the code of HTTP, RESP, the command or the metrics. */

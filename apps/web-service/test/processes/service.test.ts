@@ -1,0 +1,99 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest';
+
+/** Returns the first of six free ports. They are below the range from which the system assigns ports, so they stay free. */
+async function freePorts(first = 24_000 + (process.pid % 1_000) * 6): Promise<number> {
+  const servers = Array.from({ length: 6 }, (_, i) => createServer().listen(first + i, '127.0.0.1'));
+  const results = await Promise.allSettled(servers.map((server) => once(server, 'listening')));
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return results.every(({ status }) => status === 'fulfilled') ? first : freePorts(first + 6);
+}
+
+async function startService() {
+  const [data, port] = [mkdtempSync(join(tmpdir(), 'smalti-web-service-')), await freePorts()];
+  const env = { ...process.env, DATA: data, PORT: String(port), REPORT_CRON: '* * * * * *' };
+  const service = spawn(process.execPath, [join(import.meta.dirname, '../../src/start.ts')], { env });
+  const closed = once(service, 'close');
+  let output = '';
+  for (const stream of [service.stdout, service.stderr]) {
+    stream.on('data', (chunk) => {
+      output += chunk;
+    });
+  }
+  async function stop(): Promise<void> {
+    service.kill();
+    await closed;
+  }
+  onTestFailed(() => console.log(output));
+  onTestFinished(() => stop().then(() => rmSync(data, { recursive: true })));
+  return {
+    stop,
+    /** Returns the groups of each match in the output. */
+    matches: (pattern: string) =>
+      [...output.matchAll(new RegExp(pattern, 'g'))].map((match) => match.slice(1)),
+    request: (replica: number, path: string, cookie = '', form?: Record<string, string>) =>
+      fetch(`http://127.0.0.1:${port + replica - 1}${path}`, {
+        headers: { cookie, connection: 'close' },
+        ...(form && { method: 'POST', body: new URLSearchParams(form) }),
+      }),
+  };
+}
+
+const until = <T>(condition: () => T) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 });
+
+it('keeps its sessions, its rate limit, its mails and its cron schedule while a replica is killed', async () => {
+  const { matches, request, stop } = await startService();
+  const starts = () => matches('replica (\\d): serving \\S+ as process (\\d+)');
+  const reports = () => matches('sent mail (\\S+) to admin@example.com: Report of (\\S+)');
+  const logIn = async (replica: number, user: string) =>
+    (await request(replica, '/login', '', { user })).headers.get('set-cookie')?.split(';')[0];
+  await until(() => starts().length === 3 && reports().length > 0);
+
+  // Each replica creates a session and counts an invitation, so it does not matter which one dies.
+  const replicas = [1, 2, 3];
+  const cookies = await Promise.all(replicas.map((replica) => logIn(replica, `user${replica}`)));
+  const accepted: string[] = [];
+  async function invite(replica: number, to: string): Promise<number> {
+    const { status } = await request(replica, '/invitations', cookies[0], { to });
+    if (status === 202) accepted.push(to);
+    return status;
+  }
+  expect((await request(1, '/invitations', '', { to: 'nobody' })).status).toBe(401);
+  expect(await Promise.all(replicas.map((replica) => invite(replica, `early${replica}`)))).toEqual([
+    202, 202, 202,
+  ]);
+
+  // The victim is in the middle of a mail.
+  const [victim] = await until(() => matches('replica (\\d): sending mail \\S+ to early').at(-1));
+  process.kill(Number(starts().find(([replica]) => replica === victim)?.[1]), 'SIGKILL');
+  const killedAt = Date.now();
+
+  const survivors = replicas.filter((replica) => replica !== Number(victim));
+  const usersAt = (replica: number) =>
+    Promise.all(cookies.map(async (cookie) => (await request(replica, '/me', cookie)).json()));
+  const users = replicas.map((replica) => ({ user: `user${replica}` }));
+  expect(await Promise.all(survivors.map(usersAt))).toEqual([users, users]);
+  const late = [...survivors, ...survivors].map((replica, i) => invite(replica, `late${i}`));
+  expect((await Promise.all(late)).sort()).toEqual([202, 202, 429, 429]);
+
+  await until(() => starts().length === 4);
+  expect([await usersAt(Number(victim)), await invite(Number(victim), 'restarted')]).toEqual([users, 429]);
+
+  const sent = () => [...new Set(matches('sent mail \\S+ to (\\w+):').flat())].sort();
+  await until(() => sent().length >= accepted.length);
+  expect(sent()).toEqual(accepted.sort());
+
+  const isReported = (time: number) => reports().some(([, at = '']) => Date.parse(at) === time);
+  for (let time = Date.parse(reports()[0]?.[1] ?? ''); time < killedAt + 3_000; time += 1_000)
+    await until(() => isReported(time));
+  await stop();
+  // An interrupted mail is sent again under its id. An occurrence that was enqueued twice would have two ids.
+  const occurrences = [...new Map(reports().map(([id, at]) => [id, at])).values()];
+  expect(occurrences).toEqual([...new Set(occurrences)]);
+  expect(matches('exited with (\\S+)').flat()).toEqual(['SIGKILL', '0', '0', '0']);
+});

@@ -1,0 +1,84 @@
+import { createHash } from 'node:crypto';
+import { checkOptions, checkSmalti, NAME } from './arguments.ts';
+import type { RateLimitState, SmaltiRateLimiter, SmaltiRateLimiters } from './smalti.ts';
+
+/** The options of {@link SmaltiRateLimitStore}. */
+export interface RateLimitStoreOptions {
+  /** The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its own. */
+  readonly name: string;
+}
+
+/** The hits of one client in its current window. */
+export interface Hits {
+  totalHits: number;
+  resetTime: Date;
+}
+
+/** The middleware compares the count with a limit that can differ for each request, so the limiter only counts. */
+const MAX_HITS = 2 ** 32 - 1;
+/** The longest key that a rate limiter accepts. */
+const MAX_KEY_BYTES = 1_024;
+
+/** A store for express-rate-limit: `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. */
+export class SmaltiRateLimitStore {
+  /** express-rate-limit uses it to detect a request that is counted twice. */
+  readonly prefix: string;
+  readonly localKeys = false;
+  readonly #smalti: SmaltiRateLimiters;
+  readonly #name: string;
+  #initialized: SmaltiRateLimiter | undefined;
+
+  /** @throws TypeError for an invalid argument. */
+  constructor(smalti: SmaltiRateLimiters, options: RateLimitStoreOptions) {
+    checkSmalti('SmaltiRateLimitStore', smalti, 'rateLimiter');
+    if (options?.name === undefined)
+      throw new TypeError(
+        "SmaltiRateLimitStore: name is missing; give each middleware its own, such as { name: 'api' }",
+      );
+    checkOptions('SmaltiRateLimitStore', options, { name: NAME });
+    this.#smalti = smalti;
+    this.#name = options.name;
+    this.prefix = `${options.name}:`;
+  }
+
+  /** express-rate-limit calls this with its options. */
+  init({ windowMs }: { readonly windowMs: number }): void {
+    this.#initialized = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs });
+  }
+
+  async increment(key: string): Promise<Hits> {
+    return hitsOf(await this.#limiter.consume(limiterKey(key)));
+  }
+
+  async decrement(key: string): Promise<void> {
+    await this.#limiter.refund(limiterKey(key));
+  }
+
+  async resetKey(key: string): Promise<void> {
+    await this.#limiter.reset(limiterKey(key));
+  }
+
+  async get(key: string): Promise<Hits | undefined> {
+    const state = await this.#limiter.get(limiterKey(key));
+    return state.used === 0 ? undefined : hitsOf(state);
+  }
+
+  get #limiter(): SmaltiRateLimiter {
+    if (this.#initialized !== undefined) return this.#initialized;
+    throw new Error(
+      `SmaltiRateLimitStore ${this.#name} has no window: pass it to rateLimit() with a valid windowMs`,
+    );
+  }
+}
+
+function hitsOf({ used, resetAfterMs }: RateLimitState): Hits {
+  return { totalHits: used, resetTime: new Date(Date.now() + resetAfterMs) };
+}
+
+/** A `keyGenerator` may return a numeric id, or a header of any length. A key that the limiter rejected would escape the limit under `passOnStoreError`. */
+function limiterKey(key: string): string {
+  const bytes = Buffer.from(String(key));
+  return bytes.length <= MAX_KEY_BYTES
+    ? bytes.toString()
+    : `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+}

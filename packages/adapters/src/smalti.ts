@@ -1,0 +1,59 @@
+/*
+ * The parts of the typed API that the adapters call. They are declared here, because the classes of `@smalti/collections` have private
+ * members, and TypeScript would reject the copies of them that the single package `smalti` bundles.
+ */
+
+/** A member from `openSmalti` or a client from `connectSmalti`, as the session and Keyv stores use it. */
+export interface SmaltiMaps {
+  map<V>(name: string): SmaltiMap<V>;
+}
+
+export interface SmaltiMap<V> {
+  get(key: string): Promise<V | undefined>;
+  has(key: string): Promise<boolean>;
+  size(): Promise<number>;
+  entries(): AsyncIterable<[string, V]>;
+  set(key: string, value: V, options: { ttlMs?: number; if?: 'present' }): Promise<unknown>;
+  update(
+    key: string,
+    updater: (current: V | undefined) => V | undefined,
+    options: { ttlMs?: number },
+  ): Promise<unknown>;
+  expire(key: string, ttlMs: number): Promise<unknown>;
+  delete(key: string): Promise<{ readonly changed: boolean }>;
+  clear(): Promise<unknown>;
+}
+
+/** A member or a client, as the rate limit store uses it. */
+export interface SmaltiRateLimiters {
+  rateLimiter(name: string, rate: { limit: number; windowMs: number }): SmaltiRateLimiter;
+}
+
+export interface SmaltiRateLimiter {
+  consume(key: string): Promise<RateLimitState>;
+  get(key: string): Promise<RateLimitState>;
+  refund(key: string): Promise<unknown>;
+  reset(key: string): Promise<void>;
+}
+
+export interface RateLimitState {
+  readonly used: number;
+  readonly resetAfterMs: number;
+}
+
+/** A member or a client, as the Socket.IO adapter uses it. */
+export interface SmaltiTopics {
+  topic<T>(name: string, options: { codec: Codec<T> }): SmaltiTopic<T>;
+}
+
+export interface Codec<T> {
+  encode(value: T): Uint8Array;
+  decode(bytes: Uint8Array): T;
+}
+
+export interface SmaltiTopic<T> {
+  publish(value: T): Promise<number>;
+  subscribe(options: { signal: AbortSignal }): Promise<AsyncIterable<TopicEvent<T>>>;
+}
+
+export type TopicEvent<T> = { readonly type: 'message'; readonly value: T } | { readonly type: 'lagged' };

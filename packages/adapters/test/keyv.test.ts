@@ -1,0 +1,132 @@
+import { randomUUID } from 'node:crypto';
+import Keyv, { type KeyvStorageAdapter } from 'keyv';
+import Keyv5, { type KeyvStoreAdapter } from 'keyv-5';
+import { describe, expect, it } from 'vitest';
+import { SmaltiKeyv5Store, SmaltiKeyvStore } from '../src/keyv.ts';
+import type { SmaltiMaps } from '../src/smalti.ts';
+import { closedSmalti, MINUTE, openMemberAndClient } from './support.ts';
+
+const { sides, ttlMinutes } = await openMemberAndClient();
+
+/** The methods of both versions that the tests call. */
+interface Cache {
+  get(key: string): Promise<unknown>;
+  set(key: string, value: unknown, ttl?: number): Promise<boolean>;
+  has(key: string): Promise<boolean>;
+  delete(key: string): Promise<boolean>;
+  getMany(keys: string[]): Promise<unknown[]>;
+  setMany(entries: { key: string; value: unknown; ttl?: number }[]): Promise<boolean[]>;
+  hasMany(keys: string[]): Promise<boolean[]>;
+  deleteMany(keys: string[]): Promise<boolean | boolean[]>;
+  clear(): Promise<void>;
+  iterator?(namespace?: undefined): AsyncIterable<unknown>;
+  on(event: 'error', listener: (error: unknown) => void): unknown;
+}
+
+const open6 = (smalti: SmaltiMaps, namespace: string): Cache =>
+  new Keyv(new SmaltiKeyvStore(smalti) satisfies KeyvStorageAdapter, { namespace });
+const open5 = (smalti: SmaltiMaps, namespace: string): Cache =>
+  new Keyv5(new SmaltiKeyv5Store(smalti) satisfies KeyvStoreAdapter, { namespace });
+
+async function entriesOf(cache: Cache): Promise<unknown[]> {
+  const entries: unknown[] = [];
+  for await (const entry of cache.iterator?.() ?? []) entries.push(entry);
+  return entries;
+}
+
+describe.each([
+  [6, open6],
+  [5, open5],
+])('the store of Keyv %i', (version, open) => {
+  describe.each(sides)('on a %s', (_side, smalti, otherSide) => {
+    function fresh() {
+      const namespace = randomUUID();
+      const ttl = (key: string) => ttlMinutes(version === 5 ? `${namespace}:${key}` : key);
+      return { namespace, cache: open(smalti, namespace), ttl };
+    }
+
+    it('shares values between processes', async () => {
+      const { cache, namespace } = fresh();
+      const values = [{ bytes: Buffer.from([0, 255]) }, 'ünïcode \ud800', '', 0, false, null];
+      for (const value of values) {
+        expect(await cache.set('a:b', value)).toBe(true);
+        expect(await open(otherSide, namespace).get('a:b')).toEqual(value);
+      }
+      expect([await cache.has('a:b'), await cache.delete('a:b')]).toEqual([true, true]);
+      expect([await cache.has('a:b'), await cache.delete('a:b'), await cache.get('a:b')]).toEqual([
+        false,
+        false,
+        undefined,
+      ]);
+    });
+
+    it('sets a TTL, and removes it with a write that has none', async () => {
+      const { cache, ttl } = fresh();
+      await cache.set('a', 1, 5 * MINUTE);
+      expect(ttl('a')).toBe(5);
+      await cache.set('a', 2);
+      expect(ttl('a')).toBe(-1);
+      await cache.set('a', 3, Number.MAX_SAFE_INTEGER);
+      expect(await cache.get('a')).toBe(3);
+    });
+
+    it('frees an expired entry that is never read again', async () => {
+      const { cache, namespace } = fresh();
+      expect(await cache.set('a', 1, 20.5)).toBe(true);
+      await expect.poll(() => smalti.map(`keyv:${namespace}`).size(), { timeout: 10_000 }).toBe(0);
+    });
+
+    it('iterates over and clears one namespace, even if it is a prefix of another', async () => {
+      const { cache, namespace } = fresh();
+      const other = open(smalti, `${namespace}:more`);
+      await Promise.all([cache.set('b', 2), cache.set('a', 1), other.set('a', 'other')]);
+      expect(await entriesOf(cache)).toEqual([
+        ['a', 1],
+        ['b', 2],
+      ]);
+      await cache.clear();
+      expect([await entriesOf(cache), await other.get('a')]).toEqual([[], 'other']);
+    });
+
+    it('has the batch methods', async () => {
+      const { cache, ttl } = fresh();
+      expect(
+        await cache.setMany([
+          { key: 'a', value: 1, ttl: 3 * MINUTE },
+          { key: 'b', value: 2 },
+        ]),
+      ).toEqual([true, true]);
+      expect([ttl('a'), ttl('b')]).toEqual([3, -1]);
+      expect(await cache.getMany(['b', 'none', 'a'])).toEqual([2, undefined, 1]);
+      expect(await cache.hasMany(['none', 'a'])).toEqual([false, true]);
+      expect(await cache.deleteMany(['a', 'none'])).toEqual(version === 5 ? false : [true, false]);
+      expect(await cache.getMany(['a', 'b'])).toEqual([undefined, 2]);
+      expect([await cache.getMany([]), await cache.setMany([])]).toEqual([[], []]);
+    });
+  });
+
+  it('reports a failed write as an error event', async () => {
+    const [cache, errors] = [open(await closedSmalti(), 'closed'), [] as unknown[]];
+    cache.on('error', (error) => errors.push(error));
+    expect(await cache.set('a', 1)).toBe(false);
+    expect(errors).toMatchObject([{ code: 'GROUP_CLOSED' }]);
+  });
+});
+
+describe('SmaltiKeyvStore', () => {
+  const [[, smalti]] = sides;
+
+  it('uses the map of its name without a namespace, and deletes a value that is written already expired', async () => {
+    const cache = new Keyv(new SmaltiKeyvStore(smalti, { name: 'pages' }));
+    await cache.set('a', 1);
+    expect(await smalti.map('pages').has('a')).toBe(true);
+    await cache.setRaw('a', { value: 2, expires: Date.now() - 1 });
+    expect(await smalti.map('pages').has('a')).toBe(false);
+  });
+
+  it('names the right class when Keyv 5 is given it', () => {
+    expect(() => new Keyv5({ store: new SmaltiKeyvStore(smalti) })).toThrow(
+      'with Keyv 5, use SmaltiKeyv5Store',
+    );
+  });
+});
