@@ -39,6 +39,8 @@ export class ConnectionState {
   name = '';
   /** True between `READONLY` and `READWRITE`, when reads use only the local state. */
   readonly = false;
+  /** The mode from `CLIENT REPLY`, for the next request. */
+  replyMode: 'on' | 'off' | 'skip' = 'on';
   readonly weakReads = new WeakReads();
   /** The batch of commands that were received together. */
   readonly run: CommandRun;
@@ -129,6 +131,7 @@ export class ConnectionState {
     this.db = 0;
     this.name = '';
     this.readonly = false;
+    this.replyMode = 'on';
     this.authenticated = !this.server.access.needsPassword;
   }
 

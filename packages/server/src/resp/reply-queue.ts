@@ -108,6 +108,9 @@ export class ReplyQueue {
     for (const each of words) bytes += each.length;
     const held = bytes + WORD_OVERHEAD * words.length;
     const place = new Place(this, words, bytes, held);
+    const { state } = this.#owner;
+    place.muted = state.replyMode !== 'on';
+    if (state.replyMode === 'skip') state.replyMode = 'on';
     this.#bytes += bytes;
     this.#held += held;
     if (this.#places.length === 0) this.#places = [place];
@@ -191,6 +194,8 @@ class Place implements ClientCall {
   timeoutError: string | null = null;
   /** True for a message that answers no request. */
   pushed = false;
+  /** True if the reply is dropped, because of `CLIENT REPLY`. */
+  muted = false;
   words: readonly string[];
   /** The reply, once it was given. */
   text: string | null = null;
@@ -227,6 +232,10 @@ class Place implements ClientCall {
     this.#queue.hold(this, stop);
   }
 
+  unmute(): void {
+    this.muted = false;
+  }
+
   reply(reply: Reply): void {
     const timedOut = this.timeoutError !== null && reply === nullArray(this.connection.protocol);
     const text = (timedOut ? this.timeoutError : null) ?? (typeof reply === 'string' ? reply : '');
@@ -238,9 +247,10 @@ class Place implements ClientCall {
     // Check the command first, because inspecting a long reply flattens its string.
     if (this.#decides() && isFailure(text)) this.hangUp();
     this.#record(text);
-    this.text = text;
-    this.stream = stream;
-    this.#count(stream === null ? text.length : Math.max(this.bytes, STREAM_BYTES));
+    if (this.muted) stream?.release();
+    this.text = this.muted ? '' : text;
+    this.stream = this.muted ? null : stream;
+    this.#count(this.stream === null ? this.text.length : Math.max(this.bytes, STREAM_BYTES));
     this.words = [];
     this.#queue.filled(this);
   }

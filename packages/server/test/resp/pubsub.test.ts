@@ -71,6 +71,9 @@ const STEPS = [
   'c WATCH k;SET k 2;MULTI;PUBLISH x no;EXEC', 'c SET k 3;PUBLISH x 1;INCR k;PUBLISH x 2;PUBSUB NUMSUB x',
   'b PUNSUBSCRIBE x*;PSUBSCRIBE [a-c]?\\*', 'c PUBLISH bz* 1;PUBLISH bzz 2', 'a UNSUBSCRIBE y;UNSUBSCRIBE;GET k;SUNSUBSCRIBE s;SUNSUBSCRIBE;GET k',
   'b RESET;GET k', 'c PUBLISH x gone;PUBSUB CHANNELS;PUBSUB NUMPAT',
+  'c CLIENT REPLY OFF;INCR k;NOSUCH;CLIENT REPLY SKIP;INCR k;MULTI;INCR k;EXEC;CLIENT REPLY ON;GET k', 'c CLIENT REPLY OFF;GET k;RESET;GET k',
+  'c CLIENT REPLY SKIP;INCR k;INCR k;CLIENT REPLY SKIP;CLIENT REPLY SKIP;GET k;CLIENT REPLY SKIP;CLIENT REPLY ON;CLIENT REPLY SKIP;RESET',
+  'a CLIENT REPLY OFF;SUBSCRIBE x;PING;UNSUBSCRIBE;CLIENT REPLY ON', 'a CLIENT REPLY SKIP;PSUBSCRIBE x', 'c PUBLISH x heard',
 ];
 
 /** Returns each line with the notifications that it has caused. */
@@ -202,6 +205,15 @@ describe('a subscriber', () => {
       expect.stringContaining('not allowed inside a transaction'),
       expect.stringContaining('EXECABORT'),
     ]);
+  });
+
+  it('receives messages while its replies are off', async () => {
+    const subscriber = connect();
+    await exchange(subscriber, 'HELLO 3');
+    subscriber.send(['CLIENT REPLY OFF', 'SUBSCRIBE muted', 'PUBLISH muted 1'].map(encode).join(''));
+    expect(await exchange(subscriber, 'CLIENT REPLY ON')).toEqual(
+      expect.arrayContaining(readReplies(`${message('muted', '1')}+OK\r\n`)),
+    );
   });
 
   it('is notified of a key that expires, also if a write replaces it before it is removed', async () => {

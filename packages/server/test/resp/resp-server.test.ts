@@ -150,8 +150,8 @@ describe('RespServer', () => {
     ['Select', "-ERR wrong number of arguments for 'select' command\r\n"],
     ['MULTI now', "-ERR wrong number of arguments for 'multi' command\r\n"],
     ['Watch', "-ERR wrong number of arguments for 'watch' command\r\n"],
-    ['CLIENT REPLY OFF', "-ERR unknown subcommand 'REPLY'. Try CLIENT HELP.\r\n"],
-    ['client Reply skip', "-ERR unknown subcommand 'Reply'. Try CLIENT HELP.\r\n"],
+    ['CLIENT REPLY NEVER', '-ERR syntax error\r\n'],
+    ['client Reply', "-ERR wrong number of arguments for 'client|reply' command\r\n"],
   ])(
     'executes nothing after a refused %s, because later commands would change their meaning',
     async (line, refusal) => {

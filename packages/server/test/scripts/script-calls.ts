@@ -206,6 +206,18 @@ const transactions: Calls = [
   ...Array.from({ length: 100 }, () => words(`EVALSHA ${loaded} 1 k; INCRBY k 10; GET k`)).flat(),
 ];
 
+const publishing: Calls = [
+  ...scripts(`
+    return {redis.call('publish', 'channel', ARGV[1]), redis.call('spublish', 'channel', 1.5)}
+    return redis.pcall('publish', 'channel')
+    return redis.pcall('subscribe', 'channel')
+    return redis.pcall('punsubscribe')`),
+  ['EVAL_RO', "return redis.call('publish', 'channel', 1)", '0'],
+  ['MULTI'],
+  ['EVAL', "return redis.call('publish', 'channel', 1)", '0'],
+  ...words('PUBLISH channel 2; EXEC'),
+];
+
 export const SCRIPT_CALLS = {
   conversions,
   commands,
@@ -215,4 +227,5 @@ export const SCRIPT_CALLS = {
   shebangs,
   cache,
   transactions,
+  publishing,
 };

@@ -1,5 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs';
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ClusterNode, PROGRAM, QUICK } from '@smalti/integration-tests/processes';
@@ -16,9 +16,13 @@ const RUNAWAY_SCRIPTS = [
   "while true do redis.pcall('get', 'k') end",
 ];
 
+function open({ resp }: ClusterNode): Socket {
+  return connect({ host: '127.0.0.1', port: Number(resp.split(':')[1]) });
+}
+
 /** Sends one inline command, and returns its reply. */
-async function ask({ resp }: ClusterNode, line: string): Promise<string> {
-  const socket = connect({ host: '127.0.0.1', port: Number(resp.split(':')[1]) });
+async function ask(node: ClusterNode, line: string): Promise<string> {
+  const socket = open(node);
   socket.write(`${line}\r\nQUIT\r\n`);
   return (await socket.toArray()).join('').replace(/\r\n\+OK\r\n$/, '');
 }
@@ -31,7 +35,7 @@ async function leadership({ http }: ClusterNode): Promise<{ leader: string; term
   return { leader, term };
 }
 
-it('scripts are refused during an upgrade from 0.2.0; after it they run on every node, and a runaway causes no election', async () => {
+it('scripts and pub/sub are refused during an upgrade from 0.2.0; after it they work on every node, and a runaway causes no election', async () => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const release = findRelease('0.2.0');
@@ -42,12 +46,26 @@ it('scripts are refused during an upgrade from 0.2.0; after it they run on every
   await Promise.all([group.start(n1, PROGRAM), group.start(n2, PROGRAM), group.start(n3, released)]);
   const count = `EVAL "return redis.call('incr', KEYS[1])" 1 scripted`;
   expect(await ask(n1, count)).toMatch(/^-ERR EVAL .*version 4/);
-  expect(await ask(n1, 'INCR scripted')).toBe(':1');
+  const pubsub = ['SUBSCRIBE news', 'PUBLISH news early', 'CONFIG SET notify-keyspace-events KA'];
+  for (const reply of await Promise.all(pubsub.map((line) => ask(n1, line))))
+    expect(reply).toMatch(/^-ERR .*version 4.*upgrade all members first/);
+  expect(await ask(n3, 'INCR scripted')).toBe(':1');
 
   await group.start(n3, PROGRAM);
   for (const node of group.nodes)
     await vi.waitFor(async () => expect(await ask(node, 'EVAL "return 1" 0')).toBe(':1'), 30_000);
   for (const [at, node] of group.nodes.entries()) expect(await ask(node, count)).toBe(`:${at + 2}`);
+
+  const subscriber = open(n3).setEncoding('latin1');
+  let received = '';
+  subscriber.on('data', (text) => {
+    received += text;
+  });
+  subscriber.write('SUBSCRIBE news\r\n');
+  await vi.waitFor(() => expect(received).toContain(':1'), 10_000);
+  expect(await ask(n1, 'PUBLISH news upgraded')).toBe(':1');
+  await vi.waitFor(() => expect(received).toContain('upgraded'), 10_000);
+  subscriber.destroy();
 
   const before = await leadership(n1);
   const follower = before.leader === n1.id ? n2 : n1;

@@ -1,6 +1,7 @@
 import type { ConnectionState } from '../connection-state.ts';
 import { bulk, failure, integer, nil, OK, verbatim } from '../reply.ts';
 import { type Arguments, parsing, reject, toInteger } from './arguments.ts';
+import { clientReply } from './client-reply.ts';
 import { type Call, type RespCommand, word } from './command.ts';
 import { SYNTAX } from './set-options.ts';
 import { subcommands } from './subcommands.ts';
@@ -30,7 +31,7 @@ export const clientCommand: RespCommand = {
   summary: "Names the connection, or lists, unblocks and closes this node's connections.",
   differs:
     'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO`, `INFO`, `LIST`, `KILL`, `UNBLOCK`, `NO-EVICT` and `NO-TOUCH`. ' +
-    '`CLIENT REPLY` is refused, and closes the connection.',
+    '`REPLY` is supported outside `MULTI`. If it is refused, the connection is closed.',
   run: subcommands({
     setname: { arity: 3, help: '<name>: Name this connection.', run: setName },
     getname: {
@@ -60,6 +61,7 @@ export const clientCommand: RespCommand = {
       help: '<id> [TIMEOUT|ERROR]: End the blocking command of a connection.',
       run: parsing(unblock),
     },
+    reply: clientReply,
     'no-evict': evictionFlag,
     'no-touch': evictionFlag,
   }),

@@ -31,6 +31,8 @@ export interface Call {
   reply(reply: Reply): void;
   /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to them. */
   readonly backlogged?: boolean;
+  /** Sends the reply even if `CLIENT REPLY` has turned replies off. */
+  unmute?(): void;
   /** Ends the connection after this reply. */
   hangUp(): void;
   /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */

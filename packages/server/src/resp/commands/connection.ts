@@ -100,7 +100,9 @@ export const connectionCommands: readonly RespCommand[] = [
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
     summary: 'Resets the connection to its initial state.',
     inTransaction: 'now',
-    run({ connection }) {
+    run(call) {
+      const { connection } = call;
+      if (connection.replyMode === 'off') call.unmute?.();
       connection.reset();
       return simple('RESET');
     },

@@ -164,13 +164,9 @@ function unsubscribe(call: Call, kind: SubscriptionKind, command: string): strin
   return reply;
 }
 
-function confirmation(
-  { connection }: Call,
-  command: string,
-  name: string | null,
-  kind: SubscriptionKind,
-): string {
-  const { protocol, subscriptions } = connection;
+function confirmation(call: Call, command: string, name: string | null, kind: SubscriptionKind): string {
+  call.unmute?.();
+  const { protocol, subscriptions } = call.connection;
   const count = integer(subscriptions?.count(kind) ?? 0);
   return push([bulk(command), name === null ? nil(protocol) : bulk(name), count], protocol);
 }
