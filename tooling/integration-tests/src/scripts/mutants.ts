@@ -4,11 +4,18 @@ import type { ScenarioName } from './scenarios.ts';
 const ROUND = 'packages/raft/src/calls/prepared-round.ts';
 const MACHINE = 'packages/keyspace/src/machine/machine.ts';
 const RUN = 'packages/keyspace/src/scripts/script-run.ts';
+const PREPARER = 'packages/keyspace/src/scripts/preparer.ts';
+const CACHE = 'packages/keyspace/src/scripts/cache.ts';
 
 const steady = {
   of: 'scripts',
   scenario: 'scripts, transactions, plain writes and resent scripts form one history, and none starves',
   symptom: /the fork differs|two commands counted/,
+} as const;
+
+const cached = {
+  of: 'scripts',
+  scenario: 'the script cache is bounded, and a loaded script outlives evictions and its leader',
 } as const;
 
 export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
@@ -20,6 +27,24 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
     find: 'kind === command || ',
     replace: '',
     symptom: /the fork differs|two commands counted|was not run/,
+  },
+  {
+    ...steady,
+    id: 'ticks-skipped',
+    what: 'The fork skips the ticks that are in the log, but not applied',
+    file: ROUND,
+    find: 'for (const tick of ticks)',
+    replace: 'for (const tick of [])',
+    scenario: 'a script runs behind a tick that is not applied yet',
+  },
+  {
+    ...steady,
+    id: 'another-index',
+    what: 'All scripts of a round run at the index of its first entry',
+    file: ROUND,
+    find: '    this.#index = index;\n',
+    replace: '',
+    symptom: /the fork differs|another log entry/,
   },
   {
     ...steady,
@@ -65,6 +90,25 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
   },
   {
     ...steady,
+    id: 'writes-kept-after-a-limit',
+    what: 'The writes of a script that hit a limit are logged',
+    file: RUN,
+    find: 'const reply = engine.run(script, this);',
+    replace: `let reply;
+      try { reply = engine.run(script, this); } catch (error) { if (this.#limits.entryBytes < 0) throw error; reply = '-ERR stopped\\r\\n'; }`,
+    symptom: /ERR stopped/,
+  },
+  {
+    ...steady,
+    id: 'limit-not-logged',
+    what: 'A limit throws, and is not logged as the reply',
+    file: PREPARER,
+    find: 'if (!(error instanceof ScriptAborted)) throw error;',
+    replace: 'throw error;',
+    symptom: /was not run/,
+  },
+  {
+    ...steady,
     id: 'writes-before-an-error-dropped',
     what: 'A script that fails loses the writes that it has made',
     file: RUN,
@@ -93,7 +137,7 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
     ...steady,
     id: 'transaction-not-prepared',
     what: 'The scripts of a transaction are not replaced by their effects',
-    file: 'packages/keyspace/src/scripts/preparer.ts',
+    file: PREPARER,
     find: 'replaced.get(step) ?? step',
     replace: 'step',
   },
@@ -102,9 +146,37 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
     id: 'cache-not-replicated',
     what: 'A loaded script is not in the log',
     file: RUN,
-    find: 'grownBytes, cache, aborted',
-    replace: 'grownBytes, cache: null, aborted',
+    find: '      cache,\n',
+    replace: '      cache: null,\n',
     symptom: /NOSCRIPT/,
+  },
+  {
+    ...cached,
+    id: 'cache-unbounded',
+    what: 'The cache keeps every script',
+    file: CACHE,
+    find: 'count < MAX_EVICTABLE_SCRIPTS',
+    replace: 'true',
+    symptom: /the cache holds/,
+  },
+  {
+    ...cached,
+    id: 'loaded-script-evicted',
+    what: 'A script from SCRIPT LOAD can be evicted',
+    file: RUN,
+    find: '[sha, source, true]',
+    replace: '[sha, source, false]',
+    symptom: /was evicted/,
+  },
+  {
+    id: 'no-round-limit',
+    of: 'scripts',
+    what: 'A round runs all waiting scripts, however long they take together',
+    file: ROUND,
+    find: 'this.#inStep &&= hasTime && ',
+    replace: 'this.#inStep &&= ',
+    scenario: 'a burst of slow scripts is spread over several rounds',
+    symptom: /a round ran/,
   },
   {
     id: 'leader-killer-resent',

@@ -16,9 +16,12 @@ const SHA = 'counter';
 const LEASE_MS = 15;
 const MAX_COMMAND_BYTES = 4_096;
 const ELECTION_MS = 1_000;
+const SLOW_SCRIPT_MS = 100;
+/** The number of scripts from `EVAL` that the cache keeps. */
+const MAX_EVICTABLE_SCRIPTS = 500;
 
 /** How a script ends after it has incremented the counter. */
-type Ending = 'returns' | 'fails' | 'loops' | 'writes too much' | 'isolates its leader';
+type Ending = 'returns' | 'fails' | 'loops' | 'is slow' | 'writes too much' | 'isolates its leader';
 const ENDINGS: readonly Ending[] = [
   'returns',
   'returns',
@@ -57,6 +60,8 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
   readonly #forkDigests: Map<string, string>;
   /** The time that scripts have spent, in milliseconds. Virtual time stands still within a turn. */
   #spentMs = 0;
+  /** The time that slow scripts have spent in the current round. The nodes' clocks are ahead by this much until it ends. */
+  #roundMs = 0;
 
   constructor(seed: number, size: number) {
     const [problems, digests]: [string[], Map<string, string>] = [[], new Map()];
@@ -75,7 +80,7 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
     this.#forkDigests = digests;
   }
 
-  override boot(id: string, join: JoinExtras = {}) {
+  override async boot(id: string, join: JoinExtras = {}) {
     const fork = (): KvMachine => this.member(id).machine.fork();
     const inner = new ScriptPreparer({
       machine: { fork },
@@ -90,7 +95,10 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
         return {
           apply: (command, context) => copy.apply(command, context),
           tick: (context, jumpMs) => copy.tick(context, jumpMs),
-          close: () => copy.close(),
+          close: () => {
+            this.#roundMs = 0;
+            copy.close();
+          },
           prepare: (command, context) => {
             const prepared = copy.prepare(command, context);
             if (!prepared.diverged)
@@ -100,7 +108,11 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
         };
       },
     };
-    return super.boot(id, { ...join, preparer: preparer as CommandPreparer<never> });
+    const member = await super.boot(id, { ...join, preparer: preparer as CommandPreparer<never> });
+    const { clock } = member.sim.ports;
+    const now = clock.now.bind(clock);
+    clock.now = () => now() + this.#roundMs;
+    return member;
   }
 
   /** Starts the nodes, and loads the script once. */
@@ -132,6 +144,8 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
           host.checkTime();
         }
         if (ending === 'loops') this.problems.push('a script ran for a whole election timeout');
+        if (ending === 'is slow') this.#roundMs += SLOW_SCRIPT_MS;
+        if (this.#roundMs >= ELECTION_MS) this.problems.push('a round ran for a whole election timeout');
         return ending === 'fails' ? `-ERR ${count}\r\n` : `:${count}\r\n`;
       },
     };
@@ -154,13 +168,7 @@ class Load {
   /** Sends a burst from one node, in one turn. */
   burst(): void {
     const { random } = this.#cluster.sim;
-    const { id: node, group } = random.pick(this.#cluster.running);
-    // More fields expire at once than commands remove, so a tick makes a difference to the state.
-    const items = Array.from({ length: 300 }, (_, at) => [String(at), ''] as const);
-    const expiry = 1 + random.below(4 * LEASE_MS);
-    group
-      .execute({ op: 'hset', key: `fields ${this.#ids.length}`, when: 'always', expiry, items })
-      .catch(() => {});
+    const { id: node } = random.pick(this.#cluster.running);
     for (let left = 1 + random.below(8); left > 0; left--) {
       const [id, ending] = [`script ${this.#ids.length}`, random.pick(ENDINGS)];
       this.#ids.push(id);
@@ -285,6 +293,44 @@ export const SCENARIOS = {
       if (fault === 'kill') await cluster.boot(id);
     }
     await load.verify();
+  },
+
+  'a script runs behind a tick that is not applied yet': async (seed) => {
+    const cluster = await new ScriptCluster(seed, 3).loaded();
+    const { group } = await cluster.untilLeader();
+    // More keys expire at once than the script's writes remove, so the tick makes a difference to the state.
+    const steps = Array.from({ length: 100 }, (_, at) => set(`key ${at}`, '', 500));
+    const { at } = await cluster.sim.complete(group.execute({ op: 'transaction', conditions: [], steps }));
+    cluster.sim.network.set({ delay: [50, 50] });
+    await cluster.until('the tick is in the log', () => group.status().log.last > at.index);
+    await cluster.sim.complete(group.execute(script('behind', 'returns')));
+    await cluster.converge();
+    check(cluster.problems.length === 0, cluster.problems[0] ?? '');
+  },
+
+  'a burst of slow scripts is spread over several rounds': async (seed) => {
+    const cluster = await new ScriptCluster(seed, 3).loaded();
+    const { group } = cluster.sim.random.pick(cluster.running);
+    const calls = Array.from({ length: 20 }, (_, at) => group.execute(script(`slow ${at}`, 'is slow')));
+    await cluster.sim.complete(Promise.all(calls));
+    await cluster.converge();
+    check(cluster.problems.length === 0, cluster.problems[0] ?? '');
+    check(textAt(cluster.member('n1').machine, 'counter') === '20', 'a slow script was not run');
+  },
+
+  'the script cache is bounded, and a loaded script outlives evictions and its leader': async (seed) => {
+    const cluster = await new ScriptCluster(seed, 3).loaded();
+    const leader = await cluster.untilLeader();
+    const calls = Array.from({ length: MAX_EVICTABLE_SCRIPTS + 10 }, (_, at) =>
+      leader.group.execute({ ...script('evaluated', 'returns'), sha: `sha ${at}`, source: `source ${at}` }),
+    );
+    await cluster.sim.complete(Promise.all(calls));
+    cluster.kill(leader.id);
+    const { group, machine } = await cluster.untilLeader();
+    await cluster.sim.complete(group.execute(script('loaded', 'returns')));
+    check(textAt(machine, 'loaded') === '1', 'the loaded script was evicted');
+    const { count } = machine.scriptCache;
+    check(count === MAX_EVICTABLE_SCRIPTS + 1, `the cache holds ${count} scripts`);
   },
 
   'a script that two leaders were lost to is not sent to a third': async (seed) => {

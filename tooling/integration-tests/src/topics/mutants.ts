@@ -170,8 +170,17 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
     id: 'notified-while-catching-up',
     what: 'A restarted node accepts subscribers before it has caught up',
     file: BROKER,
+    find: 'if (this.isReady) return;',
+    replace: 'return;',
+  },
+  {
+    ...notifications,
+    id: 'refused-while-catching-up',
+    what: 'A restarted node refuses subscribers, because it has not replayed the newest machine version',
+    file: BROKER,
     find: "await this.#deps.group?.query(READ_BARRIER, 'strong');",
     replace: '',
+    symptom: /upgrade all members first/,
   },
   {
     ...notifications,
@@ -198,6 +207,29 @@ export const MUTANTS: readonly ScenarioMutant<ScenarioName>[] = [
     find: 'this.publishLocally(channel, payload)',
     replace: "this.publish('channel', channel, payload)",
     symptom: /replayed entries|differ from the writes/,
+  },
+  {
+    ...scripts,
+    id: 'published-before-the-commit',
+    what: 'The leader publishes while it runs a script',
+    file: BROKER,
+    find: 'receiversOf(kind: ChannelKind, channel: string): number {',
+    replace: `receiversOf(kind: ChannelKind, channel: string): number { this.publish(kind, channel, '"early"');`,
+    symptom: /published without a commit/,
+  },
+  {
+    ...scripts,
+    id: 'published-on-replay',
+    what: "A script's messages are sent whenever a node applies its entry",
+    file: BROKER,
+    find: 'this.#deps = deps;',
+    replace: `this.#deps = deps;
+      const apply = deps.machine.apply.bind(deps.machine);
+      deps.machine.apply = (...args) => {
+        const result = apply(...args);
+        if (args[0].op === 'effects') this.publishForScript(result.values);
+        return result;
+      };`,
   },
   {
     ...scripts,

@@ -144,7 +144,7 @@ async function flood(seed: number): Promise<void> {
   await cluster.pause(2_000);
   for (const list of lists) {
     const gapAt = list.findIndex((value, at) => value !== String(at));
-    check(gapAt < 160, 'the queue for a peer has no bound');
+    check(gapAt >= 0 && gapAt < 160, 'the queue for a peer has no bound');
     check(list[gapAt] === LAGGED, 'messages were dropped without a lagged event');
     const rest = Array.from({ length: 160 }, (_, at) => String(160 + at));
     check(list.slice(gapAt + 1).join() === rest.join(), 'a publisher that waits was not slowed down');
@@ -237,8 +237,8 @@ async function scripts(seed: number): Promise<void> {
   const { id: leader } = await cluster.untilLeader();
   const [caller = '', subscriber = ''] = cluster.ids.filter((id) => id !== leader);
   const received = await cluster.listen(subscriber, 'scripts', (id) => {
-    const found = cluster.member(caller).machine.query({ op: 'get', key: id });
-    if (found.kind !== 'value' || found.value !== '1')
+    const replies = [...cluster.members.values()].map(({ machine }) => machine.query({ op: 'get', key: id }));
+    if (!replies.some((found) => found.kind === 'value' && found.value === '1'))
       cluster.problems.push(`script ${id} published without a commit`);
   });
   const ids = Array.from({ length: 30 }, (_, at) => String(at));

@@ -63,6 +63,7 @@ export class TopicCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMac
       machine: { fork: () => this.member(id).machine.fork() },
       loadEngine: async () => ENGINE,
       now: () => 0,
+      receiversOf: ({ kind, channel }) => this.broker(id).receiversOf(kind, channel),
     });
     const member = await super.boot(id, { ...join, preparer: preparer as unknown as CommandPreparer<never> });
     this.#apis.set(id, collectionsOf(member));
