@@ -97,6 +97,21 @@ describe('a client with a ticket', PATIENT, () => {
     expect([await client.queue('in').size(), await client.queue('out').size()]).toEqual([1, 0]);
   });
 
+  it('uses the rate limiters and schedules that it grants', async () => {
+    const client = await connect(
+      await issue({ limit: ['api'], put: ['schedule:*'], work: ['schedule:tick'] }),
+    );
+    const consume = (name: string) => client.rateLimiter(name, { limit: 1, windowMs: 60_000 }).consume('ada');
+    expect(await consume('api')).toMatchObject({ allowed: true });
+    await expect(consume('logins')).rejects.toMatchObject(DENIED);
+    const ran = new AbortController();
+    await client.schedule('tick', '* * * * * *', { signal: ran.signal }, () => ran.abort());
+    expect(ran.signal.aborted).toBe(true);
+    await expect(client.schedule('other', '* * * * * *', () => {})).rejects.toMatchObject(DENIED);
+    await expect(client.schedules().next()).rejects.toMatchObject(DENIED);
+    await client.unschedule('tick');
+  });
+
   it('completes contended transactions, also if it may only read the contended key', async () => {
     const client = await connect(await issue({ write: ['total'], read: ['rate'] }));
     for (const contended of ['total', 'rate']) {
