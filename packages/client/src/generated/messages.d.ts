@@ -603,7 +603,7 @@ export namespace smalti {
                  * @param [writer] Writer to encode to
                  * @returns Writer
                  */
-                static encode(message: smalti.client.v1.Publish.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+                static encode(message: smalti.client.v1.Publish.$Properties, writer?: Writer): Writer;
 
                 /**
                  * Decodes a Publish message from the specified reader or buffer.
@@ -611,9 +611,9 @@ export namespace smalti {
                  * @param [length] Message length if known beforehand
                  * @returns {smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape} Publish
                  * @throws {Error} If the payload is not a reader or valid buffer
-                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 * @throws {Error} If required fields are missing
                  */
-                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
+                static decode(reader: (Reader|Uint8Array), length?: number): smalti.client.v1.Publish & smalti.client.v1.Publish.$Shape;
             }
 
             namespace Publish {
