@@ -2,6 +2,7 @@ export type { ArchiveObject, ByteRange, CheckpointArchive } from './archive/chec
 export type { ArchivedParts, PartArchive, PartRead } from './archive/part-archive.ts';
 export {
   CHECKPOINT_VERSION,
+  type CheckpointBase,
   CheckpointCutter,
   type CheckpointFormat,
   type CheckpointHeader,
@@ -159,6 +160,7 @@ export {
   isSnapshotStateMachine,
   type Snapshot,
   type SnapshotItem,
+  type SnapshotSpan,
   type SnapshotStateMachine,
   type StateMachine,
 } from './machine/state-machine.ts';
@@ -170,7 +172,7 @@ export {
   type PluginDescriptor,
   PluginMismatch,
 } from './plugin/descriptor.ts';
-export type { Clock, Scheduler, Timer } from './ports/clock.ts';
+export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
 export {
   type Disk,
   type DiskCallback,

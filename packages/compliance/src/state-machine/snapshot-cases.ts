@@ -1,4 +1,4 @@
-import type { Snapshot, SnapshotItem } from '@smalti/core';
+import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { check, same } from '../suite/expect.ts';
 import type { AnyMachineFactory, MachineCase } from './case-list.ts';
@@ -90,6 +90,29 @@ export const snapshotCases: readonly MachineCase[] = [
       }
       for (const [i, { snapshot, items }] of held.entries()) {
         same(itemsOf(snapshot).map(showItem), items, `snapshot ${i + 1}, after more commands`);
+        snapshot.release();
+      }
+    },
+  },
+  {
+    id: 'snapshot-spans',
+    title: 'returns the same span only for the same items, if its snapshots have spans',
+    requires: ['snapshot'],
+    seeded: true,
+    run(factory, seed) {
+      const replica = new Replica(factory);
+      const known = new Map<SnapshotSpan, readonly string[]>();
+      for (const [i, step] of historyOf(factory, seed, LENGTH).entries()) {
+        replica.run([step]);
+        const snapshot = replica.capture();
+        let at = 0;
+        for (const span of snapshot.spans?.() ?? []) {
+          const items = snapshot.items(at, at + span.length).map(showItem);
+          same(items, known.get(span) ?? items, `after entry ${i + 1}, the items of the span at ${at}`);
+          known.set(span, items);
+          at += span.length;
+        }
+        if (snapshot.spans !== undefined) same(at, snapshot.length, 'the number of items in all spans');
         snapshot.release();
       }
     },

@@ -3,9 +3,9 @@ import type { CheckpointFormat } from './format.ts';
 const WHOLE = 0x1_0000_0000;
 
 /**
- * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. Values
- * play no part, so changing a value moves no boundary. The level is mixed in, or a boundary at one level would be a boundary at all levels
- * above it.
+ * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. A value
+ * counts only by its length, so replacing it with one of the same length moves no boundary. The level is mixed in, or a boundary at one
+ * level would be a boundary at all levels above it.
  *
  * CRC-32 is the cheapest hash available everywhere, but it is linear, so sequential keys would form a pattern. The MurmurHash3 finalizer
  * breaks that pattern.

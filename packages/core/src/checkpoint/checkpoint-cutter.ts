@@ -1,12 +1,33 @@
 import { invariant } from '../errors/invariant.ts';
 import type { Hasher } from '../ports/hasher.ts';
-import { checkFormat } from './format.ts';
+import { checkFormat, encodeFormat } from './format.ts';
 import { type ItemSource, itemsOf } from './item-source.ts';
+import type { Subtree } from './outline.ts';
 import type { PartMemory } from './part-memory.ts';
 import { nameNewPart } from './part-name.ts';
 import { type CheckpointHeader, type CheckpointRoot, encodeRoot, type Section } from './root.ts';
 import type { CutPart } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
+import { SpanComparison, type SpanPositions, type UnchangedRun } from './unchanged.ts';
+
+/** The bytes that comparing one span, and visiting one node of the previous tree, count for in a step. */
+const SPAN_COST = 16;
+const NODE_COST = 64;
+
+/** What a cutter remembers of its checkpoint, so that the next one can be incremental. It holds none of the state's data. */
+export interface CheckpointBase {
+  /** The format and the machine version. Parts are reused only if these are equal. */
+  readonly encoding: string;
+  readonly sections: ReadonlyMap<string, { readonly top: Subtree; readonly positions: SpanPositions }>;
+}
+
+/** A section that is being cut. */
+interface OpenSection {
+  readonly source: ItemSource;
+  readonly builder: TreeBuilder;
+  /** The runs of unchanged items that are not passed yet, with the next one last. */
+  readonly runs: UnchangedRun[];
+}
 
 /** The input of a {@link CheckpointCutter}. */
 export interface CheckpointParts {
@@ -16,6 +37,11 @@ export interface CheckpointParts {
   readonly hasher: Hasher;
   /** Allocates the bytes of parts. By default each part gets its own buffer. */
   readonly memory?: PartMemory;
+  /**
+   * The `base` of an earlier cutter. Subtrees whose items are unchanged, according to the sources' `spans`, are then neither read nor
+   * returned, so the caller must still have their parts. The root is the same as without a base.
+   */
+  readonly base?: CheckpointBase | null;
 }
 
 /** A finished checkpoint. */
@@ -29,7 +55,7 @@ export interface CutCheckpoint {
 
 /**
  * Splits a captured state incrementally into a Merkle tree of parts, using content-defined chunking. The output depends only on the header
- * and the items, never on the step sizes. The cutter does no I/O and holds only the open node of each level: the caller stores the parts.
+ * and the items, never on the step sizes. The cutter does no I/O, and holds only the inner nodes and one leaf: the caller stores the parts.
  *
  * @example
  * ```ts
@@ -46,8 +72,10 @@ export class CheckpointCutter {
   readonly #work: Generator<void, CutCheckpoint>;
   #out: CutPart[] = [];
   #done = 0;
-  /** The value of `#done` at which the current step ends. */
-  #end = 0;
+  #reused = 0;
+  /** The bytes that the current step may still process. */
+  #left = 0;
+  #base: CheckpointBase | null = null;
   #result: CutCheckpoint | null = null;
 
   /** @throws RangeError if the format is unknown or invalid. */
@@ -67,6 +95,16 @@ export class CheckpointCutter {
     return this.#done;
   }
 
+  /** The size of the subtrees that were taken from the base so far, in bytes. */
+  get reused(): number {
+    return this.#reused;
+  }
+
+  /** The base for a later cutter, or null while items remain. */
+  get base(): CheckpointBase | null {
+    return this.#base;
+  }
+
   /**
    * Processes about `bytes` more, overshooting by at most one item or part. Returns the completed parts, children before parents and the
    * root last. A part may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
@@ -77,7 +115,7 @@ export class CheckpointCutter {
   step(bytes: number): readonly CutPart[] {
     invariant(bytes > 0, 'a step has some bytes');
     if (this.#result !== null) return [];
-    this.#end = this.#done + bytes;
+    this.#left = bytes;
     const { value, done: ended } = this.#work.next();
     if (ended === true) {
       invariant(value !== undefined, 'nothing is cut after an error');
@@ -88,32 +126,86 @@ export class CheckpointCutter {
     return out;
   }
 
-  /** Yields at the end of each step. */
+  /** Yields at the end of each step, as the other generators do. */
   *#cut(): Generator<void, CutCheckpoint> {
-    const { header, sections: sources, hasher, memory } = this.#parts;
+    const { header, sections: sources, hasher, memory, base } = this.#parts;
+    const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
     const sections: Section[] = [];
-    const names = [...sources.keys()].sort();
-    for (const name of names) {
+    const remembered = new Map<string, { top: Subtree; positions: SpanPositions }>();
+    for (const name of [...sources.keys()].sort()) {
+      const source = sources.get(name) as ItemSource;
+      const earlier = base?.encoding === encoding ? base.sections.get(name) : undefined;
+      const { runs, positions } = yield* this.#compare(source, earlier?.positions);
       const builder = new TreeBuilder(header.format, hasher, (part) => this.#out.push(part), memory);
-      for (const items of itemsOf(sources.get(name) as ItemSource, header.format.targetBytes)) {
-        for (const item of items) {
-          if (builder.addShort(item)) {
-            this.#done += item.key.length + item.value.length;
-            if (this.#done >= this.#end) yield;
-          } else {
-            for (const bytes of builder.add(item)) {
-              this.#done += bytes;
-              if (this.#done >= this.#end) yield;
-            }
-          }
-        }
-      }
+      const section = { source, builder, runs: runs.reverse() };
+      if (earlier !== undefined) yield* this.#reuse(section, earlier.top, 0);
+      yield* this.#addItems(section, source.length);
       sections.push({ name, ...builder.finish() });
+      if (builder.top !== null && positions.size > 0) remembered.set(name, { top: builder.top, positions });
     }
     const root = { ...header, sections };
     const bytes = encodeRoot(root);
     const name = nameNewPart(bytes, hasher);
     this.#out.push({ name, bytes });
+    this.#base = { encoding, sections: remembered };
     return { root, name, bytes: sections.reduce((sum, tree) => sum + tree.bytes, bytes.length) };
+  }
+
+  *#compare(source: ItemSource, earlier: SpanPositions | undefined): Generator<void, SpanComparison> {
+    const comparison = new SpanComparison(earlier);
+    if (source.spans === undefined) return comparison;
+    for (const span of source.spans()) {
+      comparison.add(span);
+      if (this.#spend(SPAN_COST)) yield;
+    }
+    comparison.finish(source.length);
+    return comparison;
+  }
+
+  /** Grafts the largest unchanged parts of an earlier subtree, whose first item was at `start`, and adds the items before each of them. */
+  *#reuse(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
+    const { runs, builder } = section;
+    const end = start + subtree.items;
+    if (this.#spend(NODE_COST)) yield;
+    while ((runs.at(-1)?.to ?? end) <= start) runs.pop();
+    const run = runs.at(-1);
+    if (run === undefined || run.from >= end) return;
+    if (run.from <= start && end + subtree.lookahead <= run.to) {
+      yield* this.#addItems(section, start + run.shift);
+      if (builder.graft(subtree)) {
+        this.#reused += subtree.bytes;
+        return;
+      }
+    }
+    let at = start;
+    for (const child of subtree.outline?.children() ?? []) {
+      yield* this.#reuse(section, child, at);
+      at += child.items;
+    }
+  }
+
+  /** Reads and adds the items up to `end`, exclusive. */
+  *#addItems({ source, builder }: OpenSection, end: number): Generator<void, void> {
+    invariant(builder.items <= end, 'the spans that two snapshots share are in the same order in both');
+    for (const items of itemsOf(source, this.#parts.header.format.targetBytes, builder.items, end)) {
+      for (const item of items) {
+        if (builder.addShort(item)) {
+          if (this.#processed(item.key.length + item.value.length)) yield;
+        } else {
+          for (const bytes of builder.add(item)) if (this.#processed(bytes)) yield;
+        }
+      }
+    }
+  }
+
+  #processed(bytes: number): boolean {
+    this.#done += bytes;
+    return this.#spend(bytes);
+  }
+
+  /** Returns true if the step is over. */
+  #spend(bytes: number): boolean {
+    this.#left -= bytes;
+    return this.#left <= 0;
   }
 }

@@ -1,5 +1,6 @@
 /** Builds, walks, compares and verifies a checkpoint's Merkle tree. For authors of checkpoint stores and sync strategies. */
 export {
+  type CheckpointBase,
   CheckpointCutter,
   type CheckpointParts,
   type CutCheckpoint,

@@ -2,7 +2,7 @@ import { invariant } from '../errors/invariant.ts';
 import type { Snapshot, SnapshotItem } from '../machine/state-machine.ts';
 
 /** A source of items in canonical order, such as a `Snapshot`. */
-export type ItemSource = Pick<Snapshot, 'length' | 'items'>;
+export type ItemSource = Pick<Snapshot, 'length' | 'items' | 'spans'>;
 
 /** Wraps an array as an item source. */
 export function itemSource(items: readonly SnapshotItem[]): ItemSource {
@@ -13,14 +13,19 @@ export function itemSource(items: readonly SnapshotItem[]): ItemSource {
 const MAX_BATCH_ITEMS = 256;
 
 /**
- * Yields the items in batches of about `bytes`. A state machine may have to encode items on demand, and must not be made to encode hundreds
- * of large ones at once.
+ * Yields the items from `from` to `end`, exclusive, in batches of about `bytes`. A state machine may have to encode items on demand, and
+ * must not be made to encode hundreds of large ones at once.
  */
-export function* itemsOf(source: ItemSource, bytes: number): Generator<readonly SnapshotItem[], void> {
+export function* itemsOf(
+  source: ItemSource,
+  bytes: number,
+  from = 0,
+  end = source.length,
+): Generator<readonly SnapshotItem[], void> {
   let average = bytes;
-  for (let at = 0; at < source.length; ) {
+  for (let at = from; at < end; ) {
     const count = Math.max(1, Math.min(MAX_BATCH_ITEMS, Math.floor(bytes / average)));
-    const to = Math.min(source.length, at + count);
+    const to = Math.min(end, at + count);
     const items = source.items(at, to);
     invariant(items.length === to - at, `a snapshot returned ${items.length} items instead of ${to - at}`);
     yield items;

@@ -7,15 +7,8 @@ import type { Hasher } from '../ports/hasher.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 import { drawOf, endsAfter } from './border.ts';
 import type { CheckpointFormat } from './format.ts';
-import {
-  type Child,
-  inlineBytes,
-  LEAF_HEAD,
-  PartKind,
-  varintBytes,
-  writeChild,
-  writeEntry,
-} from './part-codec.ts';
+import { Outline, type Subtree } from './outline.ts';
+import { inlineBytes, LEAF_HEAD, PartKind, varintBytes, writeChild, writeEntry } from './part-codec.ts';
 import { ownMemory, type PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart } from './part-name.ts';
 import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
@@ -38,7 +31,11 @@ interface OpenNode {
   /** The size of the node's descendants, in bytes. */
   below: number;
   /** The child that was added last, for inner nodes. */
-  child: Child | null;
+  child: Subtree | null;
+  /** Null for a leaf. */
+  readonly outline: Outline | null;
+  /** The number of items in the tree up to the end of this node. */
+  end: number;
   /** The CRC-32 of the last key in the node's subtree. */
   crc: number;
 }
@@ -55,9 +52,13 @@ export class TreeBuilder {
   readonly #open: (OpenNode | undefined)[] = [];
   /** One writer per level, reused for each node of that level. */
   readonly #writers: ByteWriter[] = [];
-  /** How many nodes of each level were closed. */
-  readonly #closed: number[] = [];
+  /** The number of levels, from the leaves up, that have a closed node. */
+  #closedLevels = 0;
   #last: Uint8Array | null = null;
+  #items = 0;
+  /** The boundaries so far depend on this many items. */
+  #seen = 0;
+  #top: Subtree | null = null;
 
   /** `emit` is called synchronously with each completed part. */
   constructor(
@@ -70,6 +71,16 @@ export class TreeBuilder {
     this.#hasher = hasher;
     this.#memory = memory;
     this.#emit = emit;
+  }
+
+  /** The number of items added so far. */
+  get items(): number {
+    return this.#items;
+  }
+
+  /** After `finish`, the top node, whose subtrees a later builder can graft. Null if there are no items. */
+  get top(): Subtree | null {
+    return this.#top;
   }
 
   /**
@@ -91,7 +102,7 @@ export class TreeBuilder {
     const bytes = 1 + varintBytes(length) + NAME_BYTES;
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, { length, top: next.value });
-    this.#added(0, node, bytes, 1, splitPartBytes(length, this.#format), crc);
+    this.#added(0, node, bytes, 1, splitPartBytes(length, this.#format), crc, this.#items);
   }
 
   /**
@@ -105,26 +116,43 @@ export class TreeBuilder {
     const crc = this.#follow(item.key);
     const node = this.#nodeFor(0, bytes);
     writeEntry(node.writer, item);
-    this.#added(0, node, bytes, 1, 0, crc);
+    this.#added(0, node, bytes, 1, 0, crc, this.#items);
     return true;
   }
 
-  /** Checks that the key is greater than the previous key, and returns its CRC-32. */
+  /**
+   * Adds a subtree of an earlier tree with the same format, as if its items had been added, but emits none of its parts. Its items must be
+   * the next ones, and the `lookahead` items after it must be unchanged too. Returns false, and adds nothing, unless a node of the
+   * subtree's level starts here.
+   */
+  graft(subtree: Subtree): boolean {
+    for (let level = 0; level <= subtree.level; level++) if (this.#open[level] !== undefined) return false;
+    this.#items += subtree.items;
+    this.#seen = Math.max(this.#seen, this.#items + subtree.lookahead);
+    this.#addToParent(subtree, this.#items);
+    return true;
+  }
+
+  /** Counts an item, checks that its key is greater than the previous key, and returns the key's CRC-32. */
   #follow(key: Uint8Array): number {
     if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
       const [shown, before] = [toHex(key.subarray(0, 40)), toHex(this.#last.subarray(0, 40))];
       invariant(false, `snapshot items must be sorted by key, but ${shown} came after ${before}`);
     }
     this.#last = key;
+    this.#items += 1;
+    this.#seen = Math.max(this.#seen, this.#items);
     return this.#hasher.crc32(key);
   }
 
   /** Closes the open nodes and returns the tree. Call it once, after the last item. */
   finish(): Tree {
+    this.#seen = Number.POSITIVE_INFINITY;
     for (let level = 0; level <= this.#open.length; level++) {
       const node = this.#open[level];
-      if (level > 0 && node?.count === 1 && this.#closed[level] === undefined) {
-        const { name, items, bytes } = node.child as Child;
+      if (level > 0 && node?.count === 1 && level >= this.#closedLevels) {
+        this.#top = node.child as Subtree;
+        const { name, items, bytes } = this.#top;
         return { top: name, items, bytes };
       }
       if (node !== undefined) this.#close(level, node);
@@ -143,33 +171,51 @@ export class TreeBuilder {
     const writer = this.#writers[level].reset();
     if (level === 0) writer.u8(PartKind.leaf);
     else writer.u8(PartKind.inner).u8(level);
-    const node = { writer, count: 0, items: 0, below: 0, child: null, crc: 0 };
+    const outline = level === 0 ? null : new Outline();
+    const node = { writer, count: 0, items: 0, below: 0, child: null, outline, end: 0, crc: 0 };
     this.#open[level] = node;
     return node;
   }
 
-  #added(level: number, node: OpenNode, bytes: number, items: number, below: number, crc: number): void {
+  #added(
+    level: number,
+    node: OpenNode,
+    bytes: number,
+    items: number,
+    below: number,
+    crc: number,
+    end: number,
+  ): void {
     node.count += 1;
     node.items += items;
     node.below += below;
     node.crc = crc;
+    node.end = end;
     if (endsAfter(drawOf(crc, level), bytes, node.writer.length, this.#format)) this.#close(level, node);
   }
 
   #close(level: number, node: OpenNode): void {
     this.#open[level] = undefined;
-    this.#closed[level] = (this.#closed[level] ?? 0) + 1;
     const { length: size } = node.writer;
     invariant(size > LEAF_HEAD && size <= this.#format.maxBytes, 'a node is within its bounds');
     const bytes = this.#memory.take(size);
     bytes.set(node.writer.finish());
     const name = nameNewPart(bytes, this.#hasher);
     this.#emit({ name, bytes });
-    const child = { name, items: node.items, bytes: node.below + bytes.length };
+    const { items, below, crc, outline, end } = node;
+    outline?.close(bytes);
+    const lookahead = this.#seen - end;
+    this.#addToParent({ name, items, bytes: below + size, level, crc, lookahead, outline }, end);
+  }
+
+  #addToParent(child: Subtree, end: number): void {
+    const level = child.level + 1;
+    this.#closedLevels = Math.max(this.#closedLevels, level);
     const length = NAME_BYTES + varintBytes(child.items) + varintBytes(child.bytes);
-    const parent = this.#nodeFor(level + 1, length);
+    const parent = this.#nodeFor(level, length);
     writeChild(parent.writer, child);
     parent.child = child;
-    this.#added(level + 1, parent, length, child.items, child.bytes, node.crc);
+    parent.outline?.add(child);
+    this.#added(level, parent, length, child.items, child.bytes, child.crc, end);
   }
 }

@@ -150,6 +150,21 @@ export interface Snapshot {
   append(items: readonly SnapshotItem[]): void;
   /** Frees the snapshot's resources. The runtime calls it once. */
   release(): void;
+  /**
+   * Divides all items into consecutive spans, in order, which makes checkpoints incremental: the items of a span object that the previous
+   * checkpoint's snapshot also returned are not read again. Return the same object only for the same keys and values. A new object is
+   * always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
+   */
+  spans?(): Iterable<SnapshotSpan>;
+}
+
+/**
+ * Stands for consecutive items of a snapshot, by its identity. With a copy-on-write tree, keep one span per leaf in a `WeakMap`. The runtime
+ * keeps spans after the snapshot is released, so a span must not refer to the items.
+ */
+export interface SnapshotSpan {
+  /** The number of items. */
+  readonly length: number;
 }
 
 /** One item of a snapshot. */

@@ -23,4 +23,17 @@ export interface Scheduler {
   endOfTurn(work: () => void): void;
   /** Runs `work` in a later turn, after pending I/O. Use it to split long work into time slices. */
   nextTurn(work: () => void): void;
+  /** Paces the process's background work. Without a pacer, that work only yields to the event loop between time slices. */
+  readonly pacer?: Pacer;
+}
+
+/**
+ * Divides a process's time between its clients and its background work: checkpoints, garbage collection of chunks, and serving peers that
+ * catch up. All groups of a process share one pacer.
+ */
+export interface Pacer {
+  /** Records a time slice of background work that has just ended. */
+  worked(ms: number): void;
+  /** Returns the milliseconds for which background work must pause, or 0. Every pause ends, however busy the process is. */
+  waitMs(): number;
 }

@@ -28,5 +28,14 @@ export {
   openStore,
   UNFINISHED_IDENTITY_FILE,
 } from './open-store.ts';
-export { call, nextTurn, run, type Steps, Stint, type StintBounds, type Wait } from './steps.ts';
+export {
+  call,
+  nextTurn,
+  run,
+  type Steps,
+  Stint,
+  type StintBounds,
+  type Wait,
+  yieldToForeground,
+} from './steps.ts';
 export { decodeText, encodeText } from './text-file.ts';

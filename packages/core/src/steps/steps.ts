@@ -21,6 +21,14 @@ export function* nextTurn(scheduler: Scheduler): Steps<void> {
   yield (resume) => scheduler.nextTurn(() => resume(null, undefined));
 }
 
+/** Ends a time slice of background work that took `workedMs`, and waits until the scheduler's pacer allows the next one. */
+export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs: number): Steps<void> {
+  scheduler.pacer?.worked(workedMs);
+  const waitMs = scheduler.pacer?.waitMs() ?? 0;
+  if (waitMs === 0) yield* nextTurn(scheduler);
+  else yield (resume) => clock.setTimer(waitMs, () => resume(null, undefined));
+}
+
 /** The limits of one time slice. */
 export interface StintBounds {
   /** The maximum duration in milliseconds, which holds for any kind of work and on a slow machine. */
@@ -34,7 +42,7 @@ export class Stint {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #scheduler: Scheduler;
   readonly #bounds: StintBounds;
-  #end: number;
+  #began: number;
   #left: number;
 
   /** Starts the first slice. */
@@ -42,20 +50,25 @@ export class Stint {
     this.#clock = clock;
     this.#scheduler = scheduler;
     this.#bounds = bounds;
-    this.#end = clock.now() + bounds.ms;
+    this.#began = clock.now();
     this.#left = bounds.most;
   }
 
   /** Starts a new slice. Call it after the work has waited for something else. */
   begin(): void {
-    this.#end = this.#clock.now() + this.#bounds.ms;
+    this.#began = this.#clock.now();
     this.#left = this.#bounds.most;
+  }
+
+  /** The milliseconds since the slice began. */
+  get elapsedMs(): number {
+    return this.#clock.now() - this.#began;
   }
 
   /** Records `units` of work. Returns true if it is time to call {@link rest}. */
   did(units: number): boolean {
     this.#left -= units;
-    return this.#left <= 0 || this.#clock.now() >= this.#end;
+    return this.#left <= 0 || this.#clock.now() >= this.#began + this.#bounds.ms;
   }
 
   /** Yields to the event loop, then starts a new slice. */

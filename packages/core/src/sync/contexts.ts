@@ -80,6 +80,13 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   /** True if this node leads now. */
   isLeader(): boolean;
   /**
+   * Returns the milliseconds for which the provider should start no new response, or 0. The runtime measures the time that providers take,
+   * and limits it while this node is busy with its clients. Call `wakeAfter` with the result.
+   */
+  pauseMs?(): number;
+  /** Returns the approximate size of the applied entries after `index`, in bytes, or null if it is unknown. */
+  logBytesAfter?(index: Index): number | null;
+  /**
    * Proposes a command, or an entry with the strategy's own bytes. This is best effort: the entry may never commit. Returns false, and does
    * nothing, if this node is not the leader.
    */
@@ -113,7 +120,7 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   readonly snapshots: SnapshotWriter | null;
   /**
    * The newest checkpoint that a leader has announced during this catch-up, or null if there is none. It advances as newer checkpoints are
-   * announced, and `install` accepts the last three.
+   * announced, and `install` accepts the last 1,024.
    */
   readonly anchor: Anchor | null;
   /**

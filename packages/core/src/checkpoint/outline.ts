@@ -1,0 +1,53 @@
+import { type Child, decodePart } from './part-codec.ts';
+
+/** A closed node of a Merkle tree, with everything that a later tree needs to reuse it without reading its items. */
+export interface Subtree extends Child {
+  /** 0 for a leaf. */
+  readonly level: number;
+  /** The CRC-32 of the subtree's last key, which decides whether a boundary follows it in its parent. */
+  readonly crc: number;
+  /**
+   * The number of following items on which the subtree's end depends. It is 0 for a content-defined boundary, more if a node ended because
+   * the next entry did not fit, and infinity if a node ended with the tree.
+   */
+  readonly lookahead: number;
+  /** Null for a leaf. */
+  readonly outline: Outline | null;
+}
+
+/**
+ * The children of an inner node, kept in memory between checkpoints so that reusing them needs no I/O. It takes about 60 bytes per child,
+ * and successive trees share the outlines of their common subtrees.
+ */
+export class Outline {
+  /** The encoded node, which holds the children's names and sizes. */
+  #part = new Uint8Array(0);
+  readonly #crcs: number[] = [];
+  readonly #lookaheads: number[] = [];
+  readonly #outlines: Outline[] = [];
+
+  add({ crc, lookahead, outline }: Subtree): void {
+    this.#crcs.push(crc);
+    this.#lookaheads.push(lookahead);
+    if (outline !== null) this.#outlines.push(outline);
+  }
+
+  /** Completes the outline with a copy of the encoded node. */
+  close(part: Uint8Array): void {
+    this.#part = new Uint8Array(part);
+  }
+
+  children(): readonly Subtree[] {
+    const part = decodePart(this.#part);
+    if (part.kind !== 'inner') return [];
+    return part.children.map(({ name, items, bytes }, i) => ({
+      name,
+      items,
+      bytes,
+      level: part.level - 1,
+      crc: this.#crcs[i] as number,
+      lookahead: this.#lookaheads[i] as number,
+      outline: this.#outlines[i] ?? null,
+    }));
+  }
+}
