@@ -1,5 +1,5 @@
-import type { Snapshot, SnapshotItem } from '@smalti/core';
-import { OrderedTree, textOrder } from '@smalti/keyspace/tree';
+import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
+import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
 import { bytesOf, stringOf } from './binary-string.ts';
 
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */
@@ -58,6 +58,10 @@ export class Store implements Snapshot {
       items.push({ key: bytesOf(key), value: bytesOf(value) });
     }
     return items;
+  }
+
+  spans(): Iterable<SnapshotSpan> {
+    return leafSpans(this.#tree);
   }
 
   append(items: readonly SnapshotItem[]): void {

@@ -3,6 +3,13 @@ import { type Collection, collectionMemory } from './collection.ts';
 import { OpenCollection } from './open-collection.ts';
 import type { Type } from './types.ts';
 
+/** Consecutive collections and their keys. The arrays may be longer than `size`. */
+export interface CollectionLeaf {
+  readonly size: number;
+  readonly keys: readonly string[];
+  readonly items: readonly Collection[];
+}
+
 /** The collections of a database, in the byte order of their keys. */
 export class CollectionStore {
   readonly #records: MapOf<Collection>;
@@ -51,6 +58,11 @@ export class CollectionStore {
   /** Iterates over the collections, starting at `key` or at the first. */
   from(key?: string): IterableIterator<[string, Collection]> {
     return this.#records.entries(key);
+  }
+
+  /** Iterates over the leaves of the key tree. The store must not be written meanwhile. */
+  leaves(): IterableIterator<CollectionLeaf, undefined> {
+    return this.#records.leaves();
   }
 
   /** Opens a collection for reading, or for building its next version. */

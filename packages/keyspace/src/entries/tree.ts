@@ -1,5 +1,6 @@
+import type { SnapshotSpan } from '@smalti/core';
 import type { KvItem } from '../machine/item.ts';
-import { OrderedTree, textOrder } from '../tree/index.ts';
+import { leafSpans, OrderedTree, textOrder } from '../tree/index.ts';
 import type { Entries, Entry } from './types.ts';
 
 /**
@@ -48,6 +49,11 @@ export class Tree implements Entries {
 
   rank(member: string): number {
     return this.#items.rankOf(member);
+  }
+
+  /** Returns the snapshot spans of the entries: see `leafSpans`. */
+  spans(scope: string): Iterable<SnapshotSpan> {
+    return leafSpans(this.#items, scope);
   }
 
   walk(rank = 0, backwards = false): IterableIterator<Entry> {

@@ -1,11 +1,12 @@
 import type { SnapshotItem } from '@smalti/core';
 import type { Collection } from '../entries/collection.ts';
-import type { CollectionStore } from '../entries/collection-store.ts';
+import type { CollectionLeaf, CollectionStore } from '../entries/collection-store.ts';
 import { entriesOf } from '../entries/open-collection.ts';
 import { type Entry, STORED_TYPES } from '../entries/types.ts';
 import { textOf } from '../machine/item.ts';
 import { Latin1Writer } from '../machine/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
+import { itemsInLeaf } from './collection-spans.ts';
 import { bytesOf, textItem } from './value.ts';
 
 /** The walk's position within the current collection. */
@@ -20,13 +21,19 @@ interface Place {
 
 /** Produces the snapshot items of a database's collections, in order. */
 export class CollectionWalk {
-  readonly #collections: Iterator<readonly [head: string, collection: Collection]>;
+  readonly #section: string;
+  readonly #leaves: Iterator<CollectionLeaf, undefined>;
+  #leaf: CollectionLeaf | undefined;
+  /** The index in the leaf of the collection after the current one. */
+  #nextInLeaf = 0;
   #place: Place | null;
   #at = 0;
 
   /** @param section is the first byte of the items' keys. */
   constructor(section: string, collections: CollectionStore) {
-    this.#collections = collectionsOf(section, collections);
+    this.#section = section;
+    this.#leaves = collections.leaves();
+    this.#leaf = this.#leaves.next().value;
     this.#place = this.#nextPlace();
   }
 
@@ -45,7 +52,7 @@ export class CollectionWalk {
         if (left > 0) this.#place.rest = null;
         return;
       }
-      left -= ahead;
+      left = this.#skipLeaves(left - ahead);
       this.#place = this.#nextPlace();
     }
   }
@@ -72,19 +79,26 @@ export class CollectionWalk {
     return { key: bytesOf(prefix, member), value: bytesOf(textOf(item), '') };
   }
 
-  #nextPlace(): Place | null {
-    const next = this.#collections.next();
-    if (next.done === true) return null;
-    const [head, collection] = next.value;
-    return { head, collection, done: 0, rest: null };
+  /** At the end of a leaf, skips whole leaves with up to `count` items in all. Returns the number of items left to skip. */
+  #skipLeaves(count: number): number {
+    if (this.#nextInLeaf !== this.#leaf?.size) return count;
+    this.#nextInLeaf = 0;
+    for (let left = count; ; ) {
+      this.#leaf = this.#leaves.next().value;
+      const items = this.#leaf === undefined ? Number.POSITIVE_INFINITY : itemsInLeaf(this.#leaf);
+      if (left < items) return left;
+      left -= items;
+    }
   }
-}
 
-function* collectionsOf(
-  section: string,
-  collections: CollectionStore,
-): Generator<readonly [string, Collection], undefined> {
-  for (const [key, collection] of collections.from()) yield [headKey(section, key), collection];
+  #nextPlace(): Place | null {
+    if (this.#nextInLeaf === this.#leaf?.size)
+      [this.#leaf, this.#nextInLeaf] = [this.#leaves.next().value, 0];
+    if (this.#leaf === undefined) return null;
+    const at = this.#nextInLeaf++;
+    const head = headKey(this.#section, this.#leaf.keys[at] as string);
+    return { head, collection: this.#leaf.items[at] as Collection, done: 0, rest: null };
+  }
 }
 
 /** Encodes the head item: the collection's type, revision and expiry. */

@@ -1,7 +1,8 @@
-import type { SnapshotItem } from '@smalti/core';
+import type { SnapshotItem, SnapshotSpan } from '@smalti/core';
 import type { CollectionStore } from '../entries/collection-store.ts';
 import type { StateContent } from '../machine/state.ts';
 import type { ItemReader, PackedMap } from '../packed/index.ts';
+import { collectionSpans } from './collection-spans.ts';
 import { CollectionWalk } from './collection-walk.ts';
 
 /*
@@ -13,11 +14,12 @@ export const MAIN_STRINGS = 1;
 export const MAIN = 2;
 export const SYSTEM = 3;
 
-/** Consecutive snapshot items with the same first byte. Reading is fastest if each range starts where the last one ended. */
+/** Consecutive snapshot items with the same first byte. Reading is fastest if no range starts before the end of the last one. */
 export interface Section {
   readonly length: number;
   /** Appends the items from `from` up to, but excluding, `to`. */
   read(from: number, to: number, found: SnapshotItem[]): void;
+  spans(): Iterable<SnapshotSpan>;
 }
 
 /** Returns the database that a section above {@link SYSTEM} belongs to. */
@@ -34,8 +36,10 @@ export function stringSection(section: number, strings: PackedMap): Section {
   let reader: ItemReader | null = null;
   return {
     length: strings.size,
+    spans: () => strings.spans(section),
     read(from, to, found) {
-      if (reader?.at !== from) reader = strings.reader(from);
+      if (reader === null || reader.at > from) reader = strings.reader();
+      reader.skip(from - reader.at);
       const first = found.length;
       reader.read(to - from, found);
       // The items are copies, and are stored with the first byte of database 0.
@@ -48,6 +52,7 @@ export function collectionSection(section: number, collections: CollectionStore)
   let walk: CollectionWalk | null = null;
   return {
     length: collections.length,
+    spans: () => collectionSpans(section, collections),
     read(from, to, found) {
       if (walk === null || walk.at > from)
         walk = new CollectionWalk(String.fromCharCode(section), collections);

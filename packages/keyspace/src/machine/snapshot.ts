@@ -1,4 +1,4 @@
-import { DecodeError, type Snapshot, type SnapshotItem } from '@smalti/core';
+import { DecodeError, type Snapshot, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
 import { CollectionLoader } from '../items/collection-loader.ts';
 import {
   databaseOf,
@@ -58,19 +58,20 @@ export class KvSnapshot implements Snapshot {
 
   items(from: number, to: number): readonly SnapshotItem[] {
     const found: SnapshotItem[] = [];
-    const { time, main, system, others } = this.#settled();
-    this.#sections ??= [
-      stringSection(MAIN_STRINGS, main.items),
-      ...laterSections(main.collections, system.collections, others),
-    ];
+    const { time } = this.#content;
     let start = time === 0 ? 0 : 1;
     if (from === 0 && to > 0 && start === 1) found.push(timeItem(time));
-    for (const section of this.#sections) {
+    for (const section of this.#allSections()) {
       const [first, end] = [Math.max(0, from - start), Math.min(to - start, section.length)];
       if (first < end) section.read(first, end, found);
       start += section.length;
     }
     return found;
+  }
+
+  *spans(): Generator<SnapshotSpan, void> {
+    if (this.#content.time !== 0) yield { length: 1 };
+    for (const section of this.#allSections()) yield* section.spans();
   }
 
   /** @throws DecodeError if the items are invalid for this machine, or out of order. */
@@ -97,6 +98,15 @@ export class KvSnapshot implements Snapshot {
     this.#sections = null;
     this.#collectionLoader = null;
     this.#content = emptyContent();
+  }
+
+  #allSections(): readonly Section[] {
+    const { main, system, others } = this.#settled();
+    this.#sections ??= [
+      stringSection(MAIN_STRINGS, main.items),
+      ...laterSections(main.collections, system.collections, others),
+    ];
+    return this.#sections;
   }
 
   /** Returns the content, including everything appended so far. */

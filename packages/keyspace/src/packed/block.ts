@@ -1,4 +1,4 @@
-import type { SnapshotItem } from '@smalti/core';
+import type { SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { EXPIRES, LASTS, textItem } from '../items/value.ts';
 import { compact, type KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, textOf } from '../machine/item.ts';
@@ -63,6 +63,8 @@ export class Block {
   #newer: Newer | null = null;
   /** The block copies its buffer once the pending writes reach this many bytes. */
   #copyAfterBytes = 0;
+  /** Null if the block was written since it was last asked for its span. */
+  #span: (SnapshotSpan & { readonly section: number }) | null = null;
 
   /**
    * @param room the expected size in bytes.
@@ -119,6 +121,15 @@ export class Block {
 
   get isFull(): boolean {
     return this.#size === MAX_BLOCK_ENTRIES || (this.#size > 1 && this.bytes >= FULL_BYTES);
+  }
+
+  /**
+   * Returns the snapshot span of the entries in that section. The block itself cannot serve as one, because it is written in place once no
+   * snapshot shares it.
+   */
+  span(section: number): SnapshotSpan {
+    if (this.#span?.section !== section) this.#span = { length: this.#size, section };
+    return this.#span;
   }
 
   /** Returns the index of the key or, if it is absent, -1 minus its insertion index. */
@@ -198,6 +209,7 @@ export class Block {
 
   /** Inserts a key before the entry at index `i`. */
   insert(i: number, key: string, item: KvItem): void {
+    this.#span = null;
     this.#settle();
     const from = this.#open(i, 1 + key.length, valueBytes(item));
     this.#bytes[from] = KEY;
@@ -224,6 +236,7 @@ export class Block {
 
   /** Appends a snapshot item that has a short value. */
   append(key: Uint8Array, value: Uint8Array): void {
+    this.#span = null;
     this.#settle();
     const size = this.#size;
     const from = this.#open(size, key.length, value.length);
@@ -236,6 +249,7 @@ export class Block {
 
   /** Replaces the value of the entry at index `i`. */
   replace(i: number, item: KvItem): void {
+    this.#span = null;
     if (this.#isShared) {
       if (this.#putsOff(item)) {
         const before = this.#newer;
@@ -255,6 +269,7 @@ export class Block {
   }
 
   remove(i: number): void {
+    this.#span = null;
     this.#settle();
     const places = this.#places;
     const less = this.#from(i + 1) - this.#from(i);

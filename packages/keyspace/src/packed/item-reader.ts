@@ -7,23 +7,27 @@ export class ItemReader {
   #block: Block | undefined;
   /** The number of items already read from the current block. */
   #done = 0;
-  #at: number;
+  #at = 0;
 
   constructor(blocks: Iterator<readonly [key: string, block: Block], undefined>, skipped: number) {
     this.#blocks = blocks;
-    this.#at = skipped;
     this.#block = blocks.next().value?.[1];
-    let skip = skipped;
-    while (this.#block !== undefined && skip >= this.#block.size) {
-      skip -= this.#block.size;
-      this.#block = blocks.next().value?.[1];
-    }
-    this.#done = skip;
+    this.skip(skipped);
   }
 
   /** The number of items already read or skipped. */
   get at(): number {
     return this.#at;
+  }
+
+  /** Skips `count` items. */
+  skip(count: number): void {
+    this.#at += count;
+    this.#done += count;
+    while (this.#block !== undefined && this.#done >= this.#block.size) {
+      this.#done -= this.#block.size;
+      this.#block = this.#blocks.next().value?.[1];
+    }
   }
 
   /** Appends up to `most` items to `found`. */

@@ -1,4 +1,4 @@
-import { invariant, type SnapshotItem } from '@smalti/core';
+import { invariant, type SnapshotItem, type SnapshotSpan } from '@smalti/core';
 import { decodeText, LASTS } from '../items/value.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../machine/item.ts';
@@ -151,6 +151,11 @@ export class PackedMap {
   /** Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the reader is in use. */
   reader(skipped = 0): ItemReader {
     return new ItemReader(this.#blocks.entries(), skipped);
+  }
+
+  /** Yields one snapshot span per block, for the items of that section. The map must not be written meanwhile. */
+  *spans(section: number): Generator<SnapshotSpan, void> {
+    for (const [, block] of this.#blocks.entries()) if (block.size > 0) yield block.span(section);
   }
 
   get #blocks(): OrderedTree<string, Block> {

@@ -1,0 +1,59 @@
+import type { SnapshotSpan } from '@smalti/core';
+import type { CollectionLeaf, CollectionStore } from '../entries/collection-store.ts';
+import type { Tree } from '../entries/tree.ts';
+
+/** The entries of a large collection, which have their own spans. */
+interface LargeEntries {
+  readonly tree: Tree;
+  /** The item keys contain the section and the collection's key, and the type decides how values are encoded. */
+  readonly scope: string;
+}
+
+/** The snapshot items of the collections in one leaf. Consecutive heads and packed collections share a span. */
+interface LeafLayout {
+  readonly section: number;
+  readonly length: number;
+  readonly pieces: readonly (SnapshotSpan | LargeEntries)[];
+}
+
+/** Every write to a collection replaces its record, and so copies its leaf if a snapshot has seen that leaf. */
+const layouts = new WeakMap<CollectionLeaf, LeafLayout>();
+
+/** Yields the spans of a database's collections. The store must belong to a snapshot. */
+export function* collectionSpans(
+  section: number,
+  collections: CollectionStore,
+): Generator<SnapshotSpan, void> {
+  for (const leaf of collections.leaves()) {
+    let layout = layouts.get(leaf);
+    if (layout?.section !== section) {
+      layout = layoutOf(section, leaf);
+      layouts.set(leaf, layout);
+    }
+    for (const piece of layout.pieces) {
+      if ('tree' in piece) yield* piece.tree.spans(piece.scope);
+      else yield piece;
+    }
+  }
+}
+
+/** Returns the number of snapshot items of the collections in a leaf. */
+export function itemsInLeaf(leaf: CollectionLeaf): number {
+  return (layouts.get(leaf) ?? layoutOf(0, leaf)).length;
+}
+
+function layoutOf(section: number, { size, keys, items }: CollectionLeaf): LeafLayout {
+  const pieces: (SnapshotSpan | LargeEntries)[] = [];
+  let [length, inSpan] = [0, 0];
+  for (const [i, { type, entries, size: count }] of items.slice(0, size).entries()) {
+    length += 1 + count;
+    if (typeof entries === 'string') {
+      inSpan += 1 + count;
+    } else {
+      pieces.push({ length: inSpan + 1 }, { tree: entries, scope: `${section} ${type} ${keys[i]}` });
+      inSpan = 0;
+    }
+  }
+  if (inSpan > 0) pieces.push({ length: inSpan });
+  return { section, length, pieces };
+}

@@ -1,0 +1,123 @@
+import { often } from '@smalti/config/thorough';
+import { type CheckpointBase, CheckpointCutter, type CheckpointHeader } from '@smalti/core';
+import { SimRandom, simHasher } from '@smalti/simulator';
+import { describe, expect, it } from 'vitest';
+import { type KvCommand, KvMachine, type KvPlainCommand } from '../../src/index.ts';
+
+const HEADER = {
+  format: { version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 },
+  cluster: 'c'.repeat(32),
+  group: 'd'.repeat(64),
+  anchor: { index: 1, term: 1 },
+  time: 0,
+  machine: { signature: 'keyspace', version: 4 },
+  configuration: new Uint8Array(0),
+} as CheckpointHeader;
+
+const times = <T>(count: number, make: (at: number) => T): T[] =>
+  Array.from({ length: count }, (_, at) => make(at));
+const set = (key: string, value: string, db = 0, expiry: number | 'never' = 'never') =>
+  ({ op: 'set', db, key, value, when: 'always', expiry, get: false }) as const;
+const hset = (
+  key: string,
+  fields: readonly string[],
+  value: string,
+  db = 0,
+  expiry: number | 'never' = 'never',
+) =>
+  ({
+    op: 'hset',
+    db,
+    key,
+    when: 'always',
+    expiry,
+    items: fields.map((field) => [field, value] as const),
+  }) as const;
+
+/** Takes a checkpoint. The snapshot is released afterwards, so that later commands write blocks in place. */
+function cut(machine: KvMachine, base: CheckpointBase | null, meanwhile = (): void => {}) {
+  const snapshot = machine.createSnapshot();
+  meanwhile();
+  const cutter = new CheckpointCutter({
+    header: HEADER,
+    sections: new Map([['machine', snapshot]]),
+    hasher: simHasher,
+    base,
+  });
+  while (cutter.result === null) cutter.step(1 << 20);
+  snapshot.release();
+  return { root: cutter.result.name, base: cutter.base, done: cutter.done };
+}
+
+/** Returns a machine with several blocks of strings, several leaves of small collections, and large collections, in two databases. */
+function filled(count: number): KvMachine {
+  const machine = new KvMachine();
+  for (const db of [0, 1]) {
+    for (let at = 0; at < count; at++) {
+      machine.apply(set(`s${at}`, 'value', db), { time: 1 });
+      machine.apply(hset(`h${at}`, times(at % 100 === 0 ? count : 1, String), 'value', db), { time: 1 });
+    }
+  }
+  return machine;
+}
+
+function plainCommand(random: SimRandom): KvPlainCommand {
+  const db = random.below(2);
+  const [text, hash, large] = [`s${random.below(330)}`, `h${random.below(330)}`, `h${100 * random.below(3)}`];
+  const [key, to] = [random.pick([text, hash, large]), `h${random.below(330)}`];
+  const value = 'v'.repeat(random.pick([0, 5, 300, 900]));
+  const expiry = random.pick(['never', 'never', 20] as const);
+  const members = times(random.pick([1, 1, 100]), () => String(random.below(330)));
+  return random.pick<KvPlainCommand>([
+    set(text, value, db, expiry),
+    set(key, value, db),
+    { op: 'append', db, key: text, value },
+    { op: 'del', db, keys: times(random.pick([1, 60]), (at) => key.slice(0, -1) + at) },
+    { op: 'expire', db, key, in: random.pick([20, 1e6]), when: 'always' },
+    hset(random.pick([hash, large]), members, value.slice(0, 5), db, expiry),
+    hset(large, members.slice(0, 1), value, db),
+    { op: 'sadd', db, key: `${hash}set`, members },
+    { op: 'hdel', db, key: large, fields: members },
+    { op: 'rename', db, key, to, when: 'always' },
+    { op: 'rename', db, key: large, to: `${large}!`, when: 'always' },
+    { op: 'copy', db, key, to, when: 'always' },
+    { op: 'move', db, key, target: 1 - db },
+    random.chance(0.3) ? { op: 'swapdb', first: 0, second: 1 } : set(text, value, db),
+  ]);
+}
+
+function command(random: SimRandom): KvCommand {
+  if (random.chance(0.8)) return plainCommand(random);
+  return { op: 'transaction', conditions: [], steps: times(3, () => plainCommand(random)) };
+}
+
+describe('an incremental checkpoint of the keyspace', () => {
+  it.each(times(often(2, 200), (seed) => seed))('has the root of a full one, with seed %d', (seed) => {
+    const random = new SimRandom(`incremental ${seed}`);
+    const machine = filled(300);
+    let time = 1;
+    const write = (): void => {
+      for (let left = random.below(5); left > 0; left--) machine.apply(command(random), { time: ++time });
+      machine.tick({ time });
+    };
+    let { base } = cut(machine, null);
+    for (let round = 0; round < 30; round++) {
+      write();
+      const { root } = cut(machine, null);
+      const incremental = cut(machine, base, random.chance(0.5) ? write : undefined);
+      expect(incremental.root, `round ${round}`).toBe(root);
+      base = incremental.base;
+    }
+  });
+
+  it.each([
+    ['a string', set('s500', 'new')],
+    ['a small collection', hset('h501', ['new'], 'new')],
+    ['a large collection', hset('h500', ['500'], 'new')],
+  ])('reads little after a write to %s', (_, write) => {
+    const machine = filled(1_000);
+    const first = cut(machine, null);
+    machine.apply(write, { time: 2 });
+    expect(cut(machine, first.base).done).toBeLessThan(first.done / 25);
+  });
+});
