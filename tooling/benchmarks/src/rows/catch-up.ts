@@ -1,14 +1,16 @@
+import { PacedWorker } from '../load/paced-worker.ts';
 import { fill } from '../load/run-load.ts';
 import { processorTime } from '../processor-time.ts';
+import { bareTransfer } from '../systems/bare-transfer.ts';
 import { EtcdMembers } from '../systems/etcd.ts';
 import { caughtUp, type Members } from '../systems/members.ts';
 import { SmaltiMembers } from '../systems/smalti.ts';
-import { ETCD } from './peers.ts';
+import { BARE_TRANSFER, ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
 /** Checkpoints are taken only on request. */
 export const WHEN_ASKED = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
-/** Checkpoint creation is unthrottled, because it is not what is measured. */
+/** Lifts the rate limit that older builds have by default, because checkpoint creation is not what is measured. */
 const AT_ONCE = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
 const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
 /**
@@ -17,6 +19,8 @@ const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
  */
 const NEVER = 100_000_000;
 const OFTEN = 1_000;
+/** The line for the time from the first request for data until the new member is online. */
+const TRANSFER = 'the transfer alone';
 
 /** Measures the time, and the CPU time of all members, from calling `what` until the watched member has caught up. */
 async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
@@ -43,7 +47,10 @@ function contenders(builds: readonly Build[], line: string, start: Start, scene:
     async (size) => {
       const members = await open();
       try {
-        return new Map([[line, await scene(members, size)]]);
+        const whole = await scene(members, size);
+        const { transferMs = null } = members;
+        const transfer = transferMs === null ? [] : [[TRANSFER, { ...whole, value: transferMs }] as const];
+        return new Map([[line, whole], ...transfer]);
       } finally {
         await members.close();
       }
@@ -84,23 +91,46 @@ interface State {
   readonly line: string;
   readonly keys: number;
   readonly bytes: number;
+  /** The write rate during the join. Default 0. */
+  readonly perSecond?: number;
 }
 
-function joinRow(builds: readonly Build[], { name, values, line, keys, bytes }: State): Row {
+function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, perSecond = 0 }: State): Row {
   const start: Start = { smalti: { checkpoints: FOR_CATCHING_UP }, etcd: OFTEN };
+  const scene: Scene = async (members, { share }) => {
+    const { endpoint } = members;
+    await fill(endpoint, keys * share, bytes, { together: true });
+    await members.forgetLogs();
+    await members.rest();
+    await members.expect();
+    const join = (): Promise<Measured> => timed(members, () => members.join(), keys * share);
+    if (perSecond === 0) return join();
+    const load = new PacedWorker({
+      endpoint,
+      pace: { perSecond, bytes, keys: keys * share },
+      connections: 64,
+    });
+    try {
+      await load.take();
+      const measured = await join();
+      const { p50, p99 } = await load.take();
+      return { ...measured, latency: { p50, p99 } };
+    } finally {
+      await load.kill();
+    }
+  };
+  const ceiling: Contender = {
+    ...BARE_TRANSFER,
+    measure: async ({ share }) =>
+      new Map([[TRANSFER, await bareTransfer(keys * share * bytes, keys * share)]]),
+  };
   return {
     name,
     title: `Catch-up of a new member by snapshot, ${values} values, timed from process start`,
     unit: 'ms',
     each: 'key',
-    lines: [line],
-    contenders: contenders(builds, line, start, async (members, { share }) => {
-      await fill(members.endpoint, keys * share, bytes, { together: true });
-      await members.forgetLogs();
-      await members.rest();
-      await members.expect();
-      return timed(members, () => members.join(), keys * share);
-    }),
+    lines: [line, TRANSFER],
+    contenders: [...contenders(builds, line, start, scene), ceiling],
   };
 }
 
@@ -112,6 +142,18 @@ export function joinLargeRow(builds: readonly Build[]): Row {
 export function joinSmallRow(builds: readonly Build[]): Row {
   const line = '1,000,000 keys of 100 B';
   return joinRow(builds, { name: 'join-small', values: 'small', line, keys: 1_000_000, bytes: 100 });
+}
+
+export function joinBusyRow(builds: readonly Build[]): Row {
+  const line = '1,000,000 keys of 100 B, 1,000 writes a second';
+  return joinRow(builds, {
+    name: 'join-busy',
+    values: 'small',
+    line,
+    keys: 1_000_000,
+    bytes: 100,
+    perSecond: 1_000,
+  });
 }
 
 function restartOf(builds: readonly Build[], keys: number): Omit<Row, 'name' | 'title'> {

@@ -1,5 +1,6 @@
 import { bullmqRow } from './bullmq.ts';
-import { joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
+import { joinBusyRow, joinLargeRow, joinSmallRow, logRow, restartManyRow, restartRow } from './catch-up.ts';
+import { checkpointManyRow, checkpointRow } from './checkpoint.ts';
 import { clientCostRow, clientRow } from './clients.ts';
 import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
@@ -32,6 +33,9 @@ export function allRows(builds: readonly Build[]): Row[] {
     logRow,
     joinLargeRow,
     joinSmallRow,
+    joinBusyRow,
+    checkpointRow,
+    checkpointManyRow,
     restartRow,
     restartManyRow,
     loadRow,

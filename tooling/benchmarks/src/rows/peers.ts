@@ -31,6 +31,12 @@ export const BARE_SERVER: Peer = {
   needs: [],
 };
 
+export const BARE_TRANSFER: Peer = {
+  name: 'bare transfer',
+  about: 'upper bound: receives, hashes, writes and syncs the same bytes, and builds no state',
+  needs: [],
+};
+
 export const BARE_PIPELINE: Peer = {
   name: 'bare pipeline',
   about: 'upper bound: writes, sends and waits for two disks, without consensus',

@@ -53,7 +53,7 @@ async function measure(
       latency: { p50, p99 },
       cpuUs: ((processorTime(members.pids) - before) * 1_000) / count,
       loadUs: null,
-      more: { 'p99 / p50': p99 / p50, ...(line === JOIN ? { 'join s': tookMs / 1_000 } : {}) },
+      more: line === JOIN ? { 'join s': tookMs / 1_000 } : {},
     });
   };
   try {

@@ -13,6 +13,8 @@ export interface Members {
   readonly leading: Child;
   /** The watched member. */
   readonly watched: Child;
+  /** The time from a new member's first catch-up session until the last call of `applied`. Null or absent if it is unknown. */
+  readonly transferMs?: number | null;
   /** Suspends the watched member's process. */
   pause(): void;
   resume(): void;

@@ -29,7 +29,7 @@ interface Status {
   readonly applied: number;
   readonly log: { readonly first: number };
   readonly checkpoints: { readonly cutting: object | null; readonly waiting: number | null };
-  readonly sync: object;
+  readonly sync: { readonly session: object | null } | null;
 }
 
 interface Ports {
@@ -56,6 +56,9 @@ export class SmaltiMembers implements Members {
   #leader = 0;
   #watched = 2;
   #newcomer: Ports = { resp: 0, http: 0, listen: 0 };
+  /** When a new member was first seen with a catch-up session. Null before that, and undefined if no member has joined. */
+  #sessionAt: number | null | undefined;
+  transferMs: number | null = null;
 
   private constructor({ root = ROOT, config = {} }: SmaltiSettings) {
     this.#program = programOf(root);
@@ -106,7 +109,9 @@ export class SmaltiMembers implements Members {
   }
 
   async applied(): Promise<number> {
-    const { online, applied } = await this.#status(this.#watched);
+    const { online, applied, sync } = await this.#status(this.#watched);
+    if (this.#sessionAt === null && sync?.session) this.#sessionAt = performance.now();
+    if (typeof this.#sessionAt === 'number') this.transferMs = performance.now() - this.#sessionAt;
     if (!online) throw new Error('it is not online');
     return applied;
   }
@@ -138,10 +143,27 @@ export class SmaltiMembers implements Members {
     if (node !== undefined) node.child = this.#launch(node.args);
   }
 
-  async checkpoint(): Promise<void> {
+  /** Writes one key. */
+  async touch(): Promise<void> {
     const { http } = this.#nodes[this.#leader] as Node;
     const touched = await fetch(`http://127.0.0.1:${http}/kv/zz`, { method: 'PUT', body: 'z' });
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
+  }
+
+  /** Resolves when the leader has an agreed checkpoint of its current state. */
+  async requestCheckpoint(): Promise<void> {
+    const { http } = this.#nodes[this.#leader] as Node;
+    const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint?timeout=600000`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${TOKEN}` },
+    });
+    const text = await taken.text();
+    if (!taken.ok) throw new Error(`no checkpoint is taken: ${text}`);
+  }
+
+  async checkpoint(): Promise<void> {
+    const { http } = this.#nodes[this.#leader] as Node;
+    await this.touch();
     // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once it is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
@@ -181,6 +203,7 @@ export class SmaltiMembers implements Members {
   join(): void {
     const others = this.#nodes.map((node) => `127.0.0.1:${node.listen}`).join(',');
     this.#watched = this.#nodes.length;
+    this.#sessionAt = null;
     this.#add(`n${this.#watched + 1}`, this.#newcomer, ['--join', others]);
   }
 

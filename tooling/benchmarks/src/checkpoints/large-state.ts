@@ -1,0 +1,32 @@
+/**
+ * `node src/checkpoints/large-state.ts [GiB] [bytes]` fills one voter that has default settings with 5 GiB in keys and values of 250
+ * bytes, takes checkpoints until its log is compacted, and adds a member. It needs three times the state in memory, and six times on disk.
+ */
+import { fill } from '../load/run-load.ts';
+import { caughtUp } from '../systems/members.ts';
+import { SmaltiMembers } from '../systems/smalti.ts';
+
+const [gibibytes = 5, bytes = 250] = process.argv.slice(2).map(Number);
+const keys = 100 * Math.ceil((gibibytes * 2 ** 30) / bytes / 100);
+
+async function step(title: string, work: () => Promise<unknown>): Promise<void> {
+  const began = performance.now();
+  await work();
+  process.stdout.write(`${title}: ${((performance.now() - began) / 1_000).toFixed(2)} s\n`);
+}
+
+const members = await SmaltiMembers.start({ nodes: 1 });
+try {
+  await step(`write ${keys} keys`, () => fill(members.endpoint, keys, bytes, { together: true }));
+  await step('checkpoint', () => members.requestCheckpoint());
+  await step('two more checkpoints, and compaction', () => members.forgetLogs());
+  await members.expect();
+  await step('join', async () => {
+    const target = await members.reached();
+    members.join();
+    await caughtUp(members, target, 100);
+  });
+  process.stdout.write(`${await members.how()}\n`);
+} finally {
+  await members.close();
+}

@@ -1,0 +1,76 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fill } from '../load/run-load.ts';
+import { processorTime } from '../processor-time.ts';
+import { bareTransfer } from '../systems/bare-transfer.ts';
+import { SmaltiMembers } from '../systems/smalti.ts';
+import { WHEN_ASKED } from './catch-up.ts';
+import { BARE_TRANSFER } from './peers.ts';
+import type { Build, Measured, Row } from './row.ts';
+
+const BYTES = 100;
+const FULL = 'the whole state';
+const INCREMENTAL = 'after one write';
+/** A leader keeps a second between requested checkpoints, and garbage collection starts a second after each. Neither is measured. */
+const SETTLE_MS = 3_000;
+
+async function measure(root: string, nodes: number, keys: number): Promise<Map<string, Measured>> {
+  const members = await SmaltiMembers.start({ root, nodes, config: { checkpoints: WHEN_ASKED } });
+  const timed = async (): Promise<Measured> => {
+    await sleep(SETTLE_MS);
+    const [began, cpuBefore] = [performance.now(), processorTime(members.pids)];
+    await members.requestCheckpoint();
+    const value = performance.now() - began;
+    await members.rest();
+    return {
+      value,
+      latency: null,
+      cpuUs: ((processorTime(members.pids) - cpuBefore) * 1_000) / keys,
+      loadUs: null,
+    };
+  };
+  try {
+    await fill(members.endpoint, keys, BYTES, { together: true });
+    const full = await timed();
+    await members.touch();
+    const incremental = await timed();
+    const more = { '% of the whole': (100 * incremental.value) / full.value };
+    return new Map([
+      [FULL, full],
+      [INCREMENTAL, { ...incremental, more }],
+    ]);
+  } finally {
+    await members.close();
+  }
+}
+
+function rowOf(builds: readonly Build[], name: string, nodes: number, keys: number): Row {
+  const where = nodes === 1 ? 'one idle node' : `${nodes} idle nodes`;
+  return {
+    name,
+    title: `A checkpoint of ${keys.toLocaleString('en-US')} keys of ${BYTES} B on ${where}`,
+    unit: 'ms',
+    each: 'key',
+    lines: [FULL, INCREMENTAL],
+    contenders: [
+      ...builds.map(({ name, about, root }) => ({
+        name,
+        about,
+        needs: [],
+        measure: ({ share }: { readonly share: number }) => measure(root, nodes, keys * share),
+      })),
+      {
+        ...BARE_TRANSFER,
+        measure: async ({ share }) =>
+          new Map([[FULL, await bareTransfer(keys * share * BYTES, keys * share, nodes)]]),
+      },
+    ],
+  };
+}
+
+export function checkpointRow(builds: readonly Build[]): Row {
+  return rowOf(builds, 'checkpoint', 3, 1_000_000);
+}
+
+export function checkpointManyRow(builds: readonly Build[]): Row {
+  return { ...rowOf(builds, 'checkpoint-10m', 1, 10_000_000), apart: true };
+}
