@@ -22,13 +22,8 @@ export interface LogReplayOptions {
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * The fetch rate limit while the group is committing, in bytes per second, which protects write latency. It rises to four times the
-   * group's commit rate if that is higher. An idle group is not throttled.
-   *
-   * A session starts at a sixteenth of the limit, at most 64 KiB per second, and doubles its rate every 100 ms. While responses are delayed
-   * it slows down, to no less than an eighth of this value or twice the commit rate.
-   *
-   * Default: 1 MiB. Range: up to 1 GiB, or 0 for no limit.
+   * A cap on the fetch rate while the group is committing, in bytes per second, for a network that catch-up must not fill. It rises to four
+   * times the group's commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
    */
   readonly busyBytesPerSecond?: number;
   /** The memory limit in bytes for entries read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
@@ -45,7 +40,7 @@ const BOUNDS: OptionBounds<Settings> = {
   batchBytes: [MIB, KIB, 64 * MIB],
   windowBytes: [16 * MIB, 64 * KIB, 1024 * MIB],
   requestsPerPeer: [4, 1, 64],
-  busyBytesPerSecond: [MIB, 0, 1024 * MIB],
+  busyBytesPerSecond: [0, 0, 1024 * MIB],
   fetchTimeoutMs: [25_000, 100, 600_000],
   servedBytes: [8 * MIB, 64 * KIB, 1024 * MIB],
 };

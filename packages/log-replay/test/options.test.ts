@@ -15,7 +15,7 @@ describe('options', () => {
     ['batchBytes', MIB, KIB, 64 * MIB],
     ['windowBytes', 16 * MIB, 64 * KIB, 1024 * MIB],
     ['requestsPerPeer', 4, 1, 64],
-    ['busyBytesPerSecond', MIB, 0, 1024 * MIB],
+    ['busyBytesPerSecond', 0, 0, 1024 * MIB],
     ['fetchTimeoutMs', 25_000, 100, 600_000],
     ['servedBytes', 8 * MIB, 64 * KIB, 1024 * MIB],
   ] as const)('of %s: %i, or from %i to %i', (name, byDefault, least, most) => {

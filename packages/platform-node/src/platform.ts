@@ -29,14 +29,21 @@ export interface NodePlatformOptions {
   readonly logger?: LoggerLike;
   /** Receives metrics. By default they are discarded. */
   readonly meter?: Meter;
+  /**
+   * The share of the event loop that checkpoints and serving catch-up get while the process is busy. They also use whatever time is idle.
+   * Above 0 and at most 1. Default 0.25.
+   */
+  readonly backgroundShare?: number;
 }
 
 /** Creates the ports for Node.js. Call it once per process, so that all components share one scheduler and its turns. */
 export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
-  const { meter = silentMeter } = options;
+  const { meter = silentMeter, backgroundShare } = options;
+  const scheduler = new NodeScheduler();
+  if (backgroundShare !== undefined) scheduler.pacer.setMinShare(backgroundShare);
   return {
     clock: nodeClock,
-    scheduler: new NodeScheduler(),
+    scheduler,
     random: nodeRandom,
     hasher: nodeHasher,
     logger: toLogger(options.logger),

@@ -1,4 +1,6 @@
+import { performance } from 'node:perf_hooks';
 import type { Scheduler } from '@smalti/core';
+import { IdlePacer } from './idle-pacer.ts';
 
 /** The maximum number of rounds of end-of-turn work in one turn. Work scheduled after that waits for the next turn. */
 const MAX_ROUNDS = 8;
@@ -9,6 +11,10 @@ const MAX_ROUNDS = 8;
  * starved.
  */
 export class NodeScheduler implements Scheduler {
+  readonly pacer = new IdlePacer({
+    now: () => performance.now(),
+    idleMs: () => performance.nodeTiming.idleTime,
+  });
   #work: (() => void)[] = [];
   #armed = false;
 

@@ -40,6 +40,8 @@ export interface Offered {
   readonly at: Cursor;
   readonly root: PartName;
   readonly bytes: number;
+  /** The size of the committed entries after the checkpoint, if the peer knows it. */
+  readonly tailBytes?: number;
 }
 
 /** A peer's complete checkpoints, newest first. */
@@ -136,11 +138,12 @@ function plain(message: Exclude<SnapshotSyncMessage, Parts>): object {
       return { ask: message };
     case 'offer': {
       // List the cursor's fields explicitly: spreading it into a larger object makes V8 deoptimize the code that handles cursors.
-      const checkpoints = message.checkpoints.map(({ at, root, bytes }) => ({
+      const checkpoints = message.checkpoints.map(({ at, root, bytes, tailBytes }) => ({
         index: at.index,
         term: at.term,
         root: fromHex(root),
         bytes,
+        tailBytes: tailBytes ?? null,
       }));
       return { offer: { nonce: message.nonce, checkpoints } };
     }
@@ -173,8 +176,13 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
       const { nonce, checkpoints } = present(message.offer);
       if (checkpoints.length > MAX_OFFERED) throw new DecodeError(`${checkpoints.length} checkpoints`, 0);
       const offered = checkpoints.map((each) => {
-        const { index, term, root, bytes } = present(each);
-        return { at: cursorOf(index, term), root: nameOf(root), bytes };
+        const { index, term, root, bytes, tailBytes } = present(each);
+        return {
+          at: cursorOf(index, term),
+          root: nameOf(root),
+          bytes,
+          ...(tailBytes > 0 ? { tailBytes } : {}),
+        };
       });
       return { type: 'offer', nonce: positive(nonce, 'nonce'), checkpoints: offered };
     }

@@ -1,15 +1,11 @@
-import { type Anchor, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 
-/** Only the last three announced checkpoints can be installed. */
-const INSTALLABLE_CHECKPOINTS = 3;
 /** The session fails after this many consecutive switches that did not reduce the missing bytes. */
 const MAX_FUTILE_MOVES = 3;
 
-/** Tracks the announced checkpoints, and detects when switching to newer ones does not converge. */
+/** Detects when switching to newer checkpoints does not converge. */
 export class Moves {
   readonly #began: number;
-  #newest: Anchor | null = null;
-  #announced = 0;
   #left = Number.POSITIVE_INFINITY;
   #futileMoves = 0;
   #moves = 0;
@@ -18,23 +14,10 @@ export class Moves {
     this.#began = now;
   }
 
-  /** Records the leader's latest announcement. */
-  notice(anchor: Anchor | null): void {
-    if (anchor === null || anchor.root === this.#newest?.root) return;
-    this.#newest = anchor;
-    this.#announced += 1;
-  }
-
-  /** True if so many newer checkpoints were announced that the current one cannot be installed. */
-  get outdated(): boolean {
-    return this.#announced >= INSTALLABLE_CHECKPOINTS;
-  }
-
   /** Records a switch to the newest checkpoint, with `missing` bytes of the previous one still unfetched. */
   moved(missing: number): void {
     this.#futileMoves = missing < this.#left ? 0 : this.#futileMoves + 1;
     this.#left = missing;
-    this.#announced = 0;
     this.#moves += 1;
   }
 

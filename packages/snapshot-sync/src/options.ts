@@ -21,16 +21,11 @@ export interface SnapshotSyncOptions {
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * The fetch rate limit while the group is committing, in bytes per second, which protects write latency. For the entries after the
-   * checkpoint it rises to four times the group's commit rate if that is higher. An idle group is not throttled.
-   *
-   * A session starts slowly, and slows down to as little as an eighth while responses are delayed. Each newer checkpoint that is announced
-   * doubles the rate for parts, and delays then stop lowering it.
-   *
-   * Default: 16 MiB. Range: up to 1 GiB, or 0 for no limit.
+   * A cap on the fetch rate while the group is committing, in bytes per second, for a network that catch-up must not fill. For the entries
+   * after the checkpoint it rises to four times the group's commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
    */
   readonly busyBytesPerSecond?: number;
-  /** The maximum bytes of parts served per second, to all peers together. Default: 256 MiB. Range: 4 KiB to 1 GiB. */
+  /** The maximum bytes of parts served per second, to all peers together. Default: 1 GiB. Range: 4 KiB to 1 GiB. */
   readonly servedBytesPerSecond?: number;
   /** The memory limit in bytes for parts read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */
   readonly servedBytes?: number;
@@ -42,25 +37,28 @@ export interface SnapshotSyncOptions {
   /** The maximum total time that a checkpoint is kept for one session, in milliseconds. Default: six hours. Range: 1,000 to a week. */
   readonly maxLeaseMs?: number;
   /**
-   * The maximum bytes of checkpoints, other than the newest, that are kept for sessions. Default: 4 GiB. Range: up to 1 PiB, or 0 to keep
-   * none.
+   * The maximum bytes of checkpoints, other than the newest, that are kept for sessions. Default: 4 GiB, or twice the size of the newest
+   * checkpoint if that is more. Range: up to 1 PiB, or 0 to keep none.
    */
   readonly leasedBytes?: number;
 }
 
-export type Settings = Required<SnapshotSyncOptions>;
+export interface Settings extends Required<SnapshotSyncOptions> {
+  /** True if `leasedBytes` has its default, which grows with the state. */
+  readonly scalesLeasedBytes: boolean;
+}
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const GIB = 1024 * MIB;
 
-const BOUNDS: OptionBounds<Settings> = {
+const BOUNDS: OptionBounds<Required<SnapshotSyncOptions>> = {
   windowBytes: [32 * MIB, 64 * KIB, GIB],
   batchBytes: [MIB, 4 * KIB, 16 * MIB],
   requestsPerPeer: [4, 1, 64],
   fetchTimeoutMs: [25_000, 100, 600_000],
-  busyBytesPerSecond: [16 * MIB, 0, GIB],
-  servedBytesPerSecond: [256 * MIB, 4 * KIB, GIB],
+  busyBytesPerSecond: [0, 0, GIB],
+  servedBytesPerSecond: [GIB, 4 * KIB, GIB],
   servedBytes: [8 * MIB, 64 * KIB, GIB],
   leaseMs: [60_000, 1_000, 120_000],
   maxLeaseMs: [21_600_000, 1_000, 604_800_000],
@@ -69,7 +67,8 @@ const BOUNDS: OptionBounds<Settings> = {
 
 /** @throws SmaltiError `BAD_OPTION` naming an option that is not an integer within its range. */
 export function settingsOf(options: SnapshotSyncOptions): Settings {
-  return wholeOptions('snapshotSync', BOUNDS, options);
+  const checked = wholeOptions('snapshotSync', BOUNDS, options);
+  return { ...checked, scalesLeasedBytes: options.leasedBytes === undefined };
 }
 
 /** Derives the settings for fetching the entries after the checkpoint. */

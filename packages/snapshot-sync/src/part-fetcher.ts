@@ -29,8 +29,6 @@ export class PartFetcher {
   readonly #offers = new Map<PeerId, readonly Offered[]>();
   /** The number of parts received from each peer. */
   readonly sources = new Map<PeerId, number>();
-  /** The index of the newest announced checkpoint. */
-  #announced: number;
   /** The rounds of `ask` messages since a peer last had the checkpoint. */
   #rounds = 0;
   /** Since when peers have been responding without any of them having the missing parts, or null. */
@@ -41,7 +39,6 @@ export class PartFetcher {
     const capMs = settings.fetchTimeoutMs;
     this.#settings = settings;
     this.#nonce = nonce;
-    this.#announced = cx.anchor?.at.index ?? Number.POSITIVE_INFINITY;
     this.#peers = new KnownPeers({
       slowRestMs: Math.min(capMs, 2 * heartbeatMs),
       wrongRestMs: Math.min(capMs, 2 * electionMs),
@@ -91,7 +88,6 @@ export class PartFetcher {
       this.#giveBack(request, missingParts);
     }
     for (const id of this.#names.keys()) if (this.#requests.find(id) === undefined) this.#names.delete(id);
-    this.#noticeAnchor(cx);
     this.#throttle.notice(cx.ceiling, now);
     this.#hedge(missingParts, cx);
     this.#plan(missingParts, cx);
@@ -185,7 +181,6 @@ export class PartFetcher {
     if (kept > 0) this.#unservedSince = null;
     this.sources.set(peer, (this.sources.get(peer) ?? 0) + kept);
     this.#throttle.received(parts.length, all, now);
-    this.#throttle.answered(request, all, now);
     return wrong;
   }
 
@@ -225,13 +220,11 @@ export class PartFetcher {
   #choose(except: ReadonlySet<PeerId>, cx: SessionContext): PeerId | null {
     const now = cx.clock.now();
     const leader = cx.leader();
-    const able = this.#peers.servers(0, now);
-    const others = able.filter((id) => id !== leader);
     // While offers are still arriving, do not give all the work to the first peer that responded, or any to the leader.
     const early = this.#peers.awaits(now, cx.timing.heartbeatMs);
     const limit = early ? 1 : this.#throttle.requestsPerPeer(now);
     return choosePeer({
-      servers: others.length === 0 || this.#throttle.mayAskLeader(now) ? able : others,
+      servers: this.#peers.servers(0, now),
       lastResort: leader,
       limit,
       inFlight: (id) => this.#requests.inFlight(id) + Math.min(this.#requests.late(id), limit - 1),
@@ -252,7 +245,6 @@ export class PartFetcher {
     this.#requests.add({ peer, span: HERE, bytes, sentAt: cx.clock.now() }, hedgeOf);
     this.#names.set(id, names);
     for (const name of names) this.#asked.set(name, (this.#asked.get(name) ?? 0) + 1);
-    this.#throttle.asked(names.length, bytes, peer === cx.leader());
     return true;
   }
 
@@ -268,13 +260,6 @@ export class PartFetcher {
       if (cx.sendTo(peer, { type: 'ask', nonce: this.#nonce })) this.#peers.asked(peer, now);
     }
     if (urgent && peers.length > 0) this.#rounds += 1;
-  }
-
-  /** Speeds up when a newer checkpoint is announced, because the current one will soon be too old to install. */
-  #noticeAnchor({ anchor }: SessionContext): void {
-    if (anchor === null) return;
-    if (anchor.at.index > this.#announced) this.#throttle.hurry();
-    this.#announced = anchor.at.index;
   }
 
   #notice(missingParts: MissingParts, now: number): void {
@@ -301,7 +286,7 @@ export class PartFetcher {
     const { heartbeatMs, electionMs } = cx.timing;
     const soon = this.#requests.live.length > 0 || this.#peers.servers(0, now).length === 0;
     const usual = now + (soon ? heartbeatMs : electionMs);
-    const pause = this.#throttle.leastWaitMs(now);
+    const pause = this.#throttle.waitMs(now);
     const free = pause > 0 ? now + pause : usual;
     const times = [usual, free, this.#requests.nextAt(now) ?? usual, this.#peers.nextRestEnd(now) ?? usual];
     cx.wakeAfter(Math.max(1, Math.min(...times) - now));

@@ -80,10 +80,7 @@ export class PartServer {
     if (snapshots === null) return;
     this.#begin(snapshots, cx);
     for (const job of this.#jobs) this.#read(job, snapshots, cx);
-    const now = cx.clock.now();
     if ([...this.#peers.values()].some(({ kept }) => kept.length > 0)) cx.wakeAfter(cx.timing.electionMs);
-    const pause = this.#pace.waitMs(now);
-    if (pause > 0) cx.wakeAfter(Math.max(1, pause));
   }
 
   close(): void {
@@ -114,7 +111,9 @@ export class PartServer {
         const [fetch] = state.queue;
         if (fetch === undefined || state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const bound = Math.min(fetch.maxBytes, this.#settings.batchBytes);
-        if (this.#pace.waitMs(cx.clock.now()) > 0 || this.#reads >= MAX_READS) return;
+        const pauseMs = Math.max(this.#pace.waitMs(cx.clock.now()), cx.pauseMs?.() ?? 0);
+        if (pauseMs > 0) cx.wakeAfter(Math.max(1, pauseMs));
+        if (pauseMs > 0 || this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bound > this.#settings.servedBytes) return;
         state.queue.shift();
         state.reading += 1;

@@ -51,7 +51,7 @@ export class PeerLeases {
     const newest = manifests.at(-1)?.root ?? null;
     if (held !== undefined && same) {
       // The checkpoint may have been superseded since it was leased, and then counts against the limit. Earlier leases have priority.
-      if (this.#bytesUpTo(sender, newest) > this.#settings.leasedBytes) {
+      if (this.#bytesUpTo(sender, newest) > this.#maxBytes(cx)) {
         this.#refuse(sender, held.offered, cx);
         return;
       }
@@ -65,7 +65,7 @@ export class PeerLeases {
     const offered = { at: manifest.anchor, root: manifest.root, bytes: manifest.bytes };
     // The newest checkpoint is kept anyway, so leasing it is free.
     const all = manifest.root === newest ? 0 : this.#bytesUpTo(null, newest, offered);
-    if (this.#held.size >= MAX_LEASES || all > this.#settings.leasedBytes) {
+    if (this.#held.size >= MAX_LEASES || all > this.#maxBytes(cx)) {
       this.#refuse(sender, offered, cx);
       return;
     }
@@ -109,8 +109,15 @@ export class PeerLeases {
     return [...kept.values()].reduce((sum, bytes) => sum + bytes, 0);
   }
 
+  /** Returns the limit on leased bytes. A fixed default would deny a lease to every join of a larger state. */
+  #maxBytes({ snapshots }: Context): number {
+    const { leasedBytes, scalesLeasedBytes } = this.#settings;
+    const newestBytes = snapshots?.manifests().at(-1)?.bytes ?? 0;
+    return scalesLeasedBytes ? Math.max(leasedBytes, 2 * newestBytes) : leasedBytes;
+  }
+
   #refuse(peer: PeerId, { at }: Offered, cx: Context): void {
-    const fields = { peer, index: at.index, most: this.#settings.leasedBytes };
+    const fields = { peer, index: at.index, most: this.#maxBytes(cx) };
     cx.logger.warn('not retaining a checkpoint for a peer: too much is retained already', fields);
   }
 

@@ -75,7 +75,10 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
     const checkpoints: Offered[] = manifests
       .slice(1 - MAX_OFFERED)
       .reverse()
-      .map(({ anchor, root, bytes }) => ({ at: anchor, root, bytes }));
+      .map(({ anchor, root, bytes }) => {
+        const tailBytes = cx.logBytesAfter?.(anchor.index) ?? null;
+        return { at: anchor, root, bytes, ...(tailBytes === null ? {} : { tailBytes }) };
+      });
     const kept = this.#leases.keptFor(peer, cx.clock.now());
     if (kept !== null && !checkpoints.some(({ root }) => root === kept.root)) checkpoints.push(kept);
     if (!cx.sendTo(peer, { type: 'offer', nonce, checkpoints })) this.#owed.set(peer, nonce);

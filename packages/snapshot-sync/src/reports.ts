@@ -7,6 +7,9 @@ import type { PartFetcher } from './part-fetcher.ts';
 /** What a session is doing. */
 export type Phase = 'asking' | 'fetching' | 'installing' | 'replaying';
 
+/** The time left is estimated once this share of the missing bytes has been fetched. */
+const WARM_UP_SHARE = 1 / 100;
+
 /** Reports a session's progress whenever it changes. */
 export class Reports {
   readonly #rate = new RateMeter();
@@ -24,7 +27,9 @@ export class Reports {
     cx: SessionContext,
   ): void {
     const { total, added, reused } = missingParts.bytes;
-    this.#rate.record(missingParts.fetchedBytes, cx.clock.now());
+    // The first requests each fetch one level of the tree. Their rate says nothing about the transfer.
+    if (total > 0 && missingParts.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
+      this.#rate.record(missingParts.fetchedBytes, cx.clock.now());
     this.#partsReused = missingParts.reused;
     this.#mostHeldBytes = missingParts.mostHeldBytes;
     this.#parts = new Map(fetcher.sources);
@@ -34,6 +39,7 @@ export class Reports {
     const shown = [phase, done, total, ...peers].join();
     if (shown === this.#shown) return;
     this.#shown = shown;
+    const tailBytes = fetcher.offerOf(missingParts.anchor.root)?.tailBytes ?? 0;
     cx.report({
       phase,
       bytesDone: done,
@@ -41,7 +47,7 @@ export class Reports {
       partsReused: missingParts.reused,
       peers,
       sources: this.#parts,
-      remainingMs: total === 0 ? null : this.#rate.remainingMs(total - done),
+      remainingMs: total === 0 ? null : this.#rate.remainingMs(total - done + tailBytes),
       mostHeldBytes: missingParts.mostHeldBytes,
     });
   }

@@ -68,7 +68,10 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     if (this.#missingParts !== null) this.#fetcher.unreadable(sender, this.#missingParts, cx);
   }
 
-  /** Estimates the cost from the checkpoint's offered size, and from how much can have changed since the newest local checkpoint. */
+  /**
+   * Estimates the cost from the offered sizes of the checkpoint and the entries after it, and from how much can have changed since the
+   * newest local checkpoint.
+   */
   estimate(cx: SessionContext): SyncCost | null {
     const { anchor, snapshots } = cx;
     if (snapshots === null) return { bytes: 0, impossible: 'this node keeps no checkpoints' };
@@ -83,7 +86,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     const own = snapshots.manifests().findLast(({ agreed }) => agreed);
     const entries = Math.max(0, anchor.at.index - (own?.anchor.index ?? 0));
     const changed = own === undefined ? Number.POSITIVE_INFINITY : entries * BYTES_OF_CHANGE;
-    return { bytes: Math.min(offered.bytes, changed), impossible: null };
+    return { bytes: Math.min(offered.bytes, changed) + (offered.tailBytes ?? 0), impossible: null };
   }
 
   /** Releases the leases on peers however the session ends. Usually the engine ends it right after the install. */
@@ -93,7 +96,6 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
   }
 
   poll(cx: SessionContext): SessionPoll {
-    this.#moves.notice(cx.anchor);
     if (this.#tail === null && this.#missingParts === null) this.#begin(cx);
     const end = this.#tail === null ? this.#fetch(cx) : this.#follow(this.#tail, cx);
     if (this.#missingParts !== null && end === 'pending') {
@@ -144,7 +146,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     return this.#failure === null ? 'pending' : { failed: this.#failure };
   }
 
-  /** Switches to a newer checkpoint if that is necessary, or if nothing has been fetched yet. */
+  /** Switches to a newer checkpoint if no peer serves the current one, or if nothing has been fetched yet. */
   #reconsider(missingParts: MissingParts, cx: SessionContext): void {
     if (this.#phase === 'installing') return;
     const { anchor, clock, timing } = cx;
@@ -154,10 +156,7 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       this.#archive?.idleMs(now) ?? Number.POSITIVE_INFINITY,
     );
     const younger = anchor !== null && anchor.at.index > missingParts.anchor.at.index;
-    if (
-      younger &&
-      (this.#moves.outdated || missingParts.bytes.added === 0 || unserved >= 2 * timing.electionMs)
-    ) {
+    if (younger && (missingParts.bytes.added === 0 || unserved >= 2 * timing.electionMs)) {
       this.#move(missingParts, anchor, cx);
     } else if (!younger && unserved >= Math.min(this.#settings.fetchTimeoutMs, 8 * timing.electionMs)) {
       this.#fail(this.#nobodyHas(missingParts));

@@ -7,7 +7,6 @@ const KIB = 1024;
 const RATE = 128 * KIB;
 const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 30_000);
-const YOUNGER = checkpointAt(SOURCE[549], 10);
 
 /** Returns a joiner that has fetched for two seconds, while the leader announces an entry every 20 ms. */
 function fetching(): Bench {
@@ -42,21 +41,9 @@ describe('while the group commits, parts are fetched', () => {
   it('at the configured rate', () => {
     expect(shareOfRate(fetching())).toBeCloseTo(1, 0.8);
   });
-
-  it('more slowly while responses are delayed', () => {
-    const bench = fetching();
-    bench.conditions.latencyMs = 20;
-    expect(shareOfRate(bench)).toBeLessThan(0.6);
-  });
-
-  it('twice as fast when a newer checkpoint is announced', () => {
-    const bench = fetching();
-    bench.anchor = { at: YOUNGER.at, root: YOUNGER.root };
-    expect(shareOfRate(bench)).toBeCloseTo(2, 0.5);
-  });
 });
 
-it('in an idle group, slow start costs at most one heartbeat', () => {
+it('in an idle group, the cap costs at most two heartbeats', () => {
   const took = (busyBytesPerSecond: number): number => {
     const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT], options: { busyBytesPerSecond } });
     for (const name of ['a', 'leader']) bench.add(name);
@@ -64,5 +51,5 @@ it('in an idle group, slow start costs at most one heartbeat', () => {
     bench.runTo(0.5);
     return bench.sim.now;
   };
-  expect(took(KIB) - took(0)).toBeLessThanOrEqual(TIMING.heartbeatMs);
+  expect(took(KIB) - took(0)).toBeLessThanOrEqual(2 * TIMING.heartbeatMs);
 });

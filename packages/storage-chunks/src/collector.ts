@@ -1,5 +1,5 @@
 import { DamagedPart, type PartName, reach } from '@smalti/core';
-import { call, run, type Steps, Stint } from '@smalti/core/steps';
+import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { Pack } from './files/pack.ts';
 import type { NamedPart, PackFiles } from './files/pack-files.ts';
@@ -39,7 +39,7 @@ interface Content {
 
 /**
  * A mark-and-sweep garbage collector for parts. It removes packs that are less than half live, after copying their live parts. It
- * works at a limited rate, a little in each turn. If more parts may have become live during a round, it abandons the round and
+ * is background work, which the scheduler's pacer limits. If more parts may have become live during a round, it abandons the round and
  * starts another later.
  */
 export class Collector {
@@ -161,14 +161,16 @@ export class Collector {
         if (isStale()) return true;
         if ('names' in step.value) {
           for (const name of step.value.names) if (!index.mark(name, this.#round)) all = false;
-          if (timeSlice.did(step.value.names.length)) yield* timeSlice.rest();
+          if (timeSlice.did(step.value.names.length)) yield* this.#pause(timeSlice);
           step = search.next();
         } else {
           const answers = yield* files.read(step.value.get);
           all &&= !answers.includes(null);
-          yield* this.#pace(answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0));
-          // Verifying the parts just read has already used up this turn.
-          yield* timeSlice.rest();
+          // Reading and verifying the parts has used up this slice.
+          yield* this.#pause(
+            timeSlice,
+            answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0),
+          );
           step = search.next(answers);
         }
       }
@@ -202,7 +204,7 @@ export class Collector {
         // A commit during this round must not assume that this part's subtree is complete.
         index.setWhole(row, 0);
       }
-      if (timeSlice.did(1)) yield* timeSlice.rest();
+      if (timeSlice.did(1)) yield* this.#pause(timeSlice);
     }
     return contents;
   }
@@ -212,6 +214,7 @@ export class Collector {
     const { index, env } = this.#deps;
     const { needed } = content;
     const bytes = pack.end;
+    const timeSlice = this.#timeSlice();
     for (let at = 0; at < needed.length; ) {
       const some: Row[] = [];
       for (let size = 0; at < needed.length && size < COPY_BYTES; at++) {
@@ -220,7 +223,7 @@ export class Collector {
         size += index.lengthOf(row);
       }
       if (!(yield* this.#inJournal(() => this.#copy(pack, some), isStale))) return;
-      yield* this.#pace(COPY_BYTES);
+      yield* this.#pause(timeSlice, COPY_BYTES);
     }
     // The live parts have been copied, unless they were damaged. A part that was put again meanwhile is live, and keeps the pack.
     yield* this.#forget(pack, [...needed, ...content.unneeded], since, isStale);
@@ -285,11 +288,12 @@ export class Collector {
     });
   }
 
-  /** Waits long enough to stay within `collectBytesPerSecond`. */
-  #pace(bytes: number): Steps<void> {
-    const { clock, options } = this.#deps.env;
-    return call((done) => {
-      clock.setTimer((bytes * 1000) / options.collectBytesPerSecond, () => done(null, undefined));
-    });
+  /** Ends a time slice that read or copied `bytes`, and waits as long as the pacer and `collectBytesPerSecond` require. */
+  *#pause(timeSlice: Stint, bytes = 0): Steps<void> {
+    const { clock, scheduler, options } = this.#deps.env;
+    yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
+    const cappedMs = (bytes * 1000) / options.collectBytesPerSecond;
+    if (cappedMs >= 1) yield (resume) => clock.setTimer(cappedMs, () => resume(null, undefined));
+    timeSlice.begin();
   }
 }

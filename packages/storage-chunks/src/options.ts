@@ -13,7 +13,7 @@ export interface ChunksOptions {
    * resume. The range is 0 to one day, and the default is 60,000 ms.
    */
   readonly graceMs?: number;
-  /** The approximate rate at which garbage collection reads and copies parts. The default is 8 MiB per second. */
+  /** A cap on the rate at which garbage collection reads and copies parts. By default only the scheduler's pacer limits it. */
   readonly collectBytesPerSecond?: number;
 }
 
@@ -27,12 +27,7 @@ export function checkOptions(options: ChunksOptions): CheckedOptions {
     batchBytes: whole('batchBytes', options.batchBytes ?? 4 * 1024 * 1024, 4096, 16 * 1024 * 1024),
     collectAfterMs: whole('collectAfterMs', options.collectAfterMs ?? 1000, 0, 86_400_000),
     graceMs: whole('graceMs', options.graceMs ?? 60_000, 0, 86_400_000),
-    collectBytesPerSecond: whole(
-      'collectBytesPerSecond',
-      options.collectBytesPerSecond ?? 8 * 1024 * 1024,
-      4096,
-      1e12,
-    ),
+    collectBytesPerSecond: whole('collectBytesPerSecond', options.collectBytesPerSecond ?? 1e12, 4096, 1e12),
   };
 }
 

@@ -10,7 +10,7 @@ it.each([
   ['batchBytes', 4 * MIB, 4 * KIB, 16 * MIB],
   ['collectAfterMs', 1_000, 0, DAY],
   ['graceMs', 60_000, 0, DAY],
-  ['collectBytesPerSecond', 8 * MIB, 4 * KIB, 1e12],
+  ['collectBytesPerSecond', 1e12, 4 * KIB, 1e12],
 ] as const)('the option %s is %i, or from %i to %i', (name, byDefault, least, most) => {
   expect(checkOptions({})[name]).toBe(byDefault);
   for (const value of [least, most]) expect(checkOptions({ [name]: value })[name]).toBe(value);

@@ -3,7 +3,9 @@ import {
   cursor,
   itemSource,
   type Manifest,
+  type Meter,
   type PartName,
+  type SnapshotItem,
   type SnapshotStore,
   type StoreCallback,
   textCodec,
@@ -40,6 +42,10 @@ export function checkpoint(index: number, count = 30): Checkpoint {
     key: textCodec.encode(`key ${String(i).padStart(6, '0')}`),
     value: new SimRandom(`item ${i} ${i % 10 === index % 10 ? index : ''}`).bytes(60),
   }));
+  return checkpointOf(index, items);
+}
+
+export function checkpointOf(index: number, items: readonly SnapshotItem[]): Checkpoint {
   const anchor = cursor(1, index);
   const cutter = new CheckpointCutter({
     header: {
@@ -65,7 +71,10 @@ export class World {
   readonly sim = new Simulation({ seed: 1 });
   readonly node: SimNode = this.sim.node('n1');
 
-  open(options: ChunksOptions = SMALL, more: Partial<SimPorts & { owner: ChunksOwner }> = {}): SnapshotStore {
+  open(
+    options: ChunksOptions = SMALL,
+    more: Partial<SimPorts & { owner: ChunksOwner; meter: Meter }> = {},
+  ): SnapshotStore {
     return this.call<SnapshotStore | null>((done) =>
       openChunks({ ...this.node.ports, hasher: nodeHasher, owner: OWNER, options, ...more }, done),
     ) as SnapshotStore;

@@ -316,6 +316,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const cluster = settings.data === '' ? settings.cluster : await this.#checkStart(settings, logger);
     const servers = await this.#serve(settings, logger);
     const { scheduler } = this;
+    const { backgroundPercent } = settings.checkpoints;
+    if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
     const platform = {
       ...nodePlatform({ logger, meter: this.metrics.meter }),
       scheduler,

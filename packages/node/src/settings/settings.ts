@@ -6,7 +6,13 @@ import type { LogLevel } from './checks.ts';
 import type { SettingsOrigin, SettingValues } from './schema.ts';
 
 /** When checkpoints are taken, and how fast they are written. */
-export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format'>;
+export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format'> & {
+  /**
+   * The percentage of a busy node's time that goes to checkpoints and to serving members that catch up. They also use whatever time is
+   * idle. From 1 to 100. Default 25.
+   */
+  readonly backgroundPercent?: number;
+};
 
 /** The TLS files, which are reloaded when they change. */
 export interface TlsFiles {

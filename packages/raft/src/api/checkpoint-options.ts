@@ -35,27 +35,31 @@ export interface CheckpointOptions {
    * harmless.
    */
   readonly store: SnapshotStore;
-  /** A checkpoint is due after this many bytes of log. At least 4 KiB. Default 64 MiB. */
+  /**
+   * A checkpoint is due after this many bytes of log. At least 4 KiB. Default 64 MiB, or half the size of the last checkpoint if that is
+   * more, which bounds write amplification.
+   */
   readonly everyBytes?: number;
-  /** A checkpoint is also due after this many entries. Default 1,000,000. */
+  /** A checkpoint is also due after this many entries. By default after 1,000,000, once they amount to half the last checkpoint. */
   readonly everyEntries?: number;
   /** A checkpoint is also due after this many milliseconds, if the state may have changed since the last one. Default one hour. */
   readonly everyMs?: number;
+  /**
+   * Once in each period of this many milliseconds, a checkpoint reads the whole state instead of the changes, even in an idle group. That
+   * finds corrupt data that no command touches. Use the same value on all members. Default six hours.
+   */
+  readonly fullEveryMs?: number;
   /**
    * The bytes of log before the newest checkpoint that are kept for slightly lagging followers. The log is always kept back to the
    * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB.
    */
   readonly keepBytes?: number;
   /**
-   * The rate at which the state is split into chunks, in bytes per second. A higher rate finishes sooner but slows concurrent writes. At
-   * least 64 KiB. Default 8 MiB.
+   * A cap on the rate at which the state is split into chunks, in bytes per second. At least 64 KiB. By default there is none, and
+   * chunking uses the time that the process has to spare.
    */
   readonly cutBytesPerSecond?: number;
-  /**
-   * A checkpoint is abandoned if it is not agreed within this many milliseconds, so a majority must finish chunking by then. At the default
-   * `cutBytesPerSecond` that allows a little over 4 GiB of state, or 3.5 GiB if a member hangs and the leader's own report is needed.
-   * Default 10 minutes.
-   */
+  /** A checkpoint is abandoned if it is not agreed, and no voter has made progress on it for this many milliseconds. Default 10 minutes. */
   readonly abandonMs?: number;
   /**
    * A replica whose state diverges from the majority's is repaired. If it diverges again within this many checkpoints, the node stops.
@@ -70,6 +74,8 @@ export interface CheckpointOptions {
 export interface CheckedCheckpoints extends Required<CheckpointOptions> {
   /** Whether the log may be compacted. False if the log survives a restart and the checkpoints might not. */
   readonly cutsLog: boolean;
+  /** The thresholds that have their defaults, and therefore grow with the state. */
+  readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
 }
 
 /** @throws PluginMismatch `PLUGIN_MISMATCH` if the machine does not support snapshots, or the store is not a snapshot store. */
@@ -96,8 +102,14 @@ export function checkpointsOf(given: CheckpointOptions, log: Pick<LogStore, 'dur
     everyBytes: whole('everyBytes', given.everyBytes ?? 64 * MIB, 4096),
     everyEntries: whole('everyEntries', given.everyEntries ?? 1_000_000, 1),
     everyMs: whole('everyMs', given.everyMs ?? 3_600_000, 1),
+    fullEveryMs: whole('fullEveryMs', given.fullEveryMs ?? 21_600_000, 1),
+    scaled: { bytes: given.everyBytes === undefined, entries: given.everyEntries === undefined },
     keepBytes: whole('keepBytes', given.keepBytes ?? 16 * MIB, 0),
-    cutBytesPerSecond: whole('cutBytesPerSecond', given.cutBytesPerSecond ?? 8 * MIB, 64 * 1024),
+    cutBytesPerSecond: whole(
+      'cutBytesPerSecond',
+      given.cutBytesPerSecond ?? Number.MAX_SAFE_INTEGER,
+      64 * 1024,
+    ),
     abandonMs: whole('abandonMs', given.abandonMs ?? 600_000, 1),
     divergenceSpan: whole('divergenceSpan', given.divergenceSpan ?? 100, 0),
     format: given.format ?? DEFAULT_CHECKPOINT_FORMAT,

@@ -83,6 +83,8 @@ export class HostedProvider {
     return contextOf(this.instance, this.#host, this.#codecs, {
       snapshots: snapshots === null ? null : servedSnapshots(snapshots, this.instance, port),
       isLeader: () => port.leads(),
+      pauseMs: () => port.platform.scheduler.pacer?.waitMs() ?? 0,
+      logBytesAfter: (index: Index) => port.logBytesAfter?.(index) ?? null,
       feedCommand: (entry: { readonly command: unknown } | { readonly bytes: Uint8Array }) => {
         if (!port.leads()) return false;
         if ('bytes' in entry) {
@@ -96,6 +98,15 @@ export class HostedProvider {
 
   get offer(): StrategyCodecs['offer'] {
     return this.#codecs.offer;
+  }
+
+  /** Runs the provider's due callbacks and polls, as background work. */
+  run(): void {
+    if (!this.instance.hasWork) return;
+    const { clock, scheduler } = this.#host.port.platform;
+    const began = clock.now();
+    this.instance.run();
+    scheduler.pacer?.worked(clock.now() - began);
   }
 
   /** Queues a peer's message, whose version this strategy supports. */

@@ -91,6 +91,8 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   readonly snapshots: SnapshotStore | null;
   /** False if the log survives a restart, and a checkpoint installed in its place might not. */
   readonly cutsLog: boolean;
+  /** Returns the approximate size of the applied entries after `index`, or null if it is unknown. */
+  logBytesAfter?(index: Index): number | null;
   /** Returns true if this node's state has diverged. Its checkpoints are then not served to peers. */
   diverged(): boolean;
   readonly framer: Framer;

@@ -244,7 +244,7 @@ export class SyncHost {
     this.#catchUp.settle();
     if (!this.#gate.held) {
       this.#turning = true;
-      for (const { instance } of this.#providers.values()) if (instance.hasWork) instance.run();
+      for (const provider of this.#providers.values()) provider.run();
       this.#catchUp.turn();
       this.#turning = false;
     }

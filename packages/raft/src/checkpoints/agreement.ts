@@ -38,12 +38,19 @@ export class Agreement {
   readonly #context: AgreementContext;
   /** Returns true if an entry after `index` skips a command at or before `index`. */
   readonly #skipsAcross: (index: Index) => boolean;
+  /** Returns the size of the newest checkpoint, or 0. */
+  readonly #stateBytes: () => number;
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: Reports;
   /** The entry that this leader has proposed and not yet applied. */
   #written: { readonly index: Index; readonly term: Term } | null = null;
-  /** When this leader first saw the open marker as committed. */
-  #known: { readonly index: Index; readonly term: Term; readonly since: number } | null = null;
+  /** When this leader last saw progress on the open marker, and the most progress that each voter has reported for it. */
+  #known: {
+    readonly index: Index;
+    readonly term: Term;
+    since: number;
+    readonly progress: Map<MemberKey, number>;
+  } | null = null;
   #wroteAt: number | null = null;
 
   constructor(
@@ -52,7 +59,9 @@ export class Agreement {
     reports: Reports,
     context: AgreementContext,
     skipsAcross: (index: Index) => boolean,
+    stateBytes: () => number,
   ) {
+    this.#stateBytes = stateBytes;
     this.#rules = rules;
     this.#checkpointsInLog = checkpointsInLog;
     this.#reports = reports;
@@ -84,7 +93,14 @@ export class Agreement {
     if (verdict.type === 'agreed') return this.#close({ verdict: 'agreed', marker, root: verdict.root });
     if (verdict.type === 'disputed') return this.#close({ verdict: 'disputed', marker });
     if (this.#known?.index !== marker || this.#known.term !== term) {
-      this.#known = { index: marker, term, since: now };
+      this.#known = { index: marker, term, since: now, progress: new Map() };
+    }
+    // Only a new maximum counts, or a voter that restarts its work again and again would keep the marker open forever.
+    for (const voter of votersOf(open.configuration)) {
+      const progress = this.#reports.get(voter)?.progress ?? 0;
+      if (progress <= (this.#known.progress.get(voter) ?? 0)) continue;
+      this.#known.progress.set(voter, progress);
+      this.#known.since = now;
     }
     const leftMs = this.#known.since + this.#rules.abandonMs - now;
     return leftMs > 0 ? leftMs : this.#close({ verdict: 'abandoned', marker });
@@ -102,6 +118,7 @@ export class Agreement {
       newsAt,
       bytes,
       entries,
+      stateBytes: this.#stateBytes(),
       wanted: this.#reports.wanted,
       wroteAt: this.#wroteAt,
       now,

@@ -32,7 +32,6 @@ import { CheckpointWaiters } from './checkpoint-waiters.ts';
 import { type CheckpointStart, CheckpointsInLog } from './checkpoints-in-log.ts';
 import { Cutting } from './cutting.ts';
 import { KeptCheckpoints } from './kept-checkpoints.ts';
-import { LastToCut } from './last-to-cut.ts';
 import { Pruner } from './pruner.ts';
 import { Quarantine } from './quarantine.ts';
 import type { Reports } from './reports.ts';
@@ -54,7 +53,6 @@ export interface CheckpointerDeps {
   readonly about: () => Pick<CheckpointReport, 'machine' | 'failed'>;
   /** Captures the state right after the marker was applied. @throws if it cannot be captured as the marker requires. */
   capture(marker: Marker, entry: Entry): Captured;
-  isBonded(member: MemberKey): boolean;
   /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
   safeToPrune(): Index | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
@@ -70,7 +68,6 @@ export class Checkpointer {
   readonly #kept: KeptCheckpoints;
   readonly #pruner: Pruner;
   readonly #quarantine: Quarantine;
-  readonly #lastToCut: LastToCut;
   readonly #waiters = new CheckpointWaiters();
   #checkpointsInLog: CheckpointsInLog;
   /** The last checkpoint that this node computed and stored. */
@@ -81,7 +78,7 @@ export class Checkpointer {
 
   constructor(parts: CheckpointerDeps) {
     const { context, options, start, reports, driver, skipsInLog } = parts;
-    const { store, abandonMs, cutBytesPerSecond: bytesPerSecond } = options;
+    const { store, fullEveryMs, cutBytesPerSecond: bytesPerSecond } = options;
     this.#parts = parts;
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#own = start?.anchor ?? null;
@@ -91,13 +88,13 @@ export class Checkpointer {
       reports,
       context,
       (index) => skipsInLog.skipsAcross(index),
+      () => store.manifests().at(-1)?.bytes ?? 0,
     );
-    this.#lastToCut = new LastToCut(abandonMs, reports, context.self, (member) => parts.isBonded(member));
     this.#cutting = new Cutting({
       context,
       store,
       bytesPerSecond,
-      holdMs: (at, since) => this.#holdMs(at, since),
+      fullEveryMs,
       isKept: (at) => this.#kept.agreedAt(at) !== null,
       isAgreed: (at, root) => this.#checkpointsInLog.agreedAt(at) === root,
       cut: (at, root) => {
@@ -198,7 +195,7 @@ export class Checkpointer {
   installed(start: CheckpointStart): void {
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#own = start.anchor;
-    this.#cutting.drop();
+    this.#cutting.reset();
     this.#kept.changed();
     this.#pruner.restart();
     this.#quarantine.replaced();
@@ -237,6 +234,11 @@ export class Checkpointer {
     return taken;
   }
 
+  /** Estimates the bytes of the applied entries after `index`. Returns null if this process has applied too few entries. */
+  logBytesAfter(index: Index): number | null {
+    return this.#pruner.bytesAfter(index);
+  }
+
   status(): CheckpointStatus {
     const { open } = this.#checkpointsInLog;
     const { progress, waiting } = this.#cutting;
@@ -264,6 +266,8 @@ export class Checkpointer {
     const { context, reports } = this.#parts;
     const now = context.platform.clock.now();
     this.#compare();
+    // Start first, so that the report includes the new checkpoint's progress.
+    this.#cutting.look();
     const report = this.#report();
     let inMs = reports.tell(now, report);
     if (context.consensus.leads) {
@@ -276,7 +280,6 @@ export class Checkpointer {
       this.#pruner.look(now),
       this.#quarantine.look(now, this.#checkpointsInLog.agreed),
     );
-    this.#cutting.look();
     this.#arm(now + inMs);
   }
 
@@ -312,7 +315,7 @@ export class Checkpointer {
     const root = this.#checkpointsInLog.agreedAt(at);
     if (root === null || root === own.root) return;
     this.#own = null;
-    this.#cutting.drop();
+    this.#cutting.reset();
     this.#kept.forget(at);
     this.#parts.tell({ stage: 'diverged', marker: at, root, own: own.root });
     this.#quarantine.diverged({ at, root }, own.root);
@@ -324,19 +327,15 @@ export class Checkpointer {
     const own = this.#own;
     const cut = open !== null && own !== null && isAnchor(own, open.at);
     const { wanted } = this.#waiters;
+    const { progress } = this.#cutting;
+    const isCutting = open !== null && progress !== null && sameCursor(progress.at, open.at);
     return {
       cut: cut ? { marker: own.at.index, root: own.root } : null,
       format: CHECKPOINT_VERSION,
       wanted: wanted > markerIndex ? wanted : (0 as Index),
+      ...(isCutting ? { progress: progress.bytes } : {}),
       ...this.#parts.about(),
     };
-  }
-
-  /** Returns how long a leader delays chunking. Followers start immediately, as does any node that already knows the outcome. */
-  #holdMs(at: Cursor, since: number): number {
-    const { open } = this.#checkpointsInLog;
-    if (open === null || !sameCursor(open.at, at) || !this.#parts.context.consensus.leads) return 0;
-    return this.#lastToCut.waitMs(open, since, this.#parts.context.platform.clock.now());
   }
 
   /** Returns true if the last marker is still open, or is agreed and its checkpoint is or will be stored here. */

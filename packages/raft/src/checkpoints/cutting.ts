@@ -1,26 +1,28 @@
 import {
+  type CheckpointBase,
   CheckpointCutter,
   type Cursor,
   type CutCheckpoint,
   type PartName,
-  ReusedPartMemory,
   SmaltiError,
   type SnapshotLease,
   type SnapshotStore,
   sameCursor,
   type Timer,
 } from '@smalti/core';
-import { call, run, type Steps, Stint } from '@smalti/core/steps';
+import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
 import type { GroupContext } from '../group/context.ts';
 import type { Captured } from './capture.ts';
+import { PartBatches } from './part-batches.ts';
 
 /** The dependencies and callbacks of {@link Cutting}. */
 export interface CuttingDeps {
   readonly context: Pick<GroupContext, 'platform' | 'note' | 'fail'>;
   readonly store: SnapshotStore;
+  /** A cap on the bytes of state that are read per second. */
   readonly bytesPerSecond: number;
-  /** Returns the remaining milliseconds by which to delay a state captured at time `since`; 0 to start now. */
-  holdMs(at: Cursor, since: number): number;
+  /** The first checkpoint in each period of this length, in group time, reads the whole state. */
+  readonly fullEveryMs: number;
   /** Returns true if an agreed checkpoint of this marker is on disk. It is never replaced. */
   isKept(at: Cursor): boolean;
   /** Returns true if this root is already known to be agreed. */
@@ -34,22 +36,17 @@ export interface CuttingDeps {
 /** The progress of the current checkpoint, for the status. */
 export interface CuttingProgress {
   readonly at: Cursor;
-  /** The bytes of state processed so far. */
+  /** The bytes of state processed so far, including those that are unchanged since the last checkpoint. */
   readonly bytes: number;
 }
 
-/** Parts are written once they reach this size. This, plus one turn's output, bounds the memory used for chunking. */
+/** Parts are written once they reach this size. One batch is filled while another is written, which bounds the memory used. */
 const BATCH_BYTES = 896 * 1024;
 /** The bytes chunked between two clock readings, and the maximum per event loop turn. */
 const STEP_BYTES = 2 * 1024;
-const TURN_BYTES = 64 * 1024;
+const TURN_BYTES = 128 * 1024;
 /** The time limit per turn, for state machines with expensive items. The current step and the store's own work add to it. */
-const TURN_MS = 2;
-/**
- * Pause this many milliseconds per millisecond of work. With expensive items, or before the code is optimized, chunking would otherwise
- * take half of each follower's time and delay commands.
- */
-const PAUSE_FACTOR = 4;
+const TURN_MS = 1;
 const LEASE_MS = 120_000;
 const RENEW_MS = 10_000;
 /** The retry interval while the disk is full. */
@@ -63,19 +60,37 @@ interface Job {
   over: boolean;
   lease: SnapshotLease | null;
   renewed: number;
-  timer: Timer | null;
+  /** The pauses in progress: one for the rate cap, and one for a full disk. */
+  readonly timers: Set<Timer>;
   told: boolean;
 }
 
+interface Base {
+  /** The checkpoint's marker. Its manifest protects the parts that the next checkpoint reuses. */
+  readonly at: Cursor;
+  readonly cutter: CheckpointBase;
+  /** The period of `fullEveryMs` in which the whole state was last read. */
+  readonly period: number;
+}
+
+/** The result of one pass over a state. */
+interface Pass extends CutCheckpoint {
+  readonly base: CheckpointBase;
+}
+
 /**
- * Incrementally splits captured states into parts (chunks) on disk. One state is processed at a time, and only the newest other one waits.
+ * Splits captured states into parts (chunks) on disk, in the background. If the state machine's snapshots have spans, only what changed since
+ * the last checkpoint is read. One state is processed at a time, and only the newest other one waits.
  * Every state is eventually released, whatever its result.
  */
 export class Cutting {
   readonly #parts: CuttingDeps;
   #job: Job | null = null;
   #waiting: Job | null = null;
-  #hold: Timer | null = null;
+  /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
+  #base: Base | null = null;
+  /** False once a full pass has contradicted an incremental one. */
+  #trustsSpans = true;
   #closed = false;
 
   constructor(parts: CuttingDeps) {
@@ -99,16 +114,32 @@ export class Cutting {
     }
     this.#waiting?.captured.release();
     const since = this.#parts.context.platform.clock.now();
-    const rest = { bytes: 0, over: false, lease: null, renewed: since, timer: null, told: false };
+    const rest = {
+      bytes: 0,
+      over: false,
+      lease: null,
+      renewed: since,
+      timers: new Set<Timer>(),
+      told: false,
+    };
     this.#waiting = { captured, since, ...rest };
   }
 
   /** Cancels the checkpoint at this marker, or all of them if `at` is null. */
   drop(at: Cursor | null = null): void {
+    // The store may now collect that checkpoint's parts, so the next one cannot reuse them.
+    if (at !== null && this.#base !== null && sameCursor(this.#base.at, at)) this.#base = null;
     for (const job of [this.#waiting, this.#job]) {
       if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#end(job);
     }
     this.look();
+  }
+
+  /** Cancels all checkpoints because the state is wrong or was replaced. The next one reads the whole state. */
+  reset(): void {
+    this.#base = null;
+    this.#trustsSpans = true;
+    this.drop();
   }
 
   /** Gives up all captured states to free memory, because data that changed after a capture exists twice. */
@@ -120,25 +151,14 @@ export class Cutting {
     }
   }
 
-  /** Starts the waiting job if it is due. */
+  /** Starts the waiting job, unless another is running. */
   look(): void {
-    this.#hold?.cancel();
-    this.#hold = null;
     const next = this.#waiting;
     if (next === null || this.#job !== null || this.#closed) return;
-    const holdMs = this.#parts.holdMs(next.captured.at, next.since);
-    if (holdMs > 0) {
-      this.#hold = this.#parts.context.platform.clock.setTimer(holdMs, () => this.look());
-      return;
-    }
     this.#waiting = null;
     this.#job = next;
     run(this.#work(next), (error) => {
-      if (next.over) {
-        // The job was cancelled, but a disk failure is still fatal.
-        if (error?.code === 'STORAGE_FAILED') this.#parts.context.fail(error as SmaltiError);
-        return;
-      }
+      if (next.over) return;
       this.#end(next);
       if (error !== null) this.#failed(next, error as SmaltiError);
       this.look();
@@ -147,13 +167,13 @@ export class Cutting {
 
   close(): void {
     this.#closed = true;
-    this.drop();
+    this.reset();
   }
 
   #end(job: Job): void {
     if (job.over) return;
     job.over = true;
-    job.timer?.cancel();
+    for (const timer of job.timers) timer.cancel();
     job.lease?.release();
     job.captured.release();
     if (this.#job === job) this.#job = null;
@@ -161,18 +181,19 @@ export class Cutting {
   }
 
   #failed({ captured }: Job, error: SmaltiError): void {
-    if (error.code === 'STORAGE_CLOSED') return;
-    if (error.code === 'STORAGE_FAILED') this.#parts.context.fail(error);
-    else this.#parts.gaveUp(captured.at, error.message);
+    if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
+    this.#parts.gaveUp(captured.at, error.message);
   }
 
   *#work(job: Job): Steps<void> {
-    const { store } = this.#parts;
+    const { store, context, fullEveryMs } = this.#parts;
     const { at, checkpoint } = job.captured;
+    // All replicas derive the period from the marker, so they read their whole states for the same checkpoint and vote on the results.
+    const period = Math.floor(checkpoint.header.time / fullEveryMs);
     for (let again = false; !job.over; again = true) {
-      const cut = yield* this.#cut(job);
-      if (cut === null) return;
-      const { name: root, bytes } = cut;
+      const pass = yield* this.#cut(job, period);
+      if (pass === null) return;
+      const { name: root, bytes } = pass;
       const format = checkpoint.header.format.version;
       if (this.#parts.isKept(at)) {
         this.#parts.cut(at, root);
@@ -184,62 +205,64 @@ export class Cutting {
           store.commit({ anchor: at, root, format, bytes, agreed }, done);
         });
         if (job.over) return;
-        const { clock, meter } = this.#parts.context.platform;
-        meter.observe('checkpoint.cut_ms', clock.now() - job.since);
+        const isIncremental = this.#trustsSpans && pass.base.sections.size > 0;
+        this.#base = isIncremental ? { at, cutter: pass.base, period } : null;
+        context.platform.meter.observe('checkpoint.cut_ms', context.platform.clock.now() - job.since);
         this.#parts.cut(at, root);
         return;
       } catch (error) {
-        // The lease has expired, for example while this process was suspended, so stored parts may have been deleted.
+        // A part is missing: a reused one was lost or collected, or the lease expired while this process was suspended. A full pass
+        // stores every part again.
+        this.#base = null;
         if (again || (error as SmaltiError).code !== 'STORAGE_RANGE') throw error;
       }
     }
   }
 
-  /** Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
-  *#cut(job: Job): Steps<CutCheckpoint | null> {
+  /** Stores the parts of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
+  *#cut(job: Job, period: number): Steps<Pass | null> {
+    const { context, store } = this.#parts;
+    const now = context.platform.clock.now();
+    job.lease?.release();
+    job.lease = store.lease(null, now + LEASE_MS);
+    job.renewed = now;
+    const base = this.#base;
+    if (base === null) return yield* this.#pass(job, null);
+    const incremental = yield* this.#pass(job, base.cutter);
+    if (incremental === null || base.period === period) return incremental;
+    const full = yield* this.#pass(job, null);
+    if (full !== null && full.name !== incremental.name) {
+      this.#trustsSpans = false;
+      context.note(
+        'warn',
+        `the state at ${job.captured.at.index} has data that changed without a write: this node's memory is corrupt, or the spans of ` +
+          "the state machine's snapshots miss a change. Checkpoints read the whole state until this node is repaired or restarted",
+      );
+    }
+    return full;
+  }
+
+  *#pass(job: Job, base: CheckpointBase | null): Steps<Pass | null> {
     const { context, store, bytesPerSecond } = this.#parts;
     const { clock, scheduler } = context.platform;
-    job.lease?.release();
-    job.lease = store.lease(null, clock.now() + LEASE_MS);
-    job.renewed = clock.now();
-    job.bytes = 0;
-    const memory = new ReusedPartMemory();
-    const cutter = cutting(() => new CheckpointCutter({ ...job.captured.checkpoint, memory }));
+    const batches = new PartBatches((parts) => this.#retryWhileFull(job, (done) => store.put(parts, done)));
+    const cutter = cutting(() => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base }));
     const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });
-    let batch = new Map<PartName, Uint8Array>();
-    let bytes = 0;
-    let next = clock.now();
+    const [began, bytesBefore] = [clock.now(), job.bytes];
     while (cutter.result === null) {
-      const began = clock.now();
       timeSlice.begin();
-      let done = 0;
-      let step = 0;
-      do {
-        const before = cutter.done;
-        for (const part of cutting(() => cutter.step(STEP_BYTES))) {
-          batch.set(part.name, part.bytes);
-          bytes += part.bytes.length;
-        }
-        step = cutter.done - before;
-        done += step;
-      } while (cutter.result === null && !timeSlice.did(step));
-      const workMs = clock.now() - began;
-      job.bytes += done;
-      if (bytes >= BATCH_BYTES || cutter.result !== null) {
-        const full = batch;
-        yield* this.#retryWhileFull(job, (done) => store.put(full, done));
-        if (job.over) return null;
-        [batch, bytes] = [new Map(), 0];
-        memory.reuse();
-      }
-      this.#renew(job);
-      next = Math.max(next, began) + (done / bytesPerSecond) * 1000;
-      const pauseMs = Math.max(next - clock.now(), PAUSE_FACTOR * workMs);
-      if (pauseMs >= 1) yield* this.#pause(job, pauseMs);
-      else yield* timeSlice.rest();
+      do batches.add(cutting(() => cutter.step(STEP_BYTES)));
+      while (cutter.result === null && !timeSlice.did(STEP_BYTES));
+      job.bytes = bytesBefore + cutter.done + cutter.reused;
+      yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
+      if (!job.over && batches.bytes >= BATCH_BYTES) yield* batches.write();
+      const cappedMs = began + (cutter.done / bytesPerSecond) * 1000 - clock.now();
+      if (!job.over && cappedMs >= 1) yield* this.#pause(job, cappedMs);
       if (job.over) return null;
+      this.#renew(job);
     }
-    return cutter.result;
+    yield* batches.finish();
+    return job.over ? null : { ...cutter.result, base: cutter.base as CheckpointBase };
   }
 
   /** Retries a write while the disk is full, until it succeeds or the job is cancelled. */
@@ -250,7 +273,11 @@ export class Cutting {
         this.#renew(job);
         return;
       } catch (error) {
-        if ((error as SmaltiError).code !== 'STORAGE_FULL') throw error;
+        const { code } = error as SmaltiError;
+        // A disk failure is fatal even if the job was cancelled meanwhile.
+        if (code === 'STORAGE_FAILED') this.#parts.context.fail(error as SmaltiError);
+        if (code !== 'STORAGE_FULL') throw error;
+        if (job.over) return;
         if (!job.told)
           this.#parts.context.note(
             'warn',
@@ -265,7 +292,11 @@ export class Cutting {
 
   *#pause(job: Job, ms: number): Steps<void> {
     yield (resume) => {
-      job.timer = this.#parts.context.platform.clock.setTimer(ms, () => resume(null, undefined));
+      const timer = this.#parts.context.platform.clock.setTimer(ms, () => {
+        job.timers.delete(timer);
+        resume(null, undefined);
+      });
+      job.timers.add(timer);
     };
   }
 

@@ -5,6 +5,9 @@ export interface MarkerRules {
   readonly everyBytes: number;
   readonly everyEntries: number;
   readonly everyMs: number;
+  readonly fullEveryMs: number;
+  /** The thresholds that have their defaults, and therefore grow with the state. */
+  readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
 }
 
 /** The inputs from which a leader schedules the next marker, while none is open. */
@@ -17,6 +20,8 @@ export interface MarkerView {
   /** The size of the log since the newest marker. */
   readonly bytes: number;
   readonly entries: number;
+  /** The size of the newest checkpoint, or 0. */
+  readonly stateBytes: number;
   /** A member has requested a checkpoint at or after this index; 0 if none has. */
   readonly wanted: Index;
   /** When this leader last wrote a marker, on its monotonic clock; null if never. */
@@ -30,17 +35,25 @@ export interface MarkerView {
 export const REQUEST_GAP_MS = 1_000;
 
 /**
- * Returns the milliseconds until a marker is due: 0 if now, or infinity if only a new entry or request can make it due.
+ * By default, the log must grow by this share of the state's size between checkpoints. Scattered writes change most chunks, so a fixed
+ * interval would rewrite a large state again and again.
+ */
+const MIN_LOG_SHARE = 1 / 2;
+
+/**
+ * Returns the milliseconds until a marker is due, or 0 if it is due now.
  *
  * Requests are coalesced. Any number of concurrent requests cause one marker, and those that arrive while it is open cause one more.
  */
 export function markerIn(rules: MarkerRules, view: MarkerView): number {
   const { markerIndex, newsAt, bytes, entries, wanted } = view;
-  // Without changes a new checkpoint would equal the last one, so it is written only for a member that lacks that one.
-  if (Math.max(newsAt, wanted) <= markerIndex) return Number.POSITIVE_INFINITY;
-  if (newsAt <= markerIndex) return byRequestIn(view);
-  if (bytes >= rules.everyBytes || entries >= rules.everyEntries) return 0;
-  const byTime = Math.max(0, view.markerTime + rules.everyMs - view.groupTime);
+  const hasChanged = newsAt > markerIndex;
+  const isLogLong = bytes >= view.stateBytes * MIN_LOG_SHARE;
+  if (hasChanged && bytes >= rules.everyBytes && (isLogLong || !rules.scaled.bytes)) return 0;
+  if (hasChanged && entries >= rules.everyEntries && (isLogLong || !rules.scaled.entries)) return 0;
+  // Without changes a new checkpoint should equal the last one. It is taken only to find corrupt data, or for a member that lacks that one.
+  const everyMs = hasChanged ? Math.min(rules.everyMs, rules.fullEveryMs) : rules.fullEveryMs;
+  const byTime = Math.max(0, view.markerTime + everyMs - view.groupTime);
   return wanted <= markerIndex ? byTime : Math.min(byTime, byRequestIn(view));
 }
 

@@ -43,6 +43,10 @@ export class Pruner {
     this.#lengths.add(index, bytes);
   }
 
+  bytesAfter(index: Index): number | null {
+    return this.#lengths.after(index);
+  }
+
   /** Resets the size estimates after applying has jumped to another index. */
   restart(): void {
     this.#lengths = new LogLengths();
@@ -99,6 +103,7 @@ const MAX_SAMPLES = 1024;
 export class LogLengths {
   #marks: { readonly index: Index; readonly total: number }[] = [];
   #total = 0;
+  #last = 0;
   #apart = SAMPLE_GAP_BYTES;
 
   add(index: Index, bytes: number): void {
@@ -108,6 +113,7 @@ export class LogLengths {
       if (this.#marks.length > MAX_SAMPLES) this.#thin();
     }
     this.#total += bytes;
+    this.#last = index;
   }
 
   /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
@@ -117,6 +123,18 @@ export class LogLengths {
     const end = this.#marks.findLast((mark) => mark.index <= index);
     if (end === undefined) return 0 as Index;
     return this.#marks.findLast((mark) => mark.total <= end.total - bytes)?.index ?? (0 as Index);
+  }
+
+  /** Returns the bytes after `index`, or null without samples. Entries before the first sample are assumed to have the average size. */
+  after(index: Index): number | null {
+    const [first] = this.#marks;
+    if (first === undefined) return null;
+    if (index >= this.#last) return 0;
+    const end = { index: this.#last, total: this.#total };
+    const from = this.#marks.findLast((mark) => mark.index <= index) ?? first;
+    const to = index < first.index ? end : (this.#marks.find((mark) => mark.index > index) ?? end);
+    const entryBytes = (to.total - from.total) / (to.index - from.index);
+    return Math.round(this.#total - from.total - (index - from.index) * entryBytes);
   }
 
   /** Drops the samples before `index`. */

@@ -10,6 +10,7 @@ function isSame(a: CheckpointReport | null, b: CheckpointReport): boolean {
     a.format === b.format &&
     a.machine === b.machine &&
     a.wanted === b.wanted &&
+    (a.progress === undefined) === (b.progress === undefined) &&
     isSameFailure(a.failed, b.failed)
   );
 }
@@ -29,7 +30,7 @@ interface ReceivedReport {
  * state machine failure.
  *
  * A report describes a state, not an event. It is sent in each new term, on each new bond, on every change, and repeatedly while it awaits
- * an outcome, so a lost message does no harm.
+ * an outcome, so a lost message does no harm. Further progress is no change: it travels with the repeats.
  */
 export class Reports {
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
@@ -69,7 +70,7 @@ export class Reports {
     this.#to = leader;
     this.#term = term;
     if (leader === null) return Number.POSITIVE_INFINITY;
-    const lasts = report.cut !== null || report.wanted > 0;
+    const lasts = report.cut !== null || report.wanted > 0 || report.progress !== undefined;
     if (isSame(this.#said, report) && (!lasts || now < this.#next)) {
       return lasts ? this.#next - now : Number.POSITIVE_INFINITY;
     }

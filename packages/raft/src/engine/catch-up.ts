@@ -1,7 +1,6 @@
 import { type Anchor, type Cursor, type Index, invariant, type MemberKey } from '@smalti/core';
 import { type Core, send } from './core.ts';
 import { noteInflight, type Progress, probeFrom } from './progress.ts';
-import { appendBytesFor } from './send-quota.ts';
 import { MAX_TERM_ROWS } from './term-table.ts';
 
 /*
@@ -30,7 +29,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   const least = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
   const reached = Math.min(most, Math.max(log.windowFirst - 1, least)) as Index;
   const position = cursorAt(core, reached);
-  const entries = log.slice((reached + 1) as Index, log.last.index, appendBytesFor(core, progress)) ?? [];
+  const entries = log.slice((reached + 1) as Index, log.last.index, core.options.maxAppendBytes) ?? [];
   core.tickets += 1;
   const ticket = core.tickets;
   probeFrom(progress, (reached + entries.length + 1) as Index);

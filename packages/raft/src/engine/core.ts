@@ -164,11 +164,6 @@ export interface Core {
   /** The index of our first entry in this term. Older entries are not committed by counting, and reads wait until it is committed. */
   termStart: Index;
   heartbeatAt: number;
-  /** Leader only: the commit index at the last heartbeat interval, and its growth during that interval. */
-  commitAtBeat: Index;
-  committedInBeat: number;
-  /** Leader only: the group counts as busy until this time. */
-  busyUntil: number;
   /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
   /** Leader only: when the commit index is sent on its own if no append has carried it, or infinity if followers have it. */
@@ -273,9 +268,6 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     peers: new Map(),
     termStart: 0 as Index,
     heartbeatAt: Number.POSITIVE_INFINITY,
-    commitAtBeat: 0 as Index,
-    committedInBeat: 0,
-    busyUntil: Number.NEGATIVE_INFINITY,
     observersAt: Number.POSITIVE_INFINITY,
     commitAt: Number.POSITIVE_INFINITY,
     round: 0,

@@ -193,8 +193,6 @@ function becomeLeader(core: Core): void {
   core.transfer = null;
   core.settled = 0 as Index;
   core.round = 0;
-  core.commitAtBeat = core.commit;
-  core.busyUntil = Number.NEGATIVE_INFINITY;
   beginMeasuring(core);
   forgetReads(core);
   for (const key of trackedPeers(core)) newPeer(core, key);

@@ -1,12 +1,6 @@
 import type { Entry, Index } from '@smalti/core';
 import { bytesOf } from './entry-window.ts';
 
-/** The entries and bytes that a learner may still be sent before the next heartbeat. A quota lasts until both are used up. */
-export interface SendQuota {
-  entriesLeft: number;
-  bytesLeft: number;
-}
-
 /** The leader's replication state for one follower (`nextIndex` and `matchIndex` in Raft figure 2). */
 export interface Progress {
   /** The follower has the leader's log on disk up to here. Valid only for this term and this run of the follower's process. */
@@ -33,8 +27,6 @@ export interface Progress {
    * them, and encoding them all at once would delay commands.
    */
   awaitsBeat: boolean;
-  /** A learner's send quota of committed entries while the group is busy; otherwise null. */
-  quota: SendQuota | null;
   /** The last index and the size of each unacknowledged append. */
   inflight: { last: Index; bytes: number }[];
   inflightBytes: number;
@@ -76,7 +68,6 @@ export function newProgress(next: Index, now: number): Progress {
     catchUp: null,
     asked: null,
     awaitsBeat: false,
-    quota: null,
     inflight: [],
     inflightBytes: 0,
     paced: false,

@@ -25,7 +25,6 @@ import { outdated } from './own-request.ts';
 import { nextStamp, stageEntries } from './persistence.ts';
 import { hasQuorum, isObserver, isVoter } from './quorum.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from './replication.ts';
-import { liftQuotas } from './send-quota.ts';
 import { beginTransfer, isHeard } from './transfer.ts';
 
 /*
@@ -140,7 +139,6 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
 function adoptPeers(core: Core): void {
   for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
   for (const [key, progress] of core.peers) progress.paced = isObserver(core.log.configuration, key);
-  liftQuotas(core);
 }
 
 /** Acts on the commit of the newest configuration, once per configuration. Called at the end of each step. */

@@ -25,7 +25,6 @@ import {
 import { isObserver } from './quorum.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from './reads.ts';
 import { beginRest, lookMs, mayRest, rests } from './rest.ts';
-import { appendBytesFor, chargeQuota, isQuotaSpent, quotaFor, renewQuotas } from './send-quota.ts';
 import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
 import { pursueTransfer } from './transfer.ts';
 
@@ -49,7 +48,6 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   progress.bonded = core.bonded.has(key);
   progress.pulses = core.pulsing.has(key);
   progress.paced = isObserver(core.log.configuration, key);
-  progress.quota = quotaFor(core, key);
   core.peers.set(key, progress);
   return progress;
 }
@@ -123,7 +121,7 @@ function serve(core: Core, to: MemberKey, progress: Progress): void {
   sendCommit(core, to, progress, true);
 }
 
-/** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit and quota. */
+/** Sends one follower its missing entries: a single append in `probe`, and otherwise up to its in-flight limit. */
 export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
   if (!progress.bonded || progress.reading !== null) return;
   if (progress.mode === 'probe') {
@@ -135,8 +133,7 @@ export function sendAppends(core: Core, to: MemberKey, progress: Progress, atOnc
     progress.next <= core.log.last.index &&
     progress.inflightBytes < core.options.maxInflightBytes &&
     progress.reading === null &&
-    !(progress.mode === 'catch-up' && progress.awaitsBeat) &&
-    !isQuotaSpent(core, progress)
+    !(progress.mode === 'catch-up' && progress.awaitsBeat)
   ) {
     if (!sendOne(core, to, progress)) return;
     progress.awaitsBeat = progress.mode === 'catch-up' && progress.next <= core.commit;
@@ -153,7 +150,7 @@ function sendOne(core: Core, to: MemberKey, progress: Progress): boolean {
     sendAppend(core, to, progress, shared.message);
     return true;
   }
-  const entries = log.slice(next, log.last.index, appendBytesFor(core, progress));
+  const entries = log.slice(next, log.last.index, options.maxAppendBytes);
   if (entries === null) {
     if (next <= core.commit) {
       // Other peers can serve committed entries. Only uncommitted ones must come from the leader, even if that needs a disk read.
@@ -193,7 +190,6 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
     progress.asked = { end: last?.index ?? message.prev.index };
   } else if (last !== undefined) {
     noteInflight(progress, message.entries);
-    chargeQuota(core, progress, message.entries);
     progress.next = (last.index + 1) as Index;
   }
   progress.toldCommit = message.commit;
@@ -272,7 +268,6 @@ function beatSoon(core: Core): void {
 /** Sends the periodic heartbeats to all followers that are not quiescent. */
 export function beatOrRest(core: Core): void {
   core.heartbeatAt = core.now + core.options.heartbeatMs;
-  renewQuotas(core);
   if (startRound(core) || core.reads.asked !== null || asksClocks(core)) {
     broadcastHeartbeats(core);
     return;

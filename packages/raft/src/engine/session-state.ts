@@ -3,8 +3,8 @@ import type { Core } from './core.ts';
 import type { Session } from './core-parts.ts';
 import type { SessionEnd } from './io.ts';
 
-/** This many announced checkpoints stay installable, so that a new one does not invalidate a download in progress. */
-const MAX_ANCHORS = 3;
+/** This many announced checkpoints stay installable, so that new ones do not invalidate a download in progress. */
+const MAX_ANCHORS = 1_024;
 
 /** Allows the session to install a checkpoint. */
 export function addAnchor(session: Session, anchor: Anchor): void {

@@ -143,7 +143,6 @@ export class Replica implements ReplicaComponents {
         const { version, sessions } = applier;
         return captureState({ machine, version: version.now, sessions, born, log, hasher }, marker, entry);
       },
-      isBonded: (member) => group.bonds.get(member) !== undefined,
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       quarantine: (why) => group.endings.quarantine(why),
       tell: (what) => group.events.emit({ type: 'checkpoint', ...what }),

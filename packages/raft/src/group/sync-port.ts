@@ -7,10 +7,8 @@ import type { GroupComponents, ReplicaComponents } from './components.ts';
 const ENVELOPE_BYTES = 256;
 
 /** Builds the port through which the sync host uses an initialized group. */
-export function syncPortOf(
-  group: GroupComponents,
-  { driver, installer, applier, born }: ReplicaComponents,
-): SyncPort {
+export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): SyncPort {
+  const { driver, installer, applier, born } = replica;
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;
   return {
@@ -22,6 +20,7 @@ export function syncPortOf(
     log: viewOf(log),
     snapshots: checkpoints?.store ?? null,
     cutsLog: checkpoints?.cutsLog ?? false,
+    logBytesAfter: (index) => replica.checkpoints?.logBytesAfter(index) ?? null,
     diverged: () => health.distrust?.damage === null,
     framer: born.framer,
     localId: identity.node,

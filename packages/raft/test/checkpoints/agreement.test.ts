@@ -109,6 +109,8 @@ it('a leader spaces out requested markers', () => {
     everyBytes: 1e9,
     everyEntries: 1e9,
     everyMs: 1e9,
+    fullEveryMs: 1e9,
+    scaled: { bytes: false, entries: false },
     abandonMs: 1e9,
     format: DEFAULT_CHECKPOINT_FORMAT,
   };
@@ -128,6 +130,7 @@ it('a leader spaces out requested markers', () => {
     reports as never,
     context,
     () => false,
+    () => 0,
   );
   agreement.look(7);
   expect(last).toBe(11);

@@ -101,84 +101,34 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(2);
   });
 
-  it('are chunked by followers first, and then by the leader', async () => {
-    const world = await grown();
-    for (const node of world.nodes) node.ballast = 1024 * 1024;
-    const waits = (): boolean => world.at(0).checkpointer.status().waiting !== null;
-    expect(await world.sim.runUntil(waits, 1_000)).toBe(true);
-    await world.sim.runFor(0);
-    expect(waits()).toBe(true);
-    expect(world.at(1).checkpointer.status().cutting).not.toBeNull();
-    await world.sim.runFor(1_000);
-    expect(world.at(0).store.manifests()).toHaveLength(1);
-  });
-
-  it('are chunked by a leader after twice the time that the first one took, and at least five seconds', async () => {
-    for (const [stateSeconds, seconds] of [
-      [1, 5],
-      [10, 20],
-    ] as const) {
-      const world = await grown(3, { cutBytesPerSecond: PACE });
-      for (const node of world.nodes) node.ballast = stateSeconds * PACE;
-      world.at(1).store.capacity = 0;
-      await world.sim.runFor(seconds * 1_000 - 500);
-      expect(world.at(0).checkpointer.status().cutting).toBeNull();
-      expect(world.at(2).store.manifests()).toHaveLength(1);
-      await world.sim.runFor(1_000);
-      expect(world.at(0).checkpointer.status().cutting).not.toBeNull();
-    }
-  });
-
-  it('are chunked by a leader after a quarter of abandonMs if no follower reports', async () => {
-    const world = await grown(3, { abandonMs: 4 * MINUTE });
-    world.loses = true;
-    await world.sim.runFor(MINUTE - 1_000);
-    expect(world.at(0).store.manifests()).toHaveLength(0);
-    await world.sim.runFor(2_000);
-    expect(world.at(0).store.manifests()).toHaveLength(1);
-  });
-
-  it('are chunked by a leader in time for agreement if its own report is needed and chunking takes most of that time', async () => {
-    const world = new CheckpointerWorld(3, {
-      everyEntries: 10,
-      cutBytesPerSecond: PACE,
-      abandonMs: 24_000,
-    });
-    await world.sim.runFor(100);
+  it('are agreed however long chunking takes, while it makes progress', async () => {
+    const world = await grown(3, { cutBytesPerSecond: PACE, abandonMs: 2_000 });
     world.at(2).connected = false;
-    for (const node of world.nodes) node.ballast = 20 * PACE;
-    for (let i = 0; i < 10; i++) world.command();
-    await world.sim.runFor(30_000);
+    // Only the follower is slow, so the leader depends on its reports.
+    world.at(0).begin({ everyEntries: 10, abandonMs: 2_000 });
+    for (const node of world.nodes) node.ballast = 10 * PACE;
+    await world.sim.runFor(9_000);
+    expect(world.outcomes()).toEqual([]);
+    await world.sim.runFor(3_000);
     expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
   });
 
-  it('are chunked by a leader without waiting for voters that are disconnected or keep no checkpoints', async () => {
-    const without: ((world: CheckpointerWorld) => void)[] = [
-      (world) => {
-        world.at(1).connected = false;
-      },
-      (world) => {
-        world.at(1).format = 0;
-        world.at(1).writes = false;
-        world.lead(0);
-      },
-    ];
-    for (const take of without) {
-      const world = new CheckpointerWorld(3, { everyEntries: 10 });
-      await world.sim.runFor(100);
-      take(world);
-      await world.sim.runFor(REPEAT_MS);
-      for (let i = 0; i < 10; i++) world.command();
-      await world.sim.runFor(2_000);
-      expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
-    }
+  it('are abandoned if a voter that is needed keeps reporting the same progress', async () => {
+    const world = await grown(3, { abandonMs: 2_000 });
+    world.at(2).connected = false;
+    world.at(1).store.capacity = 0;
+    await world.sim.runFor(3_000);
+    expect(world.at(1).sent.filter((body) => 'progress' in body).length).toBeGreaterThan(5);
+    expect(world.outcomes()).toEqual([expect.stringContaining('abandoned')]);
   });
 
-  it('are chunked by a leader in time for agreement, however short abandonMs is', async () => {
-    const world = await grown(3, { abandonMs: 3_000 });
-    world.at(1).connected = false;
-    await world.sim.runFor(2_000);
-    expect(world.outcomes()).toEqual([expect.stringContaining('agreed')]);
+  it('reveal corrupt data in an idle group, once in each period of fullEveryMs', async () => {
+    const world = await grown(3, { fullEveryMs: 10 * MINUTE });
+    await world.sim.runFor(MINUTE);
+    world.at(1).odd = 'rot';
+    await world.sim.runFor(10 * MINUTE);
+    expect(world.markers()).toHaveLength(2);
+    expect(world.nodes.map(({ repairs }) => repairs.length > 0)).toEqual([false, true, false]);
   });
 
   it('are kept by a node so slow that later ones were agreed meanwhile, and reveal its divergence', async () => {
@@ -386,9 +336,10 @@ describe('the checkpoints of a group', () => {
   });
 
   it('are awaited, and not repeated, while an agreed one is still being chunked', async () => {
-    const world = await grown(3, { cutBytesPerSecond: PACE });
+    const world = await grown(3);
     for (const node of world.nodes) node.ballast = 3 * PACE;
     const leader = world.at(0);
+    leader.begin({ everyEntries: 10, cutBytesPerSecond: PACE });
     await world.sim.runUntil(() => world.outcomes().length > 0, MINUTE);
     await world.sim.runFor(10);
     expect(leader.store.manifests()).toEqual([]);

@@ -2,9 +2,11 @@ import {
   type Clock,
   type Cursor,
   DEFAULT_CHECKPOINT_FORMAT,
+  type Pacer,
   type PartName,
   type SmaltiError,
   type SnapshotItem,
+  type SnapshotSpan,
   silentMeter,
   toClusterId,
   toGroupId,
@@ -16,12 +18,17 @@ import type { Captured } from '../../src/checkpoints/capture.ts';
 import { Cutting } from '../../src/checkpoints/cutting.ts';
 
 const MIB = 1024 * 1024;
+const FULL_EVERY_MS = 1_000_000;
 
 function at(index: number): Cursor {
   return { index, term: 1 } as Cursor;
 }
 
-function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY } = {}) {
+function bench({
+  bytesPerSecond = 64 * MIB,
+  capacity = Number.POSITIVE_INFINITY,
+  pacer = undefined as Pacer | undefined,
+} = {}) {
   const sim = new Simulation();
   const { ports } = sim.node('n');
   /** The time spent within one event, which is the cost of reading items. */
@@ -54,16 +61,15 @@ function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY 
     commit: { value: (...args: Parameters<typeof store.commit>) => store.commit(...args) },
   });
   const seen = { cut: [] as number[], gaveUp: [] as string[], notes: [] as string[], faults: [] as string[] };
-  const hold = { ms: 0 };
   const cutting = new Cutting({
     context: {
-      platform: { ...ports, clock, meter: silentMeter } as never,
+      platform: { ...ports, clock, scheduler: { ...ports.scheduler, pacer }, meter: silentMeter } as never,
       note: (_, text) => seen.notes.push(text),
       fail: ({ code }) => seen.faults.push(code),
     },
     store: watched,
     bytesPerSecond,
-    holdMs: () => hold.ms,
+    fullEveryMs: FULL_EVERY_MS,
     isKept: ({ index }) => store.manifests().some(({ anchor, agreed }) => agreed && anchor.index === index),
     isAgreed: () => false,
     cut: ({ index }) => seen.cut.push(index),
@@ -95,7 +101,7 @@ function bench({ bytesPerSecond = 64 * MIB, capacity = Number.POSITIVE_INFINITY 
     cutting.take(of);
     cutting.look();
   };
-  return { sim, store, cutting, captured, take, seen, under, spent, hold };
+  return { sim, store, cutting, captured, take, seen, under, spent };
 }
 
 describe('chunking', () => {
@@ -111,17 +117,17 @@ describe('chunking', () => {
     expect([cutting.progress, under.released]).toEqual([null, 1]);
   });
 
-  it('H20: has one batch of parts in memory, of at most a mebibyte', async () => {
+  it('H20: writes one batch of parts at a time, and has two in memory', async () => {
     const { sim, captured, take, seen, under } = bench();
     take(captured(5, 4 * MIB));
     await sim.runFor(10_000);
     expect(seen.cut).toEqual([5]);
     expect(under.most).toBe(1);
-    expect(under.bytes).toBeLessThanOrEqual(MIB);
+    expect(under.bytes).toBeLessThanOrEqual(1.1 * MIB);
     expect(under.bytes).toBeGreaterThan(MIB / 2);
-    // All batches share one buffer, except the root.
+    // The batches alternate between two sets of buffers.
     const memory = [...under.memory].reduce((sum, { byteLength }) => sum + byteLength, 0);
-    expect(memory).toBeLessThan(1.5 * MIB);
+    expect(memory).toBeLessThan(2.6 * MIB);
   });
 
   it('releases the current and the waiting state when memory is short', async () => {
@@ -154,16 +160,19 @@ describe('chunking', () => {
     expect(most).toBeLessThan(10);
   });
 
-  it('leaves four fifths of the time to others, however slow the machine is', async () => {
-    const { sim, captured, take, seen, spent } = bench();
+  it('reports its time to the pacer, and pauses as long as the pacer requires', async () => {
+    const slices: number[] = [];
+    const { sim, captured, take, seen, spent } = bench({
+      pacer: { worked: (ms) => slices.push(ms), waitMs: () => 3 * (slices.at(-1) ?? 0) },
+    });
     const began = sim.now;
-    take(captured(5, 2 * MIB, () => 1));
+    take(captured(5, MIB, () => 1));
     while (seen.cut.length === 0) {
       expect(sim.step()).toBe(true);
       await sim.settle();
     }
-    expect(spent.ms).toBeGreaterThan(2_000);
-    expect(sim.now - began).toBeGreaterThan(3.9 * spent.ms);
+    expect(slices.reduce((sum, ms) => sum + ms)).toBeCloseTo(spent.ms);
+    expect((sim.now - began) / spent.ms).toBeCloseTo(3, 1);
   });
 
   it('chunks one state while the newest one waits, and releases those that were replaced', async () => {
@@ -175,18 +184,6 @@ describe('chunking', () => {
     await sim.runFor(5_000);
     expect(seen.cut).toEqual([5, 7]);
     expect(under.released).toBe(3);
-  });
-
-  it('waits for the requested delay, or until that is lifted', async () => {
-    const { sim, cutting, captured, take, seen, hold } = bench();
-    hold.ms = 1_000;
-    take(captured(5, 1024));
-    await sim.runFor(500);
-    expect([cutting.progress, seen.cut]).toEqual([null, []]);
-    hold.ms = 0;
-    cutting.look();
-    await sim.runFor(100);
-    expect(seen.cut).toEqual([5]);
   });
 
   it('releases cancelled states, and all states when it is closed', async () => {
@@ -283,5 +280,90 @@ describe('chunking', () => {
     take(captured(6, 1024));
     await sim.runFor(100);
     expect(seen.cut).toEqual([6]);
+  });
+});
+
+describe('incremental checkpoints', () => {
+  const [SPANS, SPAN_ITEMS] = [100, 20];
+
+  /** A state with one version number per span. It counts the items that are read. */
+  function state() {
+    const parts = bench();
+    const versions = Array.from({ length: SPANS }, () => 0);
+    const spans: SnapshotSpan[] = versions.map(() => ({ length: SPAN_ITEMS }));
+    const corrupt = (span: number): void => {
+      versions[span] = (versions[span] ?? 0) + 1;
+    };
+    const write = (span: number): void => {
+      corrupt(span);
+      spans[span] = { length: SPAN_ITEMS };
+    };
+    /** Takes a checkpoint, and returns the share of the items that it read. */
+    const checkpoint = async (index: number, time = 0, after = (): void => {}): Promise<number> => {
+      let read = 0;
+      const items = (from: number, to: number): SnapshotItem[] => {
+        read += to - from;
+        return Array.from({ length: to - from }, (_, i) => ({
+          key: Buffer.from(String(from + i).padStart(8, '0')),
+          value: Buffer.from(String(versions[Math.floor((from + i) / SPAN_ITEMS)]).padEnd(100, '.')),
+        }));
+      };
+      const { checkpoint: empty, ...rest } = parts.captured(index, 0);
+      const sections = new Map([['machine', { length: SPANS * SPAN_ITEMS, items, spans: () => spans }]]);
+      parts.take({ ...rest, checkpoint: { ...empty, header: { ...empty.header, time }, sections } });
+      after();
+      await parts.sim.runFor(1_000);
+      return read / (SPANS * SPAN_ITEMS);
+    };
+    return { ...parts, write, corrupt, checkpoint };
+  }
+
+  it('read only what has changed, and everything once in each period', async () => {
+    const { write, checkpoint, seen } = state();
+    expect(await checkpoint(1)).toBe(1);
+    write(40);
+    expect(await checkpoint(2, FULL_EVERY_MS - 1)).toBeLessThan(0.06);
+    expect(await checkpoint(3, FULL_EVERY_MS)).toBeGreaterThanOrEqual(1);
+    expect(await checkpoint(4, FULL_EVERY_MS + 1)).toBeLessThan(0.03);
+    expect([seen.cut, seen.notes]).toEqual([[1, 2, 3, 4], []]);
+  });
+
+  it('report data that changed without a write, and stay off until the state is replaced', async () => {
+    const { cutting, corrupt, checkpoint, seen } = state();
+    await checkpoint(1);
+    corrupt(40);
+    await checkpoint(2, FULL_EVERY_MS);
+    expect(seen.notes).toEqual([
+      expect.stringContaining('the state at 2 has data that changed without a write'),
+    ]);
+    expect(await checkpoint(3, FULL_EVERY_MS)).toBe(1);
+    cutting.reset();
+    expect(await checkpoint(4, FULL_EVERY_MS)).toBe(1);
+    expect(await checkpoint(5, FULL_EVERY_MS)).toBeLessThan(0.03);
+  });
+
+  it('include the changes of a checkpoint that was cancelled', async () => {
+    const { cutting, write, checkpoint, seen } = state();
+    await checkpoint(1);
+    write(40);
+    await checkpoint(2, 0, () => cutting.drop());
+    // The full pass would report a difference.
+    await checkpoint(3, FULL_EVERY_MS);
+    expect([seen.cut, seen.notes]).toEqual([[1, 3], []]);
+  });
+
+  it('reuse no parts of a checkpoint that was abandoned', async () => {
+    const { cutting, checkpoint, store } = state();
+    await checkpoint(1);
+    cutting.drop(store.manifests()[0]?.anchor);
+    expect(await checkpoint(2)).toBe(1);
+  });
+
+  it('fall back to a full pass if the store has lost a reused part', async () => {
+    const { store, checkpoint, seen } = state();
+    await checkpoint(1);
+    store.data.parts.clear();
+    expect(await checkpoint(2)).toBeGreaterThanOrEqual(1);
+    expect([seen.cut, seen.gaveUp]).toEqual([[1, 2], []]);
   });
 });

@@ -2,8 +2,13 @@ import type { Index } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import { type MarkerView, markerIn, REQUEST_GAP_MS } from '../../src/checkpoints/marker-policy.ts';
 
-const RULES = { everyBytes: 4096, everyEntries: 100, everyMs: 60_000 };
-const NEVER = Number.POSITIVE_INFINITY;
+const RULES = {
+  everyBytes: 4096,
+  everyEntries: 100,
+  everyMs: 60_000,
+  fullEveryMs: 10_000_000,
+  scaled: { bytes: false, entries: false },
+};
 
 function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerView {
   const quiet = {
@@ -12,6 +17,7 @@ function view(changes: Partial<Record<keyof MarkerView, unknown>> = {}): MarkerV
     newsAt: 12 as Index,
     bytes: 100,
     entries: 2,
+    stateBytes: 1_000_000,
     wanted: 0 as Index,
     wroteAt: null,
     now: 5_000,
@@ -30,11 +36,21 @@ describe('a marker', () => {
     expect(markerIn(RULES, view({ groupTime: 1_060_000 }))).toBe(0);
   });
 
-  it('is never due while nothing has changed since the last one', () => {
+  it('is due only for the regular full pass while nothing has changed', () => {
     for (const due of [{ bytes: 9999 }, { entries: 9999 }, { groupTime: 9_999_999 }, { wanted: 12 }]) {
       expect(markerIn(RULES, view(due))).toBe(0);
-      expect(markerIn(RULES, view({ ...due, newsAt: 9, wanted: 10 }))).toBe(NEVER);
+      const idle = view({ ...due, newsAt: 9, wanted: 10 });
+      expect(markerIn(RULES, idle)).toBe(11_000_000 - idle.groupTime);
     }
+    expect(markerIn(RULES, view({ newsAt: 9, groupTime: 11_000_000 }))).toBe(0);
+  });
+
+  it('waits for a log of half the state’s size, unless the threshold was set explicitly', () => {
+    const rules = { ...RULES, scaled: { bytes: true, entries: true } };
+    expect(markerIn(rules, view({ bytes: 499_999, entries: 9999 }))).toBe(40_000);
+    expect(markerIn(rules, view({ bytes: 500_000 }))).toBe(0);
+    expect(markerIn(rules, view({ bytes: 4095, stateBytes: 0 }))).toBe(40_000);
+    expect(markerIn(rules, view({ bytes: 4095, stateBytes: 0, entries: 100 }))).toBe(0);
   });
 
   it('is due without any change if a member requests one because the last one failed there', () => {

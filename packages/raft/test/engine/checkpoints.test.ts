@@ -275,7 +275,7 @@ describe('checkpoints, at a follower', () => {
     expect(resets(install(bench, anchorAt(9, 2)))).toEqual([]);
   });
 
-  it('accepts the last three announced, by index and root, and moves to the newest', () => {
+  it('accepts every announced checkpoint, by index and root, and moves to the newest', () => {
     const bench = behind();
     for (const [i, index] of [10, 11, 12].entries()) {
       const since = at(index, 3);
@@ -283,7 +283,8 @@ describe('checkpoints, at a follower', () => {
     }
     expect(bench.engine.session).toMatchObject({ anchor: anchorAt(12, 3), position: at(12, 3) });
     const may = (anchor: Anchor): string | null => bench.engine.mayInstall(1, anchor);
-    expect(may(anchorAt(9, 2))).toMatch(/not among those/);
+    expect(may(anchorAt(8, 2))).toMatch(/not among those/);
+    expect(may(anchorAt(9, 2))).toBeNull();
     for (const index of [10, 11, 12]) expect(may(anchorAt(index, 3))).toBeNull();
     expect(may({ ...anchorAt(12, 3), root: anchorAt(9, 2).root })).toMatch(/not among those/);
     expect(bench.engine.mayInstall(2, anchorAt(12, 3))).toMatch(/session 2 has ended/);

@@ -288,6 +288,9 @@ export namespace smalti {
                 /** Checkpoint bytes. */
                 bytes: number;
 
+                /** Checkpoint tailBytes. */
+                tailBytes: number;
+
                 /**
                  * Creates a new Checkpoint instance using the specified properties.
                  * @param [properties] Properties to set
@@ -331,6 +334,9 @@ export namespace smalti {
 
                     /** Checkpoint bytes */
                     bytes?: (number|null);
+
+                    /** Checkpoint tailBytes */
+                    tailBytes?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

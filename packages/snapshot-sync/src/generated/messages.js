@@ -383,6 +383,7 @@ export const smalti = $root.smalti = (() => {
                 Checkpoint.prototype.term = 0;
                 Checkpoint.prototype.root = $util.newBuffer([]);
                 Checkpoint.prototype.bytes = 0;
+                Checkpoint.prototype.tailBytes = 0;
 
                 Checkpoint.create = function(properties) {
                     return new Checkpoint(properties);
@@ -403,6 +404,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(26).bytes(message.root);
                     if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
                         writer.uint32(32).uint64(message.bytes);
+                    if (message.tailBytes != null && $Object.hasOwnProperty.call(message, "tailBytes") && (typeof message.tailBytes === "object" ? message.tailBytes.low || message.tailBytes.high : message.tailBytes !== 0))
+                        writer.uint32(40).uint64(message.tailBytes);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -470,6 +473,15 @@ export const smalti = $root.smalti = (() => {
                                     message.bytes = value;
                                 else
                                     delete message.bytes;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.tailBytes = value;
+                                else
+                                    delete message.tailBytes;
                                 continue;
                             }
                         }

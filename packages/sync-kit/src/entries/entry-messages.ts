@@ -12,6 +12,8 @@ export const RUN_OVERHEAD_BYTES = 64;
 export interface EntryAsk {
   readonly type: 'ask';
   readonly nonce: number;
+  /** Asks for the size of the entries from this index on. */
+  readonly first?: number;
 }
 
 /** The inclusive range of committed entries that a peer can serve now. It is empty if `last` is `first - 1`. */
@@ -20,6 +22,8 @@ export interface EntryRange {
   readonly nonce: number;
   readonly first: number;
   readonly last: number;
+  /** The size of the committed entries from the `first` of the question on, if the peer knows it. */
+  readonly bytes?: number;
 }
 
 /** Requests an inclusive range. The response holds as many entries from `first` on as fit in `maxBytes`, and at least one. */
@@ -79,11 +83,14 @@ function present<T extends object>(value: T | null | undefined): Decoded<T> {
 
 function bodyOf(message: InstanceType<typeof Schema>): EntryMessage {
   switch (message.body) {
-    case 'ask':
-      return { type: 'ask', nonce: positive(present(message.ask).nonce, 'nonce') };
+    case 'ask': {
+      const { nonce, first } = present(message.ask);
+      return { type: 'ask', nonce: positive(nonce, 'nonce'), ...(first > 0 ? { first } : {}) };
+    }
     case 'available': {
-      const { nonce, first, last } = present(message.available);
-      return { type: 'available', nonce: positive(nonce, 'nonce'), ...range(first, last, 0) };
+      const { nonce, first, last, bytes } = present(message.available);
+      const size = bytes > 0 ? { bytes } : {};
+      return { type: 'available', nonce: positive(nonce, 'nonce'), ...range(first, last, 0), ...size };
     }
     case 'fetch': {
       const { nonce, id, first, last, maxBytes } = present(message.fetch);

@@ -12,7 +12,7 @@ import {
   type Term,
 } from '@smalti/core';
 import type { Span } from '../span.ts';
-import { type EntryFetch, type EntryMessage, RUN_OVERHEAD_BYTES } from './entry-messages.ts';
+import { type EntryAsk, type EntryFetch, type EntryMessage, RUN_OVERHEAD_BYTES } from './entry-messages.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, EntryMessage>;
@@ -33,8 +33,8 @@ interface Reply {
 /** A peer that catches up. */
 interface PeerState {
   nonce: number;
-  /** True if the response to the peer's `ask` could not be sent yet. */
-  owed: boolean;
+  /** The peer's `ask`, if the response could not be sent yet. */
+  owed: EntryAsk | null;
   queue: EntryFetch[];
   reading: number;
   /** The responses that are waiting for send capacity. */
@@ -61,7 +61,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   receive(message: EntryMessage, sender: PeerId, cx: Context): boolean {
     if (message.type === 'ask') {
       const state = this.#stateOf(sender, message.nonce);
-      state.owed = !cx.sendTo(sender, { type: 'available', nonce: message.nonce, ...rangeOf(cx) });
+      state.owed = cx.sendTo(sender, availability(message, cx)) ? null : message;
       return true;
     }
     if (message.type !== 'fetch') return false;
@@ -90,7 +90,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   }
 
   #stateOf(peer: PeerId, nonce: number): PeerState {
-    const state = this.#peers.get(peer) ?? { nonce, owed: false, queue: [], reading: 0, kept: [] };
+    const state = this.#peers.get(peer) ?? { nonce, owed: null, queue: [], reading: 0, kept: [] };
     this.#peers.set(peer, state);
     if (state.nonce !== nonce) {
       state.nonce = nonce;
@@ -111,8 +111,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   }
 
   #sendKept(peer: PeerId, state: PeerState, cx: Context): void {
-    const { nonce } = state;
-    if (state.owed) state.owed = !cx.sendTo(peer, { type: 'available', nonce, ...rangeOf(cx) });
+    if (state.owed !== null && cx.sendTo(peer, availability(state.owed, cx))) state.owed = null;
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
       // Drop a response that has been blocked for too long: the peer has asked elsewhere, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
@@ -132,6 +131,11 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
         if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const fetch = state.queue[0];
         if (fetch === undefined) continue;
+        const pauseMs = cx.pauseMs?.() ?? 0;
+        if (pauseMs > 0) {
+          cx.wakeAfter(pauseMs);
+          return;
+        }
         const bytes = this.#boundOf(fetch, cx);
         if (this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bytes > this.#settings.servedBytes) return;
@@ -185,6 +189,11 @@ function rangeOf({ log, committed }: Context): Span {
   if (log.available === null) return { first, last: first - 1 };
   const begins = Math.max(first, log.available.first);
   return { first: begins, last: Math.max(begins - 1, Math.min(log.available.last, committed.index)) };
+}
+
+function availability({ nonce, first }: EntryAsk, cx: Context): EntryMessage {
+  const bytes = first === undefined ? null : (cx.logBytesAfter?.((first - 1) as Index) ?? null);
+  return { type: 'available', nonce, ...rangeOf(cx), ...(bytes === null ? {} : { bytes }) };
 }
 
 function refusal({ nonce, id }: EntryFetch, cx: Context): EntryMessage {

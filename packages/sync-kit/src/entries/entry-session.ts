@@ -40,6 +40,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   #weighed = false;
   /** A sample of entry sizes, from the end of the local log and from the entries that the leader sends meanwhile. */
   readonly #sample = { count: 0, bytes: 0 };
+  /** The size of the missing entries, as the peer with the longest log reported it. */
+  #reportedBytes = 0;
 
   constructor(settings: EntrySettings, cx: SessionContext) {
     this.#episode = newEpisode(settings, cx);
@@ -47,6 +49,9 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   receive(message: EntryMessage, sender: PeerId, cx: SessionContext): void {
+    if (message.type === 'available' && message.nonce === this.#episode.nonce) {
+      this.#reportedBytes = Math.max(this.#reportedBytes, message.bytes ?? 0);
+    }
     if (message.type !== 'ask' && message.type !== 'fetch') takeAnswer(this.#episode, message, sender, cx);
   }
 
@@ -80,7 +85,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return end;
   }
 
-  /** Estimates the cost from the number of missing entries and the sampled entry size. */
+  /** Returns the size that the peers report for the missing entries. If none does, it estimates the size from a sample. */
   estimate(cx: SessionContext): SyncCost | null {
     if (cx.mustInstall) return { bytes: 0, impossible: 'the log alone cannot fill the gap' };
     const { peers, runs } = this.#episode;
@@ -91,10 +96,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const answering = peers.bonded.filter((peer) => peers.saidAt(peer) !== null);
     const missing = lengthOf({ first: runs.next, last: cx.position.index });
     const { count, bytes } = this.#sample;
-    const cost = {
-      bytes: Math.round(missing * (count === 0 ? TYPICAL_BYTES : bytes / count)),
-      impossible: null,
-    };
+    const sampled = Math.round(missing * (count === 0 ? TYPICAL_BYTES : bytes / count));
+    const cost = { bytes: this.#reportedBytes > 0 ? this.#reportedBytes : sampled, impossible: null };
     if (answering.some((peer) => this.#has(peer))) return cost;
     if (answering.length === 0 || answering.length < peers.bonded.length) return null;
     const all = answering.every((peer) => peers.available(peer) === null);
@@ -138,12 +141,12 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
 
   /** Asks the peers that are due for their available range. Returns true if some missing entries are not on offer anywhere. */
   #ask(cx: SessionContext, now: number): boolean {
-    const { nonce, peers } = this.#episode;
+    const { nonce, peers, runs } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
     const offered = peers.bonded.flatMap((peer) => peers.available(peer) ?? []);
     const urgent = missingOf(this.#episode, cx).some((hole) => holesOf(hole, offered).length > 0);
     for (const peer of peers.toAsk(now, electionMs, heartbeatMs, urgent)) {
-      if (cx.sendTo(peer, { type: 'ask', nonce })) peers.asked(peer, now);
+      if (cx.sendTo(peer, { type: 'ask', nonce, first: runs.next })) peers.asked(peer, now);
     }
     return urgent;
   }

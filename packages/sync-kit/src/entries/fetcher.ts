@@ -61,15 +61,13 @@ export class Fetcher {
 
   /** Requests a prefix of the missing range from some peer, and returns the span requested. */
   #ask(hole: Span, except?: ReadonlySet<PeerId>, hedgeOf: number | null = null): Span | 'no-room' | 'nobody' {
-    const { throttle, peers, requests } = this.#episode;
+    const { settings, peers, requests } = this.#episode;
     // Bonds lose no messages, so a late response is probably still coming. The peer may have dropped it, so the wait is limited.
     const owedSince = this.#now - 4 * this.#cx.timing.electionMs;
     const leader = this.#cx.leader();
-    const able = peers
+    const servers = peers
       .servers(hole.first, this.#now)
       .filter((id) => !requests.owes(id, hole.first, owedSince));
-    const others = able.filter((id) => id !== leader);
-    const servers = others.length === 0 || throttle.mayAskLeader(this.#now) ? able : others;
     for (;;) {
       const peer = choosePeer({
         servers,
@@ -80,7 +78,7 @@ export class Fetcher {
       });
       if (peer === null) return 'nobody';
       const share = peers.share(peer);
-      const entries = Math.max(1, Math.floor(throttle.batchEntries(this.#now) * share));
+      const entries = Math.max(1, Math.floor(settings.batchEntries * share));
       const last = Math.min(hole.last, hole.first + entries - 1, peers.available(peer)?.last ?? hole.last);
       const span = { first: hole.first, last };
       const maxBytes = Math.max(1, Math.floor(this.#batchBytes() * share));
@@ -95,7 +93,6 @@ export class Fetcher {
     const id = requests.nextId;
     if (!this.#cx.sendTo(peer, { type: 'fetch', nonce, id, ...span, maxBytes })) return false;
     requests.add({ peer, span, bytes: maxBytes, sentAt: this.#now }, hedgeOf);
-    this.#episode.throttle.asked(lengthOf(span), maxBytes, peer === this.#cx.leader());
     return true;
   }
 

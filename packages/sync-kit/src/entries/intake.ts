@@ -76,7 +76,6 @@ function takeRun(
     return;
   }
   episode.throttle.received(entries.length, message.frames.length, cx.clock.now());
-  episode.throttle.answered(request, message.frames.length, cx.clock.now());
   const begins = runs.at(message.first) === undefined;
   const added = runs.offer({ first: message.first, items: entries, source: peer });
   if (added > 0) episode.untold = null;

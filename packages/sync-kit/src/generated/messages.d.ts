@@ -136,6 +136,9 @@ export namespace smalti {
                 /** Ask nonce. */
                 nonce: number;
 
+                /** Ask first. */
+                first: number;
+
                 /**
                  * Creates a new Ask instance using the specified properties.
                  * @param [properties] Properties to set
@@ -170,6 +173,9 @@ export namespace smalti {
 
                     /** Ask nonce */
                     nonce?: (number|null);
+
+                    /** Ask first */
+                    first?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -206,6 +212,9 @@ export namespace smalti {
 
                 /** Available last. */
                 last: number;
+
+                /** Available bytes. */
+                bytes: number;
 
                 /**
                  * Creates a new Available instance using the specified properties.
@@ -247,6 +256,9 @@ export namespace smalti {
 
                     /** Available last */
                     last?: (number|null);
+
+                    /** Available bytes */
+                    bytes?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -185,6 +185,7 @@ export const smalti = $root.smalti = (() => {
                 };
 
                 Ask.prototype.nonce = 0;
+                Ask.prototype.first = 0;
 
                 Ask.create = function(properties) {
                     return new Ask(properties);
@@ -199,6 +200,8 @@ export const smalti = $root.smalti = (() => {
                         throw $Error("max depth exceeded");
                     if (message.nonce != null && $Object.hasOwnProperty.call(message, "nonce") && (typeof message.nonce === "object" ? message.nonce.low || message.nonce.high : message.nonce !== 0))
                         writer.uint32(8).uint64(message.nonce);
+                    if (message.first != null && $Object.hasOwnProperty.call(message, "first") && (typeof message.first === "object" ? message.first.low || message.first.high : message.first !== 0))
+                        writer.uint32(16).uint64(message.first);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -241,6 +244,15 @@ export const smalti = $root.smalti = (() => {
                                     delete message.nonce;
                                 continue;
                             }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.first = value;
+                                else
+                                    delete message.first;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -273,6 +285,7 @@ export const smalti = $root.smalti = (() => {
                 Available.prototype.nonce = 0;
                 Available.prototype.first = 0;
                 Available.prototype.last = 0;
+                Available.prototype.bytes = 0;
 
                 Available.create = function(properties) {
                     return new Available(properties);
@@ -291,6 +304,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(16).uint64(message.first);
                     if (message.last != null && $Object.hasOwnProperty.call(message, "last") && (typeof message.last === "object" ? message.last.low || message.last.high : message.last !== 0))
                         writer.uint32(24).uint64(message.last);
+                    if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && (typeof message.bytes === "object" ? message.bytes.low || message.bytes.high : message.bytes !== 0))
+                        writer.uint32(32).uint64(message.bytes);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -349,6 +364,15 @@ export const smalti = $root.smalti = (() => {
                                     message.last = value;
                                 else
                                     delete message.last;
+                                continue;
+                            }
+                        case 4: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.bytes = value;
+                                else
+                                    delete message.bytes;
                                 continue;
                             }
                         }

@@ -2052,6 +2052,9 @@ export namespace smalti {
                 /** CheckpointReport failedChecksum. */
                 failedChecksum: number;
 
+                /** CheckpointReport progress. */
+                progress: number;
+
                 /**
                  * Creates a new CheckpointReport instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2107,6 +2110,9 @@ export namespace smalti {
 
                     /** CheckpointReport failedChecksum */
                     failedChecksum?: (number|null);
+
+                    /** CheckpointReport progress */
+                    progress?: (number|null);
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -3012,6 +3012,7 @@ export const smalti = $root.smalti = (() => {
                 CheckpointReport.prototype.failedIndex = 0;
                 CheckpointReport.prototype.failedTerm = 0;
                 CheckpointReport.prototype.failedChecksum = 0;
+                CheckpointReport.prototype.progress = 0;
 
                 CheckpointReport.create = function(properties) {
                     return new CheckpointReport(properties);
@@ -3040,6 +3041,8 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(56).uint64(message.failedTerm);
                     if (message.failedChecksum != null && $Object.hasOwnProperty.call(message, "failedChecksum") && message.failedChecksum !== 0)
                         writer.uint32(69).fixed32(message.failedChecksum);
+                    if (message.progress != null && $Object.hasOwnProperty.call(message, "progress") && (typeof message.progress === "object" ? message.progress.low || message.progress.high : message.progress !== 0))
+                        writer.uint32(72).uint64(message.progress);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -3143,6 +3146,15 @@ export const smalti = $root.smalti = (() => {
                                     message.failedChecksum = value;
                                 else
                                     delete message.failedChecksum;
+                                continue;
+                            }
+                        case 9: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = $uint64(reader)) === "object" ? value.low || value.high : value !== 0)
+                                    message.progress = value;
+                                else
+                                    delete message.progress;
                                 continue;
                             }
                         }

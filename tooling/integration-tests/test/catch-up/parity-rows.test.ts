@@ -56,7 +56,8 @@ describe('a joiner catches up', () => {
     expect(await sim.runUntil(() => last.machine.value === 39_800, 20_000), cluster.show()).toBe(true);
     await cluster.converge();
     cluster.expectEqual();
-    for (const { id } of [joiner, last]) expectShared(cluster, id, batchEntries < 200 ? 2 : 1);
+    // The first peer that is bonded may get up to four requests, so only a longer gap is certain to be shared.
+    for (const { id } of [joiner, last]) expectShared(cluster, id, 4 * batchEntries < 200 ? 2 : 1);
     expect(cluster.tap.violations).toEqual([]);
   });
 

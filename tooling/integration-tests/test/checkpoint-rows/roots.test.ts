@@ -95,9 +95,8 @@ describe('roots', () => {
     await cluster.each(singles(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
     const [partly = 0, atLeader, atSlow] = read();
-    // One node is chunking. The leader waits for the others and the slow node is busy with the previous state, so neither has read
-    // anything.
-    expect([atLeader, atSlow]).toEqual([0, 0]);
+    // One node is chunking, the leader has finished, and the slow node is still busy with the previous state.
+    expect([atLeader, atSlow]).toEqual([20_001, 0]);
     expect(partly).toBeGreaterThan(0);
     expect(partly).toBeLessThan(20_000);
 
@@ -144,9 +143,8 @@ describe('roots', () => {
 });
 
 /**
- * Returns a world in which every node has just captured 20,000 items for its second checkpoint. One node chunks them immediately, in a
- * few seconds. The leader does so after the others or after five seconds. The third node is slowest, and must first finish the first
- * checkpoint.
+ * Returns a world in which every node has just captured 20,000 items for its second checkpoint. The leader chunks them at once, and one
+ * follower in a few seconds. The third node is slowest, and must first finish the first checkpoint.
  */
 async function capturedWorld(): Promise<{
   readonly cluster: KvCluster;

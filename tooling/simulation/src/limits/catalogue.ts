@@ -31,11 +31,6 @@ export const LIMITS: Limits = {
   'core/link-session': [{ name: 'MAX_WAITING_FOR_PONG', values: [256, 4_096] }],
 
   'raft/observers': [{ name: 'OBSERVER_SENDS_PER_HEARTBEAT', values: [1, 16] }],
-  'raft/send-quota': [
-    { name: 'MIN_BUSY_ENTRIES', values: [1, 2] },
-    { name: 'MIN_QUOTA_BYTES', values: [1, 1_000] },
-    { name: 'MAX_QUOTA_APPEND_BYTES', values: [1, 500] },
-  ],
   'raft/reconfiguration': [{ name: 'MAX_LAG', values: [20, 200] }],
   'raft/freshness': [{ name: 'MAX_KEPT_ROUNDS', values: [1, 4] }],
   'raft/group-time': [
@@ -119,7 +114,6 @@ export const LIMITS: Limits = {
     { name: 'LEASE_MS', values: [3_600, 12_000], shares: { RENEW_MS: 1 / 12 } },
     { name: 'FULL_MS', values: [100, 1_000] },
   ],
-  'raft/last-to-cut': [{ name: 'MIN_WAIT_MS', values: [200, 1_000] }],
   'raft/replica': [{ name: 'REPEAT_BEATS', values: [1, 12] }],
   'raft/quarantine': [{ name: 'REPAIR_MS', values: [200, 1_000] }],
   'raft/checkpoints-in-log': [{ name: 'MAX_AGREED_ROOTS', values: [2, 4] }],
@@ -138,13 +132,6 @@ export const LIMITS: Limits = {
   'sync-kit/appender': [
     { name: 'MAX_PENDING', values: [1, 8] },
     { name: 'MAX_PENDING_BYTES', values: [1_000, 64_000] },
-  ],
-  'sync-kit/courtesy': [
-    { name: 'BUSY_ENTRIES', values: [1, 100] },
-    { name: 'BUSY_BATCH_BYTES', values: [2_000, 16_000] },
-    { name: 'MIN_BATCH_BYTES', values: [500, 2_000] },
-    { name: 'DOUBLED_EVERY_MS', values: [10, 500] },
-    { name: 'PARTS_DOUBLED_EVERY_MS', values: [10, 500] },
   ],
   'sync-kit/entry-server': [
     { name: 'MAX_QUEUED', values: [1, 4] },

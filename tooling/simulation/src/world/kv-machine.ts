@@ -6,6 +6,7 @@ import {
   type Codec,
   RejectCommand,
   type Snapshot,
+  type SnapshotSpan,
   type SnapshotStateMachine,
 } from '@smalti/core';
 import { KvSnapshot, NO_TRAIL, noValues, type Trail, trailAfter } from './kv-snapshot.ts';
@@ -130,6 +131,8 @@ export interface MachineQuirks {
   readonly alarms: boolean;
   /** The machine applies commands in batches. */
   readonly batches: boolean;
+  /** The machine's checkpoints are incremental. */
+  readonly incremental?: boolean;
 }
 
 const NO_QUIRKS: MachineQuirks = { alarms: false, batches: false };
@@ -154,6 +157,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   readonly queries = queries;
   #values = noValues();
   #trail = NO_TRAIL;
+  readonly #valueSpans = new Map<string, SnapshotSpan>();
   /** The product's own strings, maps, lists, sets and sorted sets. */
   readonly #keyspace = new Keyspace();
   readonly #applied: ApplyListener;
@@ -242,7 +246,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
   }
 
   createSnapshot(_version?: number): Snapshot {
-    return new KvSnapshot(this.#values.clone(), this.#trail, this.#keyspace.createSnapshot());
+    const snapshot = new KvSnapshot(this.#values.clone(), this.#trail, this.#keyspace.createSnapshot());
+    snapshot.valueSpans = this.#habits.incremental === true ? this.#valueSpans : null;
+    return snapshot;
   }
 
   emptySnapshot(_version?: number): Snapshot {

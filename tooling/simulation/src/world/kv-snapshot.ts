@@ -1,6 +1,13 @@
 import { createRequire } from 'node:module';
 import { KvMachine as Keyspace } from '@smalti/collections';
-import { ByteReader, ByteWriter, DecodeError, type Snapshot, type SnapshotItem } from '@smalti/core';
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  type Snapshot,
+  type SnapshotItem,
+  type SnapshotSpan,
+} from '@smalti/core';
 
 // The library is CommonJS with an export named `default`. Loaders import that differently, but `require` is consistent.
 const { default: BTree } = createRequire(import.meta.url)('sorted-btree') as typeof import('sorted-btree');
@@ -47,6 +54,8 @@ export class KvSnapshot implements Snapshot {
   trail: Trail | null;
   /** The snapshot of the product's own machine. */
   readonly keyspace: Snapshot;
+  /** The machine's span of each key with each value. Null makes every checkpoint read all items. */
+  valueSpans: Map<string, SnapshotSpan> | null = null;
   /** Where the last range ended, and the iterator that continues from there. */
   #walk: { at: number; readonly rest: Iterator<[string, string]> } | null = null;
   #last: string | null = null;
@@ -87,6 +96,24 @@ export class KvSnapshot implements Snapshot {
     const others = this.keyspace.items(Math.max(0, from - first), to - first);
     for (const { key, value } of others) found.push({ key: named(KEYSPACE, key), value });
     return found;
+  }
+
+  *spans(): Generator<SnapshotSpan, void> {
+    const known = this.valueSpans;
+    if (known === null) {
+      yield { length: this.length };
+      return;
+    }
+    if (this.trail !== null) yield { length: 1 };
+    for (const [key, value] of this.values.entries()) {
+      const id = `${key} ${value}`;
+      const span = known.get(id) ?? { length: 1 };
+      known.set(id, span);
+      yield span;
+    }
+    yield* this.keyspace.spans?.() ?? [];
+    // A subclass may add items.
+    yield { length: this.length - this.keyspace.length - this.values.size - (this.trail === null ? 0 : 1) };
   }
 
   append(items: readonly SnapshotItem[]): void {

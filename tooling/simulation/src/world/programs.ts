@@ -54,7 +54,9 @@ export class CountingKv extends KvMachine {
   override createSnapshot(version = 1): Snapshot {
     const snapshot = super.createSnapshot() as KvSnapshot;
     if (version === 1) return snapshot;
-    return new CountedSnapshot(snapshot.values, snapshot.trail, snapshot.keyspace, this.#touches);
+    const counted = new CountedSnapshot(snapshot.values, snapshot.trail, snapshot.keyspace, this.#touches);
+    counted.valueSpans = snapshot.valueSpans;
+    return counted;
   }
 
   override emptySnapshot(version = 1): Snapshot {
@@ -152,13 +154,14 @@ export class Programs {
     const weakness = able === undefined ? null : { able, fails };
     const isNew = (this.#started.has(id) || !founder) && !this.#old.has(id);
     this.#started.add(id);
-    if (this.#upgrades === undefined || !isNew)
-      return new KvMachine(applied, restored, weakness, this.#habits);
+    // Every third node reads its whole state for each checkpoint, so the others' incremental roots are compared with full ones.
+    const habits = { ...this.#habits, incremental: [...this.#started].indexOf(id) % 3 !== 1 };
+    if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, weakness, habits);
     const inForce = (): void => {
       this.raised = true;
       this.#tell(`version 2 is in force at ${id}`);
     };
     const news = { atOnce: this.#upgrades.atOnce, inForce };
-    return new CountingKv({ applied, restored }, weakness, news, this.#habits);
+    return new CountingKv({ applied, restored }, weakness, news, habits);
   }
 }

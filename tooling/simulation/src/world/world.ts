@@ -23,6 +23,7 @@ import type { WatchMaker } from '../observe/watch.ts';
 import { addedStrategy } from './added-strategies.ts';
 import { byAddress } from './addresses.ts';
 import { Budget } from './budget.ts';
+import { busyPacer } from './busy-pacer.ts';
 import { Confusion } from './confusion.ts';
 import { Disorder } from './disorder.ts';
 import { HealthTracker } from './health-tracker.ts';
@@ -278,7 +279,13 @@ export class World {
     };
     const transport = observedTransport(this.#hub.transport(member.address, ports), id, watch);
     member.queued = () => transport.queued;
-    const platform: Platform = { ...ports, logger: this.#loggerOf(member, current), meter: silentMeter };
+    const scheduler = { ...ports.scheduler, pacer: busyPacer(ports.clock) };
+    const platform: Platform = {
+      ...ports,
+      scheduler,
+      logger: this.#loggerOf(member, current),
+      meter: silentMeter,
+    };
     const node = createNode({
       network: NETWORK,
       platform,
@@ -406,6 +413,7 @@ export class World {
     return {
       ...options,
       divergenceSpan: 0,
+      fullEveryMs: 2 * options.abandonMs,
       cutBytesPerSecond: cutBytesPerSecond[this.members.indexOf(member)] ?? 64 * 1024,
     };
   }

@@ -138,8 +138,6 @@ export class CheckpointerNode {
         if (!this.writes) throw new Error('it is not what this node writes');
         return this.#capture(marker, entry);
       },
-      isBonded: (member) =>
-        this.#connected && world.nodes.some((node) => node.key === member && node.#connected),
       safeToPrune: () => this.safe,
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;

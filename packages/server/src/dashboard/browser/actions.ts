@@ -11,7 +11,8 @@ export interface Action {
 
 /** The timeout of an admin request. It is longer than the node's own timeout. */
 const CHANGE_MS = 12_000;
-const CHECKPOINT_MS = 60_000;
+/** The node ends a checkpoint request that makes no progress, so the browser's own timeout is only a last resort. */
+const CHECKPOINT_MS = 3_600_000;
 
 const FAULTS: readonly (readonly [misfortune: Misfortune, label: string, text: string])[] = [
   [
@@ -126,8 +127,7 @@ const CHECKPOINT: Question = {
   title: 'Take a checkpoint?',
   text: 'The nodes write a snapshot of the whole state now, and agree on its hash. Older log entries can then be compacted.',
   confirmLabel: 'Take checkpoint',
-  act: () =>
-    change(`admin/checkpoint?timeout=${CHECKPOINT_MS}`, { method: 'POST', timeoutMs: CHECKPOINT_MS }),
+  act: () => change('admin/checkpoint?timeout=60000', { method: 'POST', timeoutMs: CHECKPOINT_MS }),
 };
 
 async function change(path: string, asked: Asked): Promise<void> {

@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import { IdlePacer } from '../src/idle-pacer.ts';
+import { nodePlatform } from '../src/index.ts';
+
+/** Runs background work in slices of 1 ms beside clients that need `load` of the loop's time. Returns the share that it got. */
+function backgroundShare(load: number, minShare?: number): number {
+  const loop = { now: 0, idleMs: 0 };
+  const pacer = new IdlePacer({ now: () => loop.now, idleMs: () => loop.idleMs });
+  if (minShare !== undefined) pacer.setMinShare(minShare);
+  let [workedMs, servedMs] = [0, 0];
+  while (loop.now < 20_000) {
+    loop.now += 1;
+    workedMs += 1;
+    pacer.worked(1);
+    // Clients get at most one slice's time per turn, and all of a pause.
+    const pauseMs = Math.ceil(pacer.waitMs());
+    const clientMs = Math.min(load * (loop.now + pauseMs) - servedMs, Math.max(0.25, pauseMs));
+    servedMs += clientMs;
+    loop.idleMs += Math.max(0, pauseMs - clientMs);
+    loop.now += Math.max(pauseMs, clientMs);
+  }
+  return workedMs / loop.now;
+}
+
+describe('the pacer', () => {
+  it('gives background work all of an idle loop', () => {
+    expect(backgroundShare(0)).toBe(1);
+  });
+
+  it('leaves clients half as much again as they use', () => {
+    expect(backgroundShare(0.1)).toBeCloseTo(0.85, 1);
+    expect(backgroundShare(0.4)).toBeCloseTo(0.4, 1);
+  });
+
+  it('gives background work its minimum share of a saturated loop', () => {
+    expect(backgroundShare(1)).toBeCloseTo(0.25, 1);
+    expect(backgroundShare(1, 0.05)).toBeCloseTo(0.05, 1);
+    expect(backgroundShare(1, 0.5)).toBeCloseTo(0.5, 1);
+  });
+
+  it('bounds the pause after a very long slice', () => {
+    let now = 0;
+    const pacer = new IdlePacer({ now: () => now, idleMs: () => 0 });
+    now = 600_000;
+    pacer.worked(60_000);
+    expect(pacer.waitMs()).toBe(250);
+  });
+
+  it.each([0, -1, 1.5, Number.NaN])('rejects a share of %d', (share) => {
+    expect(() => nodePlatform({ backgroundShare: share })).toThrow(`option backgroundShare is ${share}`);
+  });
+});
