@@ -38,7 +38,10 @@ const guides = [
 const documents = ['README.md', ...guides];
 const pictures = globSync('docs/**/*.{svg,png}', { cwd: repositoryRoot });
 const places: Places = {
-  packageIn: (folder) => packages.find((each) => each.folder === folder)?.manifest.name ?? null,
+  packageIn(folder) {
+    const name = packages.find((each) => each.folder === folder)?.manifest.name;
+    return [...entries.values()].find((entry) => `${entry}/`.startsWith(`${name}/`)) ?? null;
+  },
   isThere: (path) => documents.includes(path) || pictures.includes(path),
 };
 
