@@ -34,7 +34,7 @@ export class Calendar {
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
     let [since, offset] = [after, this.#offsetAt(after)];
-    let afterLocal = Math.max(after + offset, this.#hasFixedHours ? lastLocal : Number.NEGATIVE_INFINITY);
+    let afterLocal = this.#hasFixedHours ? Math.max(this.#latestLocal(after), lastLocal) : after + offset;
     for (;;) {
       const local = this.#cron.nextRun(new Date(afterLocal))?.getTime();
       if (local === undefined) return null;
@@ -44,6 +44,13 @@ export class Calendar {
       if (!this.#hasFixedHours) afterLocal = change + offset - 1;
       else if (local < change + offset) return [change, local];
     }
+  }
+
+  /** Returns the latest local time that the clocks have shown up to `time`. While they repeat an hour, that is the end of its first pass. */
+  #latestLocal(time: number): number {
+    const earlier = this.#offsetAt(time - DAY_MS);
+    const change = this.#changeBetween(time - DAY_MS, time, earlier) ?? Number.NEGATIVE_INFINITY;
+    return Math.max(time + this.#offsetAt(time), change - 1 + earlier);
   }
 
   /** Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if it is the same at `to` and after a day. */

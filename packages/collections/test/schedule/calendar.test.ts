@@ -38,11 +38,11 @@ describe('a calendar', () => {
       ['10-31T00:30', '11-01T01:30'],
     ],
     [
-      'can start inside the repeated hour',
+      'does not run a repeated time again if it starts in the second pass',
       '30 2 * * *',
       'Europe/Berlin',
       '2027-10-31T01:10Z',
-      ['10-31T01:30', '11-01T01:30'],
+      ['11-01T01:30'],
     ],
     [
       'runs a wildcard through both passes',
