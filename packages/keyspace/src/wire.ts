@@ -10,6 +10,7 @@ export {
   type JobExtras,
   type JobTerms,
   MAX_JOB_KEY_BYTES,
+  MAX_JOBS_PER_ENTRY,
   MAX_PRIORITY,
   MAX_PROGRESS_BYTES,
   MAX_RESULT_BYTES,

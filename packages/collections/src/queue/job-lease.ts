@@ -14,6 +14,7 @@ import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
+import type { Completions } from './completions.ts';
 import { type Failure, failureOf } from './job-error.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
@@ -127,6 +128,14 @@ export class JobLease {
 
   done(options: CallOptions, result?: unknown): Promise<void> {
     return this.#settle(() => this.#send(this.completion(result), options));
+  }
+
+  /** Like {@link done}, but the command may be shared with other jobs. Only machine version 4 hands out tracked jobs. */
+  doneAmong(completions: Completions, result: unknown): Promise<void> {
+    if (!this.job.isTracked || this.job.extras.keepResultMs > 0) return this.done({}, result);
+    return this.#settle(async () => {
+      if (!(await completions.add(this.job))) throw this.#refuse();
+    });
   }
 
   /** Returns the command that completes the job. A result that cannot be stored is dropped, because the work is done. */

@@ -6,6 +6,7 @@ import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { aborting, firstOf, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
+import { Completions } from './completions.ts';
 import { Job } from './job.ts';
 import { failureOf, isInterruption } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
@@ -65,6 +66,7 @@ export class Worker<V> {
   readonly #defaults: JobExtras;
   readonly #limits: ReturnType<typeof configureCommand>;
   readonly #stop: AbortSignal;
+  readonly #completions: Completions;
   readonly #jobEnded = new Notifier();
   /** The jobs whose handlers are running. */
   #running = 0;
@@ -88,6 +90,7 @@ export class Worker<V> {
     this.#defaults = options.defaults;
     this.#limits = configureCommand(taker.at, options);
     this.#stop = options.signal;
+    this.#completions = new Completions(taker.at);
   }
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
@@ -200,7 +203,7 @@ export class Worker<V> {
     try {
       const result = await (limitMs === 0 ? run() : lease.withinTimeLimit(limitMs, run));
       // A handler that returns after the close timeout may have returned early because of its signal.
-      return timedOut.aborted ? () => lease.giveBack() : () => lease.done({}, result);
+      return timedOut.aborted ? () => lease.giveBack() : () => lease.doneAmong(this.#completions, result);
     } catch (thrown) {
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));

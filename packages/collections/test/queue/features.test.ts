@@ -355,4 +355,13 @@ describe('a busy worker', () => {
     await sim.runFor(2_000);
     expect(Math.round(((starts[5] ?? 0) - (starts[0] ?? 0)) / 100)).toBe(5);
   });
+
+  it('acknowledges the jobs that end together with one command', async () => {
+    const { bench, sim, a } = three();
+    await sim.complete(queueOf(a).putAll('x'.repeat(150)));
+    void queueOf(a).work(() => {}, { concurrency: 50 });
+    await sim.runFor(500);
+    expect(bench.log.filter((op) => op === 'finishjobs' || op === 'settle')).toHaveLength(3);
+    expect(await sim.complete(queueOf(a).stats())).toMatchObject({ running: 0, totals: { completed: 150 } });
+  });
 });

@@ -1,9 +1,10 @@
 import { type Field, natural, optional, position, type ValueOf } from '../machine/fields.ts';
 import { error } from '../machine/result.ts';
-import type { JobExtras, JobTerms } from './job-options.ts';
+import { type JobExtras, type JobTerms, MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { MAX_QUEUE_NAME_BYTES } from './queue-keys.ts';
 
 export const NAME_TOO_LONG = error(`ERR the name of a queue has at most ${MAX_QUEUE_NAME_BYTES} bytes`);
+export const TOO_MANY_IDS = error(`ERR a request can name at most ${MAX_JOBS_PER_ENTRY} jobs`);
 
 /** Times are safe integers, because they become scores. */
 export const milliseconds = position;

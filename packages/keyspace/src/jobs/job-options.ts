@@ -53,3 +53,5 @@ export const MAX_PRIORITY = 1_023;
 export const MAX_JOB_KEY_BYTES = 256;
 export const MAX_RESULT_BYTES = 1024 * 1024;
 export const MAX_PROGRESS_BYTES = 16 * 1024;
+/** One command moves at most this many jobs in each way, because every replica applies it without a pause. */
+export const MAX_JOBS_PER_ENTRY = 1_000;

@@ -3,14 +3,16 @@ import { scoreOrder } from '../entries/number-text.ts';
 import type { Database } from '../machine/database.ts';
 import { boolean, list, natural, oneOf, optional, position, text } from '../machine/fields.ts';
 import { operation } from '../machine/operation.ts';
-import { error, type KvResult, type KvScored } from '../machine/result.ts';
+import type { KvResult, KvScored } from '../machine/result.ts';
 import { needs, touchesAll } from '../machine/touches.ts';
 import { scored } from '../sorted-sets/member.ts';
 import { keysWithPrefix } from '../system/keys-with-prefix.ts';
+import { TOO_MANY_IDS } from './fields.ts';
+import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, type DeadRecord, deadIn, type JobRecord } from './job-record.ts';
 import { type QueuePart, queueKey } from './queue-keys.ts';
 import { scheduleRecordOf } from './schedules.ts';
-import { MAX_JOBS_PER_ENTRY, PARKED, PRIORITY_STEP, recordOf, StoredQueue } from './stored-queue.ts';
+import { PARKED, PRIORITY_STEP, recordOf, StoredQueue } from './stored-queue.ts';
 import {
   JOB_STATES,
   type JobEventPage,
@@ -25,8 +27,6 @@ const MAX_PAGE_BYTES = 1024 * 1024;
 const MAX_QUEUES_PER_PAGE = 100;
 /** The search for the oldest job that waits for its key skips at most this many delayed jobs. */
 const MAX_PARKED_EXAMINED = 16;
-
-const TOO_MANY_IDS = error(`ERR a query can name at most ${MAX_JOBS_PER_ENTRY} jobs`);
 
 function json(value: unknown): KvResult {
   return { kind: 'value', value: JSON.stringify(value) };

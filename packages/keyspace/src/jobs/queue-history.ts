@@ -26,6 +26,7 @@ export class QueueHistory {
   readonly #counters: StoredPart;
   readonly #events: StoredPart;
   readonly #outcomes: StoredPart;
+  #deferred: [completed: number, failed: number, dead: number] | null = null;
 
   constructor(system: Database, name: string) {
     this.#time = system.time;
@@ -39,7 +40,21 @@ export class QueueHistory {
     return { completed: reader.number(), failed: reader.number(), dead: reader.number() };
   }
 
+  /** Stores the sum of all counts of `work` with one write. */
+  countingOnce(work: () => void): void {
+    this.#deferred = [0, 0, 0];
+    work();
+    const sums = this.#deferred;
+    this.#deferred = null;
+    if (sums.some((sum) => sum > 0)) this.count(...sums);
+  }
+
   count(completed: number, failed: number, dead: number): void {
+    const sums = this.#deferred;
+    if (sums !== null) {
+      this.#deferred = [sums[0] + completed, sums[1] + failed, sums[2] + dead];
+      return;
+    }
     const before = this.counters;
     const value = packedText(before.completed + completed, before.failed + failed, before.dead + dead);
     this.#counters.set('', { value, at: coarseExpiry(this.#time + DAY_MS, DAY_MS) });

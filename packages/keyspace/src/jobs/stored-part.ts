@@ -8,13 +8,14 @@ import { scored } from '../sorted-sets/member.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 
 /**
- * One collection of a queue. Each call opens and closes the collection, so the transitions of jobs can call each other: with nested drafts of
- * a small collection, the outer one would overwrite the inner one's writes.
+ * One collection of a queue. Calls inside {@link change} share its draft, so the transitions of jobs can call each other: with two drafts of a
+ * small collection, the outer one would overwrite the inner one's writes.
  */
 export class StoredPart {
   readonly #system: Database;
   readonly #key: string;
   readonly #type: Type;
+  #draft: Draft | null = null;
 
   constructor(system: Database, part: QueuePart, name: string) {
     this.#system = system;
@@ -22,9 +23,9 @@ export class StoredPart {
     this.#type = QUEUE_PARTS[part][1];
   }
 
-  /** Null if the collection is empty. It must not be used after a write. */
+  /** It may be null if the collection is empty, and must not be used after a write. */
   get content(): Content | null {
-    return contentAt(this.#system, this.#key, this.#type);
+    return this.#draft ?? contentAt(this.#system, this.#key, this.#type);
   }
 
   get size(): number {
@@ -70,10 +71,16 @@ export class StoredPart {
     this.#system.remove(this.#key);
   }
 
-  /** `work` must not use this collection except through its draft. */
+  /** `work` must use this collection only through this object, and must not clear it. */
   change(work: (draft: Draft) => unknown): void {
+    if (this.#draft !== null) {
+      work(this.#draft);
+      return;
+    }
     this.#system.change(this.#key, this.#type, (draft) => {
+      this.#draft = draft;
       work(draft);
+      this.#draft = null;
       return OK;
     });
   }

@@ -2,6 +2,7 @@ import type { Database } from '../machine/database.ts';
 import type { KvScored } from '../machine/result.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { coarseExpiry } from '../system/coarse-expiry.ts';
+import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, deadIn, deadText, type JobHeader, type JobRecord, jobIn, jobText } from './job-record.ts';
 import { KeySlots } from './key-slots.ts';
 import { PackedReader, packedText } from './packed-text.ts';
@@ -10,9 +11,6 @@ import type { QueuePart } from './queue-keys.ts';
 import { RateLog } from './rate-log.ts';
 import { StoredPart } from './stored-part.ts';
 import type { QueueSettings } from './views.ts';
-
-/** One log entry moves at most this many jobs in each way, because every replica applies it without a pause. */
-export const MAX_JOBS_PER_ENTRY = 1_000;
 
 /** The score of a ready job is lower by this much for each level of priority. Group time stays below it until 2109. */
 export const PRIORITY_STEP = 2 ** 42;
@@ -37,6 +35,8 @@ export class StoredQueue {
   readonly jobs: StoredPart;
   readonly #system: Database;
   readonly #name: string;
+  readonly #parts: Partial<Record<QueuePart, StoredPart>> = {};
+  #history: QueueHistory | undefined;
   #settings: QueueSettings | undefined;
   #admissionsLeft = MAX_JOBS_PER_ENTRY;
 
@@ -48,11 +48,20 @@ export class StoredQueue {
   }
 
   part(part: QueuePart): StoredPart {
-    return new StoredPart(this.#system, part, this.#name);
+    this.#parts[part] ??= new StoredPart(this.#system, part, this.#name);
+    return this.#parts[part];
+  }
+
+  /** Runs transitions of many jobs, and opens the collections that each of them changes only once. */
+  batch(work: () => void): void {
+    this.history.countingOnce(() =>
+      this.jobs.change(() => this.part('running').change(() => this.part('slots').change(work))),
+    );
   }
 
   get history(): QueueHistory {
-    return new QueueHistory(this.#system, this.#name);
+    this.#history ??= new QueueHistory(this.#system, this.#name);
+    return this.#history;
   }
 
   get rate(): RateLog {

@@ -7,10 +7,10 @@ import { needs } from '../machine/touches.ts';
 import { keysWithPrefix } from '../system/keys-with-prefix.ts';
 import { newToken } from '../system/token.ts';
 import { jobTerms, milliseconds } from './fields.ts';
-import { effectiveTerms, type JobTerms } from './job-options.ts';
+import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { headerText, type JobRecord } from './job-record.ts';
 import { queueKey } from './queue-keys.ts';
-import { MAX_JOBS_PER_ENTRY, StoredQueue, withHeader } from './stored-queue.ts';
+import { StoredQueue, withHeader } from './stored-queue.ts';
 
 /**
  * A job becomes a suspect when it has lost this many leases. One is not enough: after an ordinary crash, a worker's whole batch would be run
@@ -51,13 +51,15 @@ function leaseJobs(
     queue.part('suspects').delete(isolated.id);
     lease(isolated);
   }
-  for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
-    const job = queue.firstDue();
-    if (job === null) break;
-    if (rules.divert(job)) diverted++;
-    else if (system.mayAnswer(1, job.payload.length)) lease(job);
-    else break;
-  }
+  queue.batch(() => {
+    for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
+      const job = queue.firstDue();
+      if (job === null) break;
+      if (rules.divert(job)) diverted++;
+      else if (system.mayAnswer(1, job.payload.length)) lease(job);
+      else break;
+    }
+  });
   rate.charge(leased.length);
   return leased;
 }

@@ -45,6 +45,7 @@ const LOG: readonly KvCommand[] = [
   { op: 'fire', name: 's', revision: 2_400_001, at: 2_500, next: [7_000, 7_000] },
   { op: 'unschedule', name: 'absent' },
   { op: 'limit', name: 'api', key: 'ada', how: 'consume', cost: 2, limit: 3, windowMs: 1_500 },
+  { op: 'finishjobs', name, leases: [[idOf(1), 1]] },
 ];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
@@ -70,7 +71,7 @@ it('a checkpoint of version 4 opens with its keys, options, schedules and limits
   apply({ op: 'finish', name, id: idOf(1), token: 1_600_000, result: '' });
   expect(takenIn(apply(take)).jobs).toMatchObject([{ value: 'parked', key: 'b', dedupKey: '3', extras }]);
   expect(takenIn(apply({ ...take, name: 's' })).jobs).toMatchObject([{ value: '{"scheduledAt":2500}' }]);
-  expect(apply(LOG.at(-1) as KvCommand)).toMatchObject({
+  expect(apply(LOG.at(-2) as KvCommand)).toMatchObject({
     results: [{ value: 0 }, { value: 2 }, { value: 500 }],
   });
 });

@@ -200,7 +200,7 @@ export class AppCluster extends KvCluster {
   codeVersion: number;
   /** When the cluster last recovered from a fault; infinite during one. */
   calmSince = Number.POSITIVE_INFINITY;
-  /** When group time last jumped ahead, which ends job leases early. */
+  /** When group time last jumped ahead before the upgrade to machine version 4. Such a jump ends leases early. */
   jumpedAt = Number.NEGATIVE_INFINITY;
   /** When the first operation of machine version 4 was applied; infinite before. */
   upgradedAt = Number.POSITIVE_INFINITY;
@@ -279,6 +279,16 @@ export class AppCluster extends KvCluster {
   /** Cuts a process off, with its client. */
   override isolate(id: string): void {
     this.sim.network.partition([[id, this.#apps.get(id)?.client?.address ?? id]]);
+  }
+
+  /** Sets all wall clocks ahead, and waits until group time has followed. At machine version 4 this is not a fault. */
+  async jumpAhead(ms: number): Promise<string> {
+    await this.recover();
+    const target = (this.leader?.group.time ?? 0) + ms;
+    for (const { member } of this.apps) member.sim.wall.offset += ms;
+    await this.waitFor('group time to jump', () => (this.leader?.group.time ?? 0) >= target);
+    this.count('jumps of group time');
+    return `all wall clocks were set ahead by ${ms} ms`;
   }
 
   /** Resolves after `ms`, whatever happens to the processes. */
@@ -371,8 +381,8 @@ export class AppCluster extends KvCluster {
   }
 
   /**
-   * Only a wrong wall clock excuses a jump of group time. A clock that is behind can cause one too: group time falls behind while a leader
-   * knows only that clock and its own, and catches up when the third node connects.
+   * A jump of group time counts as a fault only before machine version 4, and only with a wrong wall clock. A clock that is behind can cause
+   * one too: group time falls behind while a leader knows only that clock and its own, and catches up when the third node connects.
    */
   #watchGroupTime(): void {
     if (this.sim.nodes.every(({ wall }) => wall.offset === 0)) return;
@@ -380,7 +390,7 @@ export class AppCluster extends KvCluster {
     if (time === null) return;
     const { now, wallStart } = this.sim;
     const leadMs = time - wallStart - now;
-    if (leadMs > this.#leadMs + JUMP_MS) {
+    if (leadMs > this.#leadMs + JUMP_MS && now <= this.upgradedAt) {
       this.jumpedAt = now;
       this.calmSince = Math.max(this.calmSince, now);
     }

@@ -33,7 +33,7 @@ interface Tracked {
 
 /** Every process puts jobs into two queues, and runs a worker with several slots for each. */
 export class JobWorkload implements Workload {
-  readonly troubles = [() => this.#poison()];
+  readonly troubles = [() => this.#poison(), () => this.#jump()];
   target: App | undefined;
   readonly #cluster: AppCluster;
   readonly #jobs: Tracked[] = [];
@@ -181,18 +181,35 @@ export class JobWorkload implements Workload {
     if (result?.kind === 'jobs') {
       const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
       for (const { id, value } of jobs) this.#leased(id, Number(value));
+    } else if (step.op === 'finishjobs' && result?.kind === 'values') {
+      for (const [id] of step.leases) if (!result.values.includes(id)) this.#settled(id, 'done');
     } else if (
       (step.op === 'settle' || step.op === 'bury') &&
       result?.kind === 'integer' &&
       result.value === 1
     ) {
-      const job = this.#taken.get(step.id);
-      const how = step.op === 'bury' ? 'dead' : step.how;
-      if (job === undefined || how === 'keep') return;
-      job.leasedAt = null;
-      job.isOver = how === 'done' || how === 'dead';
-      if (how === 'done' && !job.hasCompleted) this.#cluster.report('an unfinished job was acknowledged');
+      this.#settled(step.id, step.op === 'bury' ? 'dead' : step.how);
     }
+  }
+
+  #settled(id: string, how: string): void {
+    const job = this.#taken.get(id);
+    if (job === undefined || how === 'keep') return;
+    job.leasedAt = null;
+    job.isOver = how === 'done' || how === 'dead';
+    if (how === 'done' && !job.hasCompleted) this.#cluster.report('an unfinished job was acknowledged');
+  }
+
+  /** Lets group time jump by several leases while a job runs. Only the leases of machine version 4 outlast that. */
+  async #jump(): Promise<string> {
+    const cluster = this.#cluster;
+    await cluster.recover();
+    if (cluster.apps.some(({ version }) => version < 4)) return 'no clock was set at machine version 3';
+    await this.#waitForJobs(({ leasedAt }) => leasedAt !== null && leasedAt <= cluster.upgradedAt);
+    const isRunning = ({ leasedAt }: Tracked): boolean =>
+      leasedAt !== null && leasedAt < cluster.sim.now - 500;
+    await cluster.waitFor('a long job', () => this.#jobs.some(isRunning));
+    return await cluster.jumpAhead(4 * LEASE_MS);
   }
 
   #leased(id: string, value: number): void {

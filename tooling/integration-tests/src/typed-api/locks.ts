@@ -181,8 +181,8 @@ export class LockWorkload implements Workload {
 
   /** True if the work runs and has not learned of a loss. Before machine version 4, a jump of group time ends leases early. */
   #believes({ app, lock, held }: Work): boolean {
-    const { sim, jumpedAt, upgradedAt } = this.#cluster;
-    if (!app.isRunning || (jumpedAt <= upgradedAt && sim.now < jumpedAt + lock.ttlMs)) return false;
+    const { sim, jumpedAt } = this.#cluster;
+    if (!app.isRunning || sim.now < jumpedAt + lock.ttlMs) return false;
     try {
       held.check();
     } catch {
