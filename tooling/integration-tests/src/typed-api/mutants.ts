@@ -1,6 +1,7 @@
 import type { Mutant } from '@smalti/simulation/plant';
 import type { BackendName } from './app-cluster.ts';
 import { CLIENT_MUTANTS } from './client-mutants.ts';
+import { JOB_LIMIT_MUTANTS } from './job-limit-mutants.ts';
 import type { WorkloadName } from './rounds.ts';
 
 /** A bug of the typed API, and how the simulation must find it. */
@@ -30,6 +31,7 @@ const TYPED_CALLS = 'packages/node/src/gateway/typed-calls.ts';
 
 export const MUTANTS: readonly TypedMutant[] = [
   ...CLIENT_MUTANTS,
+  ...JOB_LIMIT_MUTANTS,
   {
     id: 'counts-from-the-answer',
     of: 'leases',

@@ -1,6 +1,8 @@
 import { type App, AppCluster, type BackendName, settingsOf, type Workload } from './app-cluster.ts';
 import { CLIENT_DISRUPTIONS } from './client-disruptions.ts';
 import { HistoryWorkload } from './histories.ts';
+import { JobFeatureWorkload } from './job-features.ts';
+import { JobLimitWorkload } from './job-limits.ts';
 import { JobWorkload } from './jobs.ts';
 import { LockWorkload } from './locks.ts';
 import { TransactionWorkload } from './transactions.ts';
@@ -11,6 +13,8 @@ const WORKLOADS = {
   locks: (cluster) => new LockWorkload(cluster),
   transactions: (cluster) => new TransactionWorkload(cluster),
   jobs: (cluster) => new JobWorkload(cluster),
+  jobLimits: (cluster) => new JobLimitWorkload(cluster),
+  jobFeatures: (cluster) => new JobFeatureWorkload(cluster),
   watches: (cluster) => new WatchWorkload(cluster),
 } satisfies Record<string, (cluster: AppCluster) => Workload>;
 

@@ -44,7 +44,36 @@ const CASES: readonly Case[] = [
     workload: 'jobs',
     seeds: { members: [1, 2], clients: [] },
     promise: 'every job is done, unless it fails or crashes its worker every time',
-    situations: ['lost leases', 'jobs running at a close', 'crashes by poison'],
+    situations: ['lost leases', 'jobs running at a close', 'crashes by poison', 'jumps of group time'],
+  },
+  {
+    workload: 'jobLimits',
+    seeds: { members: [], clients: [3] },
+    promise:
+      'keys keep their order and take turns, no rate is exceeded, results arrive, and each occurrence has one job',
+    situations: [
+      'results',
+      'occurrences',
+      'jobs behind their key',
+      'starts at the rate limit',
+      'denied requests',
+      'keys that wait for their turn',
+    ],
+  },
+  {
+    workload: 'jobFeatures',
+    seeds: { members: [2], clients: [] },
+    promise: 'priorities, deduplication and time limits hold, and results and events match the log',
+    situations: [
+      'duplicates',
+      'starts by priority',
+      'saturated keys',
+      'time limits',
+      'dead jobs',
+      'cancelled jobs',
+      'progress reports',
+      'events',
+    ],
   },
   {
     workload: 'watches',

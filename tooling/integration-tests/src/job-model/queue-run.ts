@@ -1,0 +1,363 @@
+import { deepStrictEqual } from 'node:assert';
+import {
+  idOf,
+  type KvCommand,
+  KvMachine,
+  type KvQuery,
+  type KvResult,
+  kvResults,
+  takenIn,
+} from '@smalti/keyspace';
+import {
+  JOB_STATES,
+  type JobEventPage,
+  type JobPage,
+  NO_EXTRAS,
+  type QueueView,
+} from '@smalti/keyspace/wire';
+import { Simulation } from '@smalti/simulator';
+import { type ModelJob, QueueModel } from './queue-model.ts';
+
+const name = 'q';
+const NO_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
+/** No job dies of these. */
+const WORKER = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
+const RATE_WINDOW_MS = 60;
+const KEEP_RESULT_MS = 1_000_000;
+const STEPS = 250;
+const STEPS_AT_VERSION_3 = 25;
+
+function jsonOf<T>(result: KvResult | undefined): T {
+  if (result?.kind === 'results') return jsonOf(result.results[0]);
+  return JSON.parse((result?.kind === 'value' && result.value) || 'null');
+}
+
+/** Applies random operations of both machine versions to a machine and to the model, and compares the two after each. */
+export class QueueRun {
+  readonly #random: Simulation['random'];
+  readonly #model = new QueueModel();
+  /** Long payloads make the collections trees, and short ones keep them packed. */
+  readonly #payload: string;
+  readonly #leases: { readonly job: ModelJob; readonly token: number }[] = [];
+  #machine = new KvMachine();
+  #version = 3;
+
+  constructor(seed: number) {
+    this.#random = new Simulation({ seed }).random;
+    this.#payload = 'p'.repeat(seed % 2 === 0 ? 0 : 300);
+  }
+
+  /** Returns the states that jobs have been in. @throws AssertionError at the first difference. */
+  run(): ReadonlySet<string> {
+    const old = [
+      () => this.#put(),
+      () => this.#take(true),
+      () => this.#settle(),
+      () => this.#settle(),
+      () => this.#restore(),
+    ];
+    const added = [() => this.#add(), () => this.#take(false)];
+    const all = [
+      ...old,
+      ...added,
+      ...added,
+      () => this.#settle(),
+      () => this.#finishMany(),
+      () => this.#change(),
+      () => this.#configure(),
+      () => this.#disturb(),
+    ];
+    const reached = new Set<string>();
+    for (let step = 0; step < STEPS; step++) {
+      if (step === STEPS_AT_VERSION_3) this.#upgrade();
+      this.#model.time += 1 + this.#random.below(12);
+      this.#machine.tick({ time: this.#model.time });
+      this.#random.pick(this.#version === 3 ? old : all)();
+      this.#compare();
+      for (const { state } of this.#model.jobs) reached.add(state);
+    }
+    this.#drain();
+    return reached;
+  }
+
+  #apply(command: KvCommand): KvResult {
+    const { commands } = this.#machine;
+    const context = { time: this.#model.time, version: this.#version };
+    return kvResults.decode(
+      kvResults.encode(this.#machine.apply(commands.decode(commands.encode(command)), context)),
+    );
+  }
+
+  #query<T>(query: KvQuery): T {
+    return jsonOf(this.#machine.query(query));
+  }
+
+  /** Returns the first letters of the keys of the system database, which follow the prefix byte of their checkpoint items. */
+  #letters(): string {
+    const snapshot = this.#machine.createSnapshot();
+    const letters = snapshot.items(1, snapshot.length - 1).map(({ key }) => String.fromCharCode(key[1] ?? 0));
+    return [...new Set(letters)].join('');
+  }
+
+  #upgrade(): void {
+    deepStrictEqual(this.#letters().replace(/[dqt]/g, ''), '', 'a newer collection was written at version 3');
+    this.#version = 4;
+  }
+
+  #enqueue(id: string, delay: number, options: Partial<ModelJob>): void {
+    const { time } = this.#model;
+    const counts = {
+      at: 0,
+      token: 0,
+      attempt: 0,
+      lostLeases: 0,
+      priority: 0,
+      hasSlot: false,
+      isTracked: false,
+    };
+    const plain = { key: '', dedupKey: '', dedupEndsAtStart: false, keepsResult: false };
+    const job: ModelJob = { id, createdAt: time, state: 'ready', ...counts, ...plain, ...options };
+    this.#model.jobs.push(job);
+    this.#model.enqueue(job, time + delay);
+  }
+
+  #delay(): number {
+    return this.#random.pick([0, 0, 0, 15, 70]);
+  }
+
+  #put(): void {
+    const delay = this.#delay();
+    this.#apply({ op: 'put', name, delay, payloads: [this.#payload] });
+    this.#enqueue(idOf(`${this.#model.time * 1_000}-0`) ?? '', delay, {});
+  }
+
+  #addition(): Extract<KvCommand, { op: 'addjobs' }> {
+    const random = this.#random;
+    const payloads = [this.#payload, this.#payload, this.#payload].slice(random.below(3));
+    return {
+      op: 'addjobs',
+      name,
+      delay: this.#delay(),
+      terms: NO_TERMS,
+      extras: {
+        ...NO_EXTRAS,
+        priority: random.pick([0, 0, 1, 1_023]),
+        keepResultMs: random.pick([0, KEEP_RESULT_MS]),
+      },
+      dedupUntil: random.pick(['finished', 'finished', 'started']),
+      dedupMs: null,
+      keys: payloads.map(() => random.pick(['', 'a', 'a', 'ab'])),
+      dedupKeys: payloads.map(() => random.pick(['', '', 'x', 'y'])),
+      payloads,
+    };
+  }
+
+  #add(): void {
+    const command = this.#addition();
+    const { dedup, time } = this.#model;
+    const { priority, keepResultMs } = command.extras;
+    const shared = {
+      priority,
+      keepsResult: keepResultMs > 0,
+      dedupEndsAtStart: command.dedupUntil === 'started',
+      isTracked: true,
+    };
+    const ids = command.dedupKeys.map((dedupKey, place) => {
+      const id = dedup.get(dedupKey) ?? idOf(`${time * 1_000}-${place}`) ?? '';
+      if (!dedup.has(dedupKey))
+        this.#enqueue(id, command.delay, { ...shared, dedupKey, key: command.keys[place] ?? '' });
+      if (dedupKey !== '') dedup.set(dedupKey, id);
+      return id;
+    });
+    const result = this.#apply(command);
+    deepStrictEqual(
+      result.kind === 'scored' && result.members.map((each) => each?.member),
+      ids,
+      'the ids of a put differ',
+    );
+  }
+
+  #take(
+    isOld: boolean,
+    count = 1 + this.#random.below(4),
+    suspect = !isOld && this.#random.chance(0.3),
+  ): ModelJob[] {
+    const { attempts, leaseMs } = WORKER;
+    const result = this.#apply(
+      isOld
+        ? { op: 'take', name, lease: leaseMs, attempts, count }
+        : { op: 'takejobs', name, terms: WORKER, count, suspect },
+    );
+    const expected = this.#model.take(count, leaseMs, isOld, suspect);
+    const { jobs } = takenIn(result);
+    const summary = (each: { id: string; attempt: number }) => [each.id, each.attempt];
+    deepStrictEqual(jobs.map(summary), expected.map(summary), 'the jobs of a take differ');
+    for (const job of expected) {
+      job.token = jobs[0]?.token ?? 0;
+      this.#leases.push({ job, token: job.token });
+    }
+    return expected;
+  }
+
+  /** Uses one of the recent leases, which may have ended. */
+  #settle(): void {
+    const [random, model] = [this.#random, this.#model];
+    if (this.#leases.length === 0) return;
+    const { job, token } = random.pick(this.#leases.slice(-6));
+    const lease = { name, id: job.id, token };
+    const how = random.pick(['done', 'done', 'again', 'back', 'keep', 'dead'] as const);
+    const delay = this.#delay();
+    const isNew = this.#version === 4 && random.chance(0.5);
+    let command: KvCommand = { op: 'settle', ...lease, how, delay, reason: 'r' };
+    if (isNew && how === 'done') command = { op: 'finish', ...lease, result: '1' };
+    if (isNew && how === 'dead') command = { op: 'bury', ...lease, reason: 'r', error: '{}' };
+    const isHeld = job.state === 'running' && job.token === token;
+    deepStrictEqual(
+      this.#apply(command),
+      { kind: 'integer', value: Number(isHeld) },
+      'the check of a token differs',
+    );
+    if (!isHeld) return;
+    if (how === 'back') job.attempt--;
+    if (how === 'back') model.enqueue(job, model.time + delay);
+    else if (how === 'keep') job.at = model.time + delay;
+    else if (how === 'again') model.fail(job, delay);
+    else model.end(job, how === 'done' ? 'completed' : 'dead');
+  }
+
+  #finishMany(): void {
+    const leases = this.#leases.slice(-6).filter(() => this.#random.chance(0.4));
+    const result = this.#apply({
+      op: 'finishjobs',
+      name,
+      leases: leases.map(({ job, token }) => [job.id, token]),
+    });
+    const lost: string[] = [];
+    for (const { job, token } of leases) {
+      if (job.state === 'running' && job.token === token) this.#model.end(job, 'completed');
+      else lost.push(job.id);
+    }
+    deepStrictEqual(result, { kind: 'values', values: lost }, 'the check of a token differs');
+  }
+
+  #change(): void {
+    const [random, model] = [this.#random, this.#model];
+    const dead = random.chance(0.4) ? model.in('dead') : [];
+    const job = random.pick([...(dead.length > 0 ? dead : model.jobs.slice(-12)), undefined]);
+    if (job === undefined) return;
+    const state = model.shownState(job);
+    const how = state === 'dead' || random.chance(0.4) ? 'retry' : 'cancel';
+    const applies = state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting');
+    const isOld = state === 'dead' && random.chance(0.5);
+    const result = this.#apply(
+      isOld
+        ? { op: 'deadjobs', name, ids: [job.id], how: 'revive' }
+        : { op: 'changejob', name, id: job.id, how },
+    );
+    deepStrictEqual(result, { kind: 'integer', value: Number(applies) }, `the result of ${how} differs`);
+    if (state === 'dead') Object.assign(job, { attempt: 0, lostLeases: 0 });
+    if (applies && how === 'cancel') model.end(job, 'cancelled');
+    else if (applies) model.enqueue(job, model.time);
+  }
+
+  #configure(paused = this.#random.chance(0.15), limit = this.#random.pick([0, 2, 5])): void {
+    const keyConcurrency = this.#random.pick([1, 1, 2, 3]);
+    this.#apply({
+      op: 'configure',
+      name,
+      paused,
+      events: true,
+      keyConcurrency,
+      rate: [limit, RATE_WINDOW_MS],
+    });
+    Object.assign(this.#model, {
+      isPaused: paused,
+      recordsEvents: true,
+      keyConcurrency,
+      rateLimit: limit,
+      rateWindowMs: RATE_WINDOW_MS,
+    });
+    if (limit === 0) this.#model.starts = [];
+  }
+
+  /** Rolls a put back, or lets group time jump. */
+  #disturb(): void {
+    const model = this.#model;
+    if (this.#random.chance(0.6)) {
+      const failing = { op: 'put', name: 'n'.repeat(1_024), delay: 0, payloads: [''] } as const;
+      this.#apply({ op: 'transaction', whole: true, conditions: [], steps: [this.#addition(), failing] });
+      return;
+    }
+    const ms = 500;
+    for (const job of model.in('running')) if (job.isTracked && job.at > model.time) job.at += ms;
+    model.time += ms;
+    const context = { time: model.time, version: 4 };
+    this.#machine.timeJumped(ms, context);
+    this.#machine.tick(context);
+  }
+
+  /** Continues on a machine that has installed a checkpoint. */
+  #restore(): void {
+    const copy = new KvMachine();
+    const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(this.#version)];
+    empty.append(snapshot.items(0, snapshot.length));
+    copy.installSnapshot(empty);
+    this.#machine = copy;
+  }
+
+  #compare(): void {
+    const model = this.#model;
+    const state = this.#machine.query({ op: 'jobs', name, after: null, dead: 0 });
+    const [next] = state.kind === 'results' ? state.results : [];
+    const due = next?.kind === 'expiry' && next.at !== null ? Math.max(Number(next.at), model.time) : null;
+    deepStrictEqual(due, model.due, 'the due time differs');
+    if (this.#random.chance(0.85)) return;
+    const ids = model.jobs.map(({ id }) => id);
+    const shown = model.jobs.flatMap((job) =>
+      model.shownState(job) ? `${model.shownState(job)} ${job.id}` : [],
+    );
+    const summary = ({ jobs }: JobPage): string[] => jobs.map((job) => `${job.state} ${job.id}`);
+    deepStrictEqual(
+      summary(this.#query({ op: 'getjobs', name, ids, values: false })),
+      shown,
+      'the states differ',
+    );
+    const { events } = this.#query<JobEventPage>({ op: 'jobevents', name, after: 0, count: 1_000 });
+    deepStrictEqual(
+      events.map(({ type, id }) => `${type} ${id}`),
+      model.events,
+      'the events differ',
+    );
+    // Lists and counts do not know the leases of version 3.
+    if (model.in('running').some(({ isTracked }) => !isTracked)) return;
+    const stats = this.#query<QueueView>({ op: 'queuestats', name });
+    for (const state of JOB_STATES) {
+      const listed = summary(this.#query({ op: 'listjobs', name, state, after: '', count: 1_000 }));
+      deepStrictEqual(
+        listed.sort(),
+        shown.filter((each) => each.startsWith(state)),
+        'a list differs',
+      );
+      if (state !== 'completed' && state !== 'cancelled')
+        deepStrictEqual(stats[state], listed.length, 'a count differs');
+    }
+  }
+
+  /** Completes every job, and checks that no index is left over. */
+  #drain(): void {
+    const model = this.#model;
+    this.#configure(false, 0);
+    for (
+      let left = 4 * model.jobs.length;
+      left > 0 && model.in('parked', 'line', 'ready', 'running', 'suspect').length > 0;
+      left--
+    ) {
+      model.time += 50;
+      for (const job of this.#take(false, 1_000, true)) {
+        this.#apply({ op: 'finish', name, id: job.id, token: job.token, result: '' });
+        model.end(job, 'completed');
+      }
+    }
+    deepStrictEqual(this.#letters().replace(/[demnot]/g, ''), '', 'a collection is left over');
+  }
+}

@@ -1,0 +1,65 @@
+import { ok } from 'node:assert';
+import { type KvCommand, KvMachine, NO_TERMS, takenIn } from '@smalti/keyspace';
+import type { Occurrence, ScheduleView } from '@smalti/keyspace/wire';
+import { Simulation } from '@smalti/simulator';
+
+const name = 's';
+/** A declaration is the period of its occurrences. Some occurrences belong to both. */
+const PERIODS = [40_000, 60_000];
+
+function after(period: number, time: number): Occurrence {
+  const at = (Math.floor(time / period) + 1) * period;
+  return [at, at];
+}
+
+/**
+ * Lets processes with different declarations send commands that arrive late, twice and out of order. Returns the number of runs.
+ *
+ * @throws AssertionError if an occurrence is enqueued twice or is lost, or if the record mixes two declarations.
+ */
+export function runSchedules(seed: number): number {
+  const { random } = new Simulation({ seed });
+  const machine = new KvMachine();
+  const sent: KvCommand[] = [];
+  const runs: number[] = [];
+  const read = (): ScheduleView['record'] => {
+    const result = machine.query({ op: 'schedule', name });
+    return (JSON.parse((result.kind === 'value' && result.value) || '') as ScheduleView).record;
+  };
+  for (let [step, time] = [0, 1_000]; step < 400; step++, time += random.below(12_000)) {
+    const [period, before] = [random.pick(PERIODS), read()];
+    if (random.chance(0.02)) sent.push({ op: 'unschedule', name });
+    else if (before?.next == null || random.chance(0.3))
+      sent.push({ op: 'declare', name, spec: String(period), skipAfterMs: null, next: after(period, time) });
+    else
+      sent.push({
+        op: 'fire',
+        name,
+        revision: before.revision,
+        at: before.next[0],
+        next: after(Number(before.spec), before.next[0]),
+      });
+    const command = random.pick(sent.slice(-8));
+    machine.apply(command, { time });
+    const { jobs } = takenIn(
+      machine.apply({ op: 'takejobs', name, terms: NO_TERMS, count: 1, suspect: false }, { time }),
+    );
+    for (const { id, token, value } of jobs) {
+      const { scheduledAt } = JSON.parse(value) as { scheduledAt: number };
+      ok(
+        scheduledAt > (runs.at(-1) ?? 0) && scheduledAt <= time,
+        'an occurrence was enqueued twice or early',
+      );
+      runs.push(scheduledAt);
+      machine.apply({ op: 'finish', name, id, token, result: '' }, { time });
+    }
+    const [due, record] = [before?.next?.[0] ?? 0, read()];
+    if (record?.next == null) continue;
+    ok(record.next[0] % Number(record.spec) === 0, 'the next occurrence belongs to another declaration');
+    ok(
+      due > time || due === record.next[0] || due === (runs.at(-1) ?? 0) || before === null,
+      'an occurrence was lost',
+    );
+  }
+  return runs.length;
+}
