@@ -4,9 +4,10 @@ import { gzipSync } from 'node:zlib';
 import { build } from 'rolldown';
 import type { LoadFigures } from '../load/load-task.ts';
 import { residentMemory } from '../resident-memory.ts';
-import { Worker } from '../systems/child.ts';
+import type { Worker } from '../systems/child.ts';
 import type { Visits } from '../systems/client-visits.ts';
 import { loadThrough } from '../systems/embedded.ts';
+import { withProgram } from '../systems/program.ts';
 import { ROOT, SmaltiMembers } from '../systems/smalti.ts';
 import type { Contender, Measured, Row, Size } from './row.ts';
 import { BYTES, rateOf } from './throughput.ts';
@@ -16,26 +17,10 @@ const IDLE_CLIENTS = 10_000;
 const BRIEF = 'connect, one write, close';
 const IDLE = '10,000 connect, write and stay';
 
-/** Starts three nodes and a program from `systems`, and stops them after `measure`. */
-async function withProgram<T>(
-  name: string,
-  argsOf: (members: SmaltiMembers) => readonly unknown[],
-  measure: (worker: Worker, members: SmaltiMembers) => Promise<T>,
-): Promise<T> {
-  const members = await SmaltiMembers.start();
-  const program = join(import.meta.dirname, '../systems', name);
-  const worker = new Worker(process.execPath, [program, ...argsOf(members).map(String)]);
-  try {
-    return await measure(worker, members);
-  } finally {
-    await worker.kill();
-    await members.close();
-  }
-}
-
 function library(name: string, about: string, portOf: (members: SmaltiMembers) => number): Contender {
   const measure: Contender['measure'] = ({ warmMs, settleMs, ms }) =>
     withProgram(
+      SmaltiMembers.start(),
       'client-load.ts',
       (members) => [name, portOf(members)],
       async (worker, { pids }) => {
@@ -100,6 +85,7 @@ async function measureVisits(
 export function clientCostRow(): Row {
   const measure: Contender['measure'] = (size) =>
     withProgram(
+      SmaltiMembers.start(),
       'client-visits.ts',
       ({ httpPort }) => [httpPort],
       (worker, members) => measureVisits(worker, members, size),

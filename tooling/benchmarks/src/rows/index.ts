@@ -5,8 +5,10 @@ import { clientCostRow, clientRow } from './clients.ts';
 import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
 import { footprintRow } from './footprint.ts';
+import { jobBacklogRow, jobsRow } from './jobs.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
 import { loadManyRow, loadRow } from './load.ts';
+import { locksRow } from './locks.ts';
 import { nodesRow } from './nodes.ts';
 import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
@@ -25,6 +27,9 @@ export function allRows(builds: readonly Build[]): Row[] {
     collectionsRow,
     clientRow,
     clientCostRow,
+    jobsRow,
+    jobBacklogRow,
+    locksRow,
     nodesRow,
     groupsRow,
     sizesRow,

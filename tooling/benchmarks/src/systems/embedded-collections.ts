@@ -1,8 +1,7 @@
 /** `node embedded-collections.ts WHAT PLACE` runs one of three processes that share collections. */
-import { openSmalti } from 'smalti';
 import type { CollectionCall } from '../rows/collections.ts';
-import type { EmbeddedPlace } from './embedded.ts';
 import { serveLoads } from './embedded-load.ts';
+import { openMember } from './embedded-member.ts';
 
 const KEYS = 10_000;
 const WATCHERS = 1_000;
@@ -11,11 +10,7 @@ const STEPS = 10;
 const PEEKS = 100;
 
 const what = process.argv[2] as CollectionCall;
-const { index, ports, directory } = JSON.parse(process.argv[3] ?? '{}') as EmbeddedPlace;
-const [listen = '', ...peers] = [...ports.slice(index), ...ports.slice(0, index)].map(
-  (port) => `127.0.0.1:${port}`,
-);
-const smalti = await openSmalti({ data: directory, listen, peers, key: 'k'.repeat(64) });
+const smalti = await openMember(process.argv[3] ?? '');
 const users = smalti.map<string>('users');
 let last = 0;
 

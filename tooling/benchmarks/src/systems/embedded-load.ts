@@ -3,7 +3,8 @@ import type { LoadFigures } from '../load/load-task.ts';
 import { Window } from '../load/window.ts';
 import type { EmbeddedTask, Ready } from './embedded.ts';
 
-function say(what: object): void {
+/** Sends a message to the parent process. */
+export function say(what: object): void {
   process.stdout.write(`${JSON.stringify(what)}\n`);
 }
 

@@ -4,6 +4,7 @@ import { NODE_OPTIONS } from '../node-options.ts';
 import { processorTime } from '../processor-time.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
 import { freePorts, Worker } from './child.ts';
+import type { JobTask } from './job-load.ts';
 
 /** The startup options of one of three embedded processes. They have no clients: one of them generates the commands. */
 export interface EmbeddedPlace {
@@ -58,7 +59,7 @@ export class Embedded {
     }
   }
 
-  load(task: EmbeddedTask): Promise<LoadFigures> {
+  load(task: EmbeddedTask | JobTask): Promise<LoadFigures> {
     const pids = this.#workers.map(({ pid }) => pid);
     return loadThrough(this.#leader as Worker, pids, task);
   }
@@ -73,7 +74,7 @@ export class Embedded {
 export async function loadThrough(
   worker: Worker,
   pids: readonly number[],
-  task: EmbeddedTask,
+  task: EmbeddedTask | JobTask,
 ): Promise<LoadFigures> {
   worker.tell(task);
   // The process sends a message when it starts measuring, one when it stops, and then its figures.

@@ -1,0 +1,102 @@
+import type { LoadFigures } from '../load/load-task.ts';
+import { Embedded, loadThrough } from '../systems/embedded.ts';
+import type { JobTask } from '../systems/job-load.ts';
+import { programPath, withProgram } from '../systems/program.ts';
+import { type Server, startRedis } from '../systems/server.ts';
+import { ROOT, SmaltiMembers } from '../systems/smalti.ts';
+import { REDIS } from './peers.ts';
+import type { Contender, Measured, Row, Size } from './row.ts';
+import { rateOf } from './throughput.ts';
+
+type Tasks = Readonly<Record<string, JobTask>>;
+
+const PROGRAM = 'job-load.ts';
+const BUSY: JobTask = { concurrency: 100, jobs: 60_000, backlog: 0, keys: 0 };
+const CONCURRENCIES: Tasks = {
+  'concurrency 1': { ...BUSY, concurrency: 1, jobs: 3_000 },
+  'concurrency 10': { ...BUSY, concurrency: 10, jobs: 15_000 },
+  'concurrency 100': BUSY,
+};
+/** The queues of earlier lines stay in memory, so the small ones come first. */
+const SIZES: Tasks = {
+  'no backlog': BUSY,
+  '10,000 keys': { ...BUSY, keys: 10_000 },
+  '1,000,000 waiting': { ...BUSY, backlog: 1_000_000 },
+  '1,000,000 waiting, 10,000 keys': { ...BUSY, backlog: 1_000_000, keys: 10_000 },
+};
+
+async function measureAll(
+  tasks: Tasks,
+  { share }: Size,
+  loadIsApart: boolean,
+  load: (task: JobTask) => Promise<LoadFigures>,
+): Promise<Map<string, Measured>> {
+  const scaled = (task: JobTask): JobTask => ({
+    ...task,
+    jobs: Math.ceil(task.jobs * share),
+    backlog: Math.ceil(task.backlog * share),
+    keys: Math.ceil(task.keys * share),
+  });
+  // The first run lets V8 compile the hot code.
+  await load(scaled({ ...BUSY, concurrency: 10, jobs: 20_000 }));
+  const measured = new Map<string, Measured>();
+  for (const [line, task] of Object.entries(tasks))
+    measured.set(line, { ...rateOf(await load(scaled(task)), loadIsApart), latency: null });
+  return measured;
+}
+
+function member(tasks: Tasks): Contender {
+  const measure: Contender['measure'] = async (size) => {
+    const embedded = await Embedded.start([process.execPath, programPath(PROGRAM), 'member'], ROOT);
+    try {
+      return await measureAll(tasks, size, false, (task) => embedded.load(task));
+    } finally {
+      await embedded.close();
+    }
+  };
+  return { name: 'openSmalti', about: "the worker runs in the leader's process", needs: [], measure };
+}
+
+/** Measures a worker in a process of its own. */
+function apart<S extends Server>(
+  start: () => Promise<S>,
+  argsOf: (server: S) => readonly unknown[],
+): Contender['measure'] {
+  return (size) =>
+    withProgram(start(), PROGRAM, argsOf, async (worker, { pids }) => {
+      await worker.next();
+      return measureAll(CONCURRENCIES, size, true, (task) => loadThrough(worker, pids, task));
+    });
+}
+
+export function jobsRow(): Row {
+  const client = apart(
+    () => SmaltiMembers.start(),
+    ({ httpPort }) => ['client', httpPort],
+  );
+  const bullmq = apart(startRedis, ({ endpoint }) => ['bullmq', endpoint.port]);
+  return {
+    name: 'jobs',
+    title: 'Jobs that do nothing, one worker, three processes',
+    unit: 'a second',
+    each: 'job',
+    lines: Object.keys(CONCURRENCIES),
+    contenders: [
+      member(CONCURRENCIES),
+      { name: 'connectSmalti', about: 'the worker is a client of the leader', needs: [], measure: client },
+      { ...REDIS, name: 'BullMQ on redis', measure: bullmq },
+    ],
+  };
+}
+
+export function jobBacklogRow(): Row {
+  return {
+    name: 'job-backlog',
+    title: 'Jobs that do nothing, with a backlog and with keys, concurrency 100, three processes',
+    unit: 'a second',
+    each: 'job',
+    lines: Object.keys(SIZES),
+    contenders: [member(SIZES)],
+    apart: true,
+  };
+}

@@ -1,0 +1,80 @@
+/**
+ * Works through a backlog of jobs that do nothing, for each task on its input. `node job-load.ts member PLACE` runs one of three members,
+ * `node job-load.ts client PORT` a client of the leader, and `node job-load.ts bullmq PORT` BullMQ.
+ */
+import { createInterface } from 'node:readline';
+import { type Collections, connectSmalti, type Smalti } from 'smalti';
+import { Window } from '../load/window.ts';
+import type { Ready } from './embedded.ts';
+import { say } from './embedded-load.ts';
+import { openMember } from './embedded-member.ts';
+
+export interface JobTask {
+  readonly concurrency: number;
+  /** The jobs that are measured. A fifth as many run before them. */
+  readonly jobs: number;
+  /** The jobs that still wait at the end. */
+  readonly backlog: number;
+  /** The jobs are spread over this many keys; 0 for none. */
+  readonly keys: number;
+}
+
+interface Queue {
+  add(values: readonly number[]): Promise<unknown>;
+  /** Runs a worker until the signal aborts. */
+  work(handler: () => void, signal: AbortSignal): Promise<void>;
+}
+
+const JOBS_PER_PUT = 1_000;
+
+function smaltiQueue(smalti: Collections, name: string, { concurrency, keys }: JobTask): Queue {
+  const queue = smalti.queue<number>(name);
+  return {
+    add: (values) => queue.putAll(values, keys === 0 ? {} : { key: (value) => `tenant ${value % keys}` }),
+    work: (handler, signal) => queue.work(handler, { concurrency, signal }),
+  };
+}
+
+async function bullmqQueue(port: number, name: string, { concurrency }: JobTask): Promise<Queue> {
+  const bullmq = await import('bullmq');
+  const connection = { host: '127.0.0.1', port };
+  const queue = new bullmq.Queue(name, { connection, defaultJobOptions: { removeOnComplete: true } });
+  return {
+    add: (values) => queue.addBulk(values.map((data) => ({ name: 'job', data }))),
+    async work(handler, signal) {
+      const worker = new bullmq.Worker(name, async () => handler(), { connection, concurrency });
+      await new Promise((resolve) => signal.addEventListener('abort', resolve));
+      await Promise.all([worker.close(), queue.close()]);
+    },
+  };
+}
+
+async function run(queue: Queue, { jobs, backlog }: JobTask): Promise<void> {
+  const warmUp = Math.ceil(jobs / 5);
+  for (let from = 0; from < warmUp + jobs + backlog; from += JOBS_PER_PUT)
+    await queue.add(Array.from({ length: JOBS_PER_PUT }, (_, i) => from + i));
+  const [window, stop] = [new Window([]), new AbortController()];
+  let [started, figures] = [0, {}];
+  await queue.work(() => {
+    window.note(0, 1);
+    if (++started === warmUp) {
+      say({});
+      window.begin();
+    } else if (started === warmUp + jobs) {
+      figures = window.end();
+      say({});
+      stop.abort();
+    }
+  }, stop.signal);
+  say(figures);
+}
+
+const [kind, place = ''] = process.argv.slice(2);
+const member: Smalti | null = kind === 'member' ? await openMember(place) : null;
+const smalti = kind === 'client' ? await connectSmalti(`127.0.0.1:${place}`) : member;
+say({ leads: member?.group.status().role === 'leader' } satisfies Ready);
+let queues = 0;
+for await (const line of createInterface({ input: process.stdin })) {
+  const [task, name] = [JSON.parse(line) as JobTask, `queue-${queues++}`];
+  await run(smalti ? smaltiQueue(smalti, name, task) : await bullmqQueue(Number(place), name, task), task);
+}
