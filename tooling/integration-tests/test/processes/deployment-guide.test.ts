@@ -57,7 +57,7 @@ it('one process keeps its data across a restart', async () => {
 
 it('the workers of node:cluster are clients of the primary', async () => {
   const env = { DATA: join(home, 'primary'), HTTP: `127.0.0.1:${await freePort()}` };
-  const program = run(example('pm2 or `node:cluster`'), env);
+  const program = run(example('Worker processes'), env);
   expect([await program.line(), await program.exited]).toEqual(['2', 0]);
 });
 
