@@ -175,6 +175,19 @@ it(
   },
 );
 
+it('a client receives its own burst, although it exceeds the queue for a subscriber', PATIENT, async () => {
+  const topic = client.topic('echo', { codec: textCodec });
+  using subscription = await topic.subscribe({ maxBytes: 2 ** 30 });
+  await Promise.all(range(300).map(() => topic.publish('x'.repeat(100_000))));
+  await topic.publish('last');
+  let count = 0;
+  for await (const event of subscription) {
+    if (event.type === 'lagged' || event.value === 'last') break;
+    count++;
+  }
+  expect(count).toBe(300);
+});
+
 it('a ticket needs read to subscribe, and write to publish', PATIENT, async () => {
   const connectWith = async (grants: TicketGrants) =>
     connectSmalti(first.servers.http as string, {

@@ -8,6 +8,8 @@ import type { ClientRights } from './client-rights.ts';
 
 /** Messages are dropped while this many bytes of them wait for the client. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
+/** A client's publishing waits while this many bytes of its own messages are queued for it. */
+const MAX_ECHO_BYTES = 1024 * 1024;
 /** The memory of a queued message besides its payload. */
 const MESSAGE_BYTES = 64;
 
@@ -27,6 +29,8 @@ export class ClientTopics {
   readonly #queue = new Fifo<{ readonly id: number; readonly payload: string | null }>();
   /** The subscriptions whose newest item in the queue is such a mark. */
   readonly #lagging = new Set<number>();
+  /** The bytes that the client's own messages have added to the queue. Any message that leaves reduces it, so other publishers cannot block this one. */
+  #echoBytes = 0;
   /** The wait for the node to become ready, or the reason why it has not. */
   #readiness: 'waiting' | SmaltiError | null = null;
 
@@ -42,8 +46,10 @@ export class ClientTopics {
     return () => {
       try {
         this.#rights.authorizeTopic('write', name);
-        if (!this.#isReady()) return false;
+        if (this.#echoBytes >= MAX_ECHO_BYTES || !this.#isReady()) return false;
+        const queuedBefore = this.queuedBytes;
         const receivers = this.#broker.publish('channel', name, payload);
+        this.#echoBytes += this.queuedBytes - queuedBefore;
         if (typeof receivers !== 'number') throw receivers;
         this.#broker.whenUncongested(() => this.#outbox.send({ id, answer: { receivers } }));
       } catch (error) {
@@ -72,7 +78,9 @@ export class ClientTopics {
       const next = this.#queue.shift();
       if (next === undefined) return;
       const { id, payload } = next;
-      this.queuedBytes -= MESSAGE_BYTES + (payload?.length ?? 0);
+      const bytes = MESSAGE_BYTES + (payload?.length ?? 0);
+      this.queuedBytes -= bytes;
+      this.#echoBytes = Math.max(0, this.#echoBytes - bytes);
       if (payload === null) this.#lagging.delete(id);
       if (!this.#subscriptions.has(id)) continue;
       if (payload === null) this.#outbox.send({ id, lagged: true });
