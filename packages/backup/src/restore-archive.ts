@@ -48,44 +48,49 @@ export async function restoreArchive<T extends Target>(
   const all = 3 * source.length;
   const { root } = await verifyArchive(source, { hasher, progress: (done) => progress(done, all) });
   const target = await restoring.begin(root);
-  const { store, checkpoint } = target;
+  await fillTarget(
+    target,
+    batchesOf(source, hasher, (done) => progress(2 * source.length + done, all)),
+  );
+  progress(all, all);
+  return target;
+}
+
+/** Stores the batches, and then commits the target's checkpoint. */
+export async function fillTarget(
+  { store, checkpoint }: Target,
+  batches: AsyncIterable<ReadonlyMap<PartName, Uint8Array>>,
+): Promise<void> {
   const lease = store.lease(null, Number.POSITIVE_INFINITY);
   try {
-    await putAll(source, store, hasher, (done) => progress(2 * source.length + done, all));
+    for await (const batch of batches) await settled((done) => store.put(batch, done));
     await settled((done) => store.put(checkpoint.parts, done));
     await settled((done) => store.commit(checkpoint.manifest, done));
   } finally {
     lease.release();
   }
-  progress(all, all);
-  return target;
 }
 
-/** Stores all parts except the root, which belongs to the old cluster and is replaced. */
-async function putAll(
+/** Yields all parts except the root, which belongs to the old cluster and is replaced. */
+async function* batchesOf(
   source: ByteSource,
-  store: SnapshotStore,
   hasher: Hasher,
   onProgress: (done: number) => void,
-): Promise<void> {
+): AsyncGenerator<ReadonlyMap<PartName, Uint8Array>, void> {
   const reader = await ArchiveReader.open(source, hasher);
   let batch = new Map<PartName, Uint8Array>();
   let bytes = 0;
-  const put = async (): Promise<void> => {
-    const whole = batch;
-    batch = new Map();
-    bytes = 0;
-    await settled((done) => store.put(whole, done));
-  };
   for await (const part of reader.parts()) {
     if (part.name === reader.manifest.root) continue;
     batch.set(part.name, part.bytes);
     bytes += part.bytes.length;
     if (bytes < BATCH_BYTES) continue;
-    await put();
+    yield batch;
+    batch = new Map();
+    bytes = 0;
     onProgress(part.offset);
   }
-  await put();
+  yield batch;
 }
 
 function settled(submit: (done: StoreCallback) => void): Promise<void> {

@@ -1,3 +1,4 @@
+export { type ArchiveHarness, archiveSuite } from './archive/suite.ts';
 export { type DiscoveryHarness, discoverySuite } from './discovery/suite.ts';
 export type { LogStoreAbility, LogStoreFactory, LogStoreHarness } from './log-store/harness.ts';
 export { type SimulatedLogStore, simulatedLogStore } from './log-store/simulated.ts';

@@ -1,3 +1,4 @@
+export { MemoryArchive } from './memory-archive.ts';
 export type { MemoryData } from './memory-data.ts';
 export {
   MemorySnapshotStore,

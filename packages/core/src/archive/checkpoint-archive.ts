@@ -39,7 +39,8 @@ export interface CheckpointArchive {
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null>;
   /**
    * Yields the objects whose keys start with `prefix`, in ascending order, including all whose put has resolved. Each page must continue
-   * after the previous page's last key in the archive's current contents. A listing that cannot be completed throws.
+   * after the previous page's last key in the archive's current contents. A listing that cannot be completed throws. Keys may be compared
+   * whole or segment by segment.
    */
   list(prefix: string, signal: AbortSignal): AsyncIterable<ArchiveObject>;
   /** Deletes an object. Succeeds if there is no such key. */

@@ -1,0 +1,142 @@
+import {
+  type ArchiveObject,
+  type ByteRange,
+  type CheckpointArchive,
+  type Clock,
+  type Hasher,
+  type Random,
+  SmaltiError,
+} from '@smalti/core';
+
+/** The time limit of a request's first attempt. It doubles after each timeout, so that a slow link still finishes. */
+const FIRST_TIMEOUT_MS = 30_000;
+/** The average wait before the first retry. It doubles with each attempt. */
+const FIRST_BACKOFF_MS = 100;
+/** With this many attempts, a request outlasts an outage of about 12 seconds. */
+const DEFAULT_ATTEMPTS = 8;
+const MAX_CONCURRENT_REQUESTS = 8;
+const MAX_LISTED_OBJECTS = 1_000_000;
+
+/** The ports that the code for archives uses. */
+export interface ArchivePorts {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly hasher: Hasher;
+}
+
+/** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
+export class ArchiveClient {
+  readonly location: string;
+  readonly ports: ArchivePorts;
+  readonly #archive: CheckpointArchive;
+  readonly #attempts: number;
+
+  /** @param attempts how often a request is tried if it fails with a retryable error. Default: 8. */
+  constructor(archive: CheckpointArchive, ports: ArchivePorts, attempts = DEFAULT_ATTEMPTS) {
+    this.location = archive.location;
+    this.ports = ports;
+    this.#archive = archive;
+    this.#attempts = attempts;
+  }
+
+  put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    return this.#request(`writing ${key}`, signal, (attempt) => this.#archive.put(key, bytes, attempt));
+  }
+
+  get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
+    return this.#request(`reading ${key}`, signal, (attempt) => this.#archive.get(key, range, attempt));
+  }
+
+  delete(key: string, signal: AbortSignal): Promise<void> {
+    return this.#request(`deleting ${key}`, signal, (attempt) => this.#archive.delete(key, attempt));
+  }
+
+  /** Resolves with a complete listing. A listing that fails halfway is repeated from the start. */
+  list(prefix: string, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
+    return this.#request(`listing ${prefix}`, signal, async (attempt) => {
+      const objects: ArchiveObject[] = [];
+      for await (const object of this.#archive.list(prefix, attempt)) {
+        if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
+        const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own`;
+        throw new SmaltiError('ARCHIVE_FAILED', message);
+      }
+      return objects;
+    });
+  }
+
+  async #request<T>(
+    what: string,
+    signal: AbortSignal,
+    send: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { clock, random } = this.ports;
+    let timeoutMs = FIRST_TIMEOUT_MS;
+    for (let attempt = 1; ; attempt++) {
+      signal.throwIfAborted();
+      const request = new AbortController();
+      const timer = clock.setTimer(timeoutMs, () => {
+        request.abort(new Error(`timed out after ${timeoutMs} ms`));
+        timeoutMs *= 2;
+      });
+      try {
+        return await untilAborted(AbortSignal.any([signal, request.signal]), send);
+      } catch (error) {
+        signal.throwIfAborted();
+        const failure = this.#failureOf(what, error);
+        if (!failure.retryable || attempt >= this.#attempts) throw failure;
+      } finally {
+        timer.cancel();
+      }
+      await sleep(clock, FIRST_BACKOFF_MS * 2 ** (attempt - 1) * (0.5 + random.next()), signal);
+    }
+  }
+
+  #failureOf(what: string, error: unknown): SmaltiError {
+    if (error instanceof SmaltiError) return error;
+    const message = `${this.location}: ${what} failed: ${error instanceof Error ? error.message : String(error)}`;
+    return new SmaltiError('ARCHIVE_FAILED', message, { retryable: true, cause: error });
+  }
+}
+
+/** Runs `work` for each item, a few at a time. After a failure it starts no more, and rejects once the running ones have settled. */
+export async function forEachConcurrently<T>(
+  items: Iterable<T>,
+  work: (item: T) => Promise<void>,
+): Promise<void> {
+  const queue = [...items].reverse();
+  const errors: unknown[] = [];
+  const worker = async (): Promise<void> => {
+    while (errors.length === 0 && queue.length > 0) {
+      await work(queue.pop() as T).catch((error: unknown) => errors.push(error));
+    }
+  };
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, worker));
+  if (errors.length > 0) throw errors[0];
+}
+
+/** Rejects as soon as the signal is aborted, even if `work` ignores it. */
+async function untilAborted<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  let onAbort = (): void => {};
+  try {
+    return await new Promise<T>((resolve, reject) => {
+      onAbort = () => reject(signal.reason);
+      signal.addEventListener('abort', onAbort);
+      work(signal).then(resolve, reject);
+    });
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+  }
+}
+
+/** Resolves after `ms`, or as soon as the signal is aborted. */
+function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      timer.cancel();
+      signal.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = clock.setTimer(ms, end);
+    signal.addEventListener('abort', end);
+  });
+}

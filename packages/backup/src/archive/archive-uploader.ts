@@ -1,0 +1,213 @@
+import { type CheckpointRoot, type Manifest, openRoot, SmaltiError, toHex } from '@smalti/core';
+import { type PartSource, reachedParts, readAll, requireAgreed } from '../reached-parts.ts';
+import type { ArchiveClient } from './archive-client.ts';
+import {
+  type ArchivedCheckpoint,
+  type Generation,
+  listGenerations,
+  manifestKey,
+  nextGeneration,
+} from './layout.ts';
+import { checksumOf, encodeManifestObject } from './objects.ts';
+import { type Pack, PackSet } from './pack-set.ts';
+import { PackWriter } from './pack-writer.ts';
+import { DEFAULT_RETENTION, deleteGeneration, expiredGenerations, type Retention } from './retention.ts';
+
+const PACK_BYTES = 8 * 1024 * 1024;
+/** A generation is full at this multiple of the checkpoint's size, but not below two packs, or at this age or number of checkpoints. */
+const MAX_GROWTH = 3;
+const MAX_GENERATION_MS = 7 * 86_400_000;
+const MAX_GENERATION_CHECKPOINTS = 500;
+/** An upload gives up after it has had to move to another generation this often. */
+const MAX_MOVES = 4;
+
+/** The options of an {@link ArchiveUploader}. */
+export interface UploaderOptions {
+  readonly retention?: Retention;
+  /** The maximum size of a pack. Default and maximum: 8 MiB. */
+  readonly packBytes?: number;
+  /** Called with each problem that did not fail the upload. */
+  readonly warn?: (message: string) => void;
+}
+
+/** The input of one upload. */
+export interface Upload {
+  /** An agreed checkpoint. The caller must hold a lease on its root until the upload ends. */
+  readonly manifest: Manifest;
+  readonly parts: PartSource;
+  readonly signal: AbortSignal;
+  /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
+  readonly pace?: () => Promise<void>;
+}
+
+/**
+ * Uploads checkpoints to an archive, sending only the parts that the newest generation lacks, and applies retention. It needs no lock and
+ * no proof of leadership: several uploaders may use one archive at once. Each runs one upload at a time.
+ */
+export class ArchiveUploader {
+  /** The size of the packs that this uploader has sent. */
+  uploadedBytes = 0;
+  /** The cluster's newest checkpoint and the size of its objects, according to the last listing. Null before the first listing. */
+  listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
+  readonly #client: ArchiveClient;
+  readonly #options: Required<UploaderOptions>;
+  /** The loaded packs of the last generation that was written to. */
+  #packs: PackSet;
+  /** The generation in which a corrupt pack was found. */
+  #damaged: string | null = null;
+
+  constructor(client: ArchiveClient, options: UploaderOptions = {}) {
+    const { retention = DEFAULT_RETENTION, packBytes = PACK_BYTES, warn = () => {} } = options;
+    this.#client = client;
+    this.#options = { retention, packBytes: Math.min(packBytes, PACK_BYTES), warn };
+    this.#packs = new PackSet(client);
+  }
+
+  /**
+   * Resolves when the checkpoint is in the archive. From then on the archive always holds this checkpoint or one with a higher index.
+   * Uploading an archived checkpoint again checks that it is still complete, and sends only its manifest.
+   *
+   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT` if a local part is missing. The
+   *   next upload reuses the packs that a failed one has sent.
+   */
+  async upload(given: Upload): Promise<ArchivedCheckpoint> {
+    requireAgreed(given.manifest);
+    const finished = new AbortController();
+    try {
+      const signal = AbortSignal.any([given.signal, finished.signal]);
+      return await this.#upload({ pace: async () => {}, ...given, signal });
+    } finally {
+      finished.abort();
+    }
+  }
+
+  async #upload(upload: Required<Upload>): Promise<ArchivedCheckpoint> {
+    const { manifest, signal } = upload;
+    const [bytes] = await readAll(upload.parts, [manifest.root]);
+    const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
+    let generations = await this.#list(root, signal);
+    for (let moves = 0; moves <= MAX_MOVES; moves++) {
+      const generation = this.#chooseGeneration(generations.at(-1), root, manifest);
+      const { checkpoint, packs } = await this.#write(generation, root, upload);
+      const isIntact = await this.#verifyOne(packs, upload);
+      // An uploader that has started a higher generation may delete this one without ever having seen the new manifest.
+      generations = await this.#list(root, signal);
+      const highest = generations.at(-1);
+      if (highest?.generation !== generation.generation || !packs.every((pack) => isListed(pack, highest)))
+        continue;
+      if (isIntact) {
+        await this.#sweep(generations, checkpoint, signal);
+        return checkpoint;
+      }
+      this.#damaged = generation.generation;
+      this.#options.warn(`generation ${generation.generation} has a corrupt pack: uploading a full copy`);
+    }
+    const message = `${this.#client.location} does not keep what is written to it; check that no other program changes or deletes its objects`;
+    throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+  }
+
+  async #list({ cluster }: CheckpointRoot, signal: AbortSignal): Promise<readonly Generation[]> {
+    const generations = await listGenerations(this.#client, cluster, signal);
+    const checkpoints = generations.flatMap(({ checkpoints }) => checkpoints.slice(-1));
+    const newest = checkpoints.sort((a, b) => a.index - b.index).at(-1) ?? null;
+    this.listed = { newest, bytes: generations.reduce((sum, { bytes }) => sum + bytes, 0) };
+    return generations;
+  }
+
+  /** Continues the highest generation unless it is full or damaged. An incomplete one is never full, or a slow upload would never end. */
+  #chooseGeneration(highest: Generation | undefined, root: CheckpointRoot, manifest: Manifest): Generation {
+    if (highest !== undefined && highest.generation !== this.#damaged) {
+      const { checkpoints, bytes } = highest;
+      const [first] = checkpoints;
+      if (first === undefined || checkpoints.some((each) => each.root === manifest.root)) return highest;
+      const isFull =
+        bytes > Math.max(MAX_GROWTH * manifest.bytes, 2 * this.#options.packBytes) ||
+        root.time - first.time > MAX_GENERATION_MS ||
+        checkpoints.length >= MAX_GENERATION_CHECKPOINTS;
+      if (!isFull) return highest;
+    }
+    return nextGeneration(root.cluster, highest, toHex(this.#client.ports.random.bytes(4)));
+  }
+
+  /** Writes the parts that the generation lacks, and then the manifest. Returns the packs that the checkpoint needs. */
+  async #write(
+    generation: Generation,
+    root: CheckpointRoot,
+    { manifest, parts, signal, pace }: Required<Upload>,
+  ) {
+    const client = this.#client;
+    const { hasher } = client.ports;
+    const stored = await this.#loadPacks(generation, signal);
+    const name = { cluster: generation.cluster, generation: generation.generation };
+    const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
+    const needed = new Set<Pack>();
+    // The whole tree is walked: an interrupted upload leaves inner nodes without their leaves.
+    const batches = reachedParts({ manifest, parts, hasher }, (part) => {
+      const pack = stored.packOf(part);
+      if (pack !== undefined) needed.add(pack);
+      return pack === undefined && !writer.has(part);
+    });
+    for await (const batch of batches) {
+      for (const [part, bytes] of batch) await writer.add(part, bytes);
+      await pace();
+      signal.throwIfAborted();
+    }
+    await writer.finish();
+    for (const pack of writer.written) {
+      needed.add(pack);
+      this.uploadedBytes += pack.bytes;
+    }
+    const packs = [...needed];
+    const object = encodeManifestObject({ manifest, packs: packs.map(({ id }) => id).sort() });
+    const { anchor, time } = root;
+    const checkpoint = {
+      ...name,
+      index: anchor.index,
+      time,
+      root: manifest.root,
+      checksum: checksumOf(object, hasher),
+    };
+    await client.put(manifestKey(checkpoint), object, signal);
+    return { checkpoint, packs };
+  }
+
+  /** Returns the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */
+  async #loadPacks(generation: Generation, signal: AbortSignal): Promise<PackSet> {
+    if (!this.#packs.packs.every((pack) => isListed(pack, generation)))
+      this.#packs = new PackSet(this.#client);
+    const loaded = new Set(this.#packs.packs.map(({ id }) => id));
+    const others = [...generation.indexes.keys()].filter((id) => !loaded.has(id));
+    await this.#packs.load(generation, others, signal);
+    return this.#packs;
+  }
+
+  /** Reads one random pack back, because a corrupt pack would spoil every later checkpoint of its generation. */
+  #verifyOne(packs: readonly Pack[], { signal, pace }: Required<Upload>): Promise<boolean> {
+    const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
+    return this.#packs.verify(pack, signal, pace);
+  }
+
+  /** A failed deletion does not fail the upload. The next upload deletes the rest. */
+  async #sweep(
+    generations: readonly Generation[],
+    uploaded: ArchivedCheckpoint,
+    signal: AbortSignal,
+  ): Promise<void> {
+    try {
+      for (const generation of expiredGenerations(generations, uploaded, this.#options.retention)) {
+        await deleteGeneration(this.#client, generation, signal);
+        if (this.listed !== null)
+          this.listed = { ...this.listed, bytes: this.listed.bytes - generation.bytes };
+      }
+    } catch (error) {
+      if (!signal.aborted)
+        this.#options.warn(`an expired generation was not deleted: ${(error as Error).message}`);
+    }
+  }
+}
+
+function isListed({ generation, id, bytes }: Pack, listing: Generation): boolean {
+  return (
+    generation.generation === listing.generation && listing.packs.get(id) === bytes && listing.indexes.has(id)
+  );
+}

@@ -1,0 +1,127 @@
+import { type CheckpointRoot, DamagedPart, type PartName, PartPlan, SmaltiError } from '@smalti/core';
+import { fillTarget, type Target } from '../restore-archive.ts';
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { type ArchivedCheckpoint, listGenerations, packKey } from './layout.ts';
+import { readManifestObject } from './objects.ts';
+import { PackSet } from './pack-set.ts';
+
+/** The approximate size of the parts that are in memory at once. */
+const BATCH_BYTES = 16 * 1024 * 1024;
+const MAX_READ_BYTES = 2 * 1024 * 1024;
+
+/** Called with the bytes read so far and the checkpoint's size. */
+type Progress = (done: number, all: number) => void;
+
+/** Reads one checkpoint from an archive, once, and verifies every part against its root. */
+export class CheckpointDownload {
+  /** The number of parts read so far. */
+  parts = 0;
+  readonly #client: ArchiveClient;
+  readonly #checkpoint: ArchivedCheckpoint;
+  readonly #signal: AbortSignal;
+  readonly #packs: PackSet;
+  readonly #plan: PartPlan;
+
+  private constructor(client: ArchiveClient, checkpoint: ArchivedCheckpoint, signal: AbortSignal) {
+    this.#client = client;
+    this.#checkpoint = checkpoint;
+    this.#signal = signal;
+    this.#packs = new PackSet(client);
+    this.#plan = new PartPlan({ root: checkpoint.root, hasher: client.ports.hasher, whole: () => false });
+  }
+
+  /**
+   * Reads the checkpoint's manifest, indexes and root.
+   * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_CORRUPT` if an object is missing or corrupt. So do the other methods.
+   */
+  static async open(
+    client: ArchiveClient,
+    checkpoint: ArchivedCheckpoint,
+    signal: AbortSignal,
+  ): Promise<CheckpointDownload> {
+    const download = new CheckpointDownload(client, checkpoint, signal);
+    await download.#open();
+    return download;
+  }
+
+  get root(): CheckpointRoot {
+    return this.#plan.root as CheckpointRoot;
+  }
+
+  /** The size of the checkpoint. */
+  get bytes(): number {
+    return this.#plan.bytes.total;
+  }
+
+  /** Reads all parts, and discards them. */
+  async verify(progress: Progress = () => {}): Promise<void> {
+    for await (const _ of this.#batches(progress));
+  }
+
+  /** Stores all parts except the root in the target, and commits the target's checkpoint last. */
+  restore(target: Target, progress: Progress = () => {}): Promise<void> {
+    return fillTarget(target, this.#batches(progress));
+  }
+
+  async #open(): Promise<void> {
+    const { cluster, generation, index, time } = this.#checkpoint;
+    const generations = await listGenerations(this.#client, cluster, this.#signal);
+    const listed = generations.find((each) => each.generation === generation);
+    const object = await readManifestObject(this.#client, this.#checkpoint, this.#signal);
+    if (listed === undefined || object === null) throw this.#damaged('its manifest is missing or corrupt');
+    await this.#packs.load(listed, object.packs, this.#signal);
+    const loaded = new Set(this.#packs.packs.map(({ id }) => id));
+    const lost = object.packs.find((id) => !loaded.has(id));
+    if (lost !== undefined)
+      throw this.#damaged(`${packKey(listed, lost)} or its index is missing or corrupt`);
+    await this.#read(this.#plan.take(1));
+    const { root } = this;
+    if (root.cluster !== cluster || root.anchor.index !== index || root.time !== time) {
+      throw this.#damaged(`its root belongs to index ${root.anchor.index} of cluster ${root.cluster}`);
+    }
+  }
+
+  async *#batches(progress: Progress): AsyncGenerator<ReadonlyMap<PartName, Uint8Array>, void> {
+    const plan = this.#plan;
+    while (!plan.done) {
+      const names: PartName[] = [];
+      for (let bytes = 0; bytes < BATCH_BYTES; ) {
+        const [name] = plan.take(1);
+        if (name === undefined) break;
+        names.push(name);
+        bytes += plan.likelyBytes(name);
+      }
+      yield await this.#read(names);
+      progress(plan.bytes.added, plan.bytes.total);
+    }
+  }
+
+  async #read(names: readonly PartName[]): Promise<ReadonlyMap<PartName, Uint8Array>> {
+    const absent = names.find((name) => !this.#packs.has(name));
+    if (absent !== undefined) throw this.#damaged(`part ${absent} is in none of its packs`);
+    const batch = new Map<PartName, Uint8Array>();
+    await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
+      const parts = await read.run(this.#signal);
+      for (const [i, name] of read.names.entries()) batch.set(name, this.#accept(name, parts[i] ?? null));
+    });
+    return batch;
+  }
+
+  #accept(name: PartName, bytes: Uint8Array | null): Uint8Array {
+    if (bytes === null)
+      throw this.#damaged(`part ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
+    try {
+      this.#plan.add(name, bytes);
+    } catch (error) {
+      throw error instanceof DamagedPart ? this.#damaged(error.message) : error;
+    }
+    this.parts += 1;
+    return bytes;
+  }
+
+  #damaged(what: string): SmaltiError {
+    const { index, generation } = this.#checkpoint;
+    const message = `${this.#client.location}: the checkpoint at index ${index} is damaged: ${what}`;
+    return new SmaltiError('STORAGE_CORRUPT', message, { details: { index, generation } });
+  }
+}

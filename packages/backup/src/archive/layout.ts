@@ -1,0 +1,130 @@
+/*
+ * The keys of an archive. Each object's content determines its key, so two writers never conflict, and a late retry changes nothing.
+ *
+ *   v1/<cluster>/<generation>/packs/<id>       parts, one after the other
+ *                            /indexes/<id>     the name and length of each part of that pack; <id> is the SHA-256 of the index
+ *                            /manifests/<log index>-<group time>-<root>-<checksum>
+ *
+ * A generation is named by a 10-digit number and a random suffix. Its manifests refer only to its own packs.
+ */
+import { type ArchiveObject, type ClusterId, type PartName, SmaltiError } from '@smalti/core';
+import type { ArchiveClient } from './archive-client.ts';
+
+const VERSION = 'v1';
+const KEY = /^v1\/([0-9a-f]{32})\/(\d{10}-[0-9a-f]{8})\/(packs|indexes|manifests)\/([0-9a-f-]+)$/;
+const MANIFEST_NAME = /^(\d{16})-(\d{1,15})-([0-9a-f]{64})-([0-9a-f]{16})$/;
+const PACK_ID = /^[0-9a-f]{64}$/;
+
+/** A checkpoint in an archive, as the key of its manifest describes it. */
+export interface ArchivedCheckpoint {
+  readonly cluster: ClusterId;
+  readonly generation: string;
+  /** The log index up to which the checkpoint holds the state. */
+  readonly index: number;
+  /** Group time at that index, in milliseconds. */
+  readonly time: number;
+  readonly root: PartName;
+  /** The first 16 hex digits of the manifest's SHA-256. */
+  readonly checksum: string;
+}
+
+export type GenerationName = Pick<ArchivedCheckpoint, 'cluster' | 'generation'>;
+
+/** The objects of one generation. */
+export interface Generation extends GenerationName {
+  /** The sizes of the packs and of the indexes, by pack id. */
+  readonly packs: Map<string, number>;
+  readonly indexes: Map<string, number>;
+  /** In ascending order of log index. A generation is complete once it has one. */
+  readonly checkpoints: ArchivedCheckpoint[];
+  /** The size of all objects. */
+  bytes: number;
+}
+
+export function packKey({ cluster, generation }: GenerationName, id: string): string {
+  return `${VERSION}/${cluster}/${generation}/packs/${id}`;
+}
+
+export function indexKey({ cluster, generation }: GenerationName, id: string): string {
+  return `${VERSION}/${cluster}/${generation}/indexes/${id}`;
+}
+
+export function manifestKey({
+  cluster,
+  generation,
+  index,
+  time,
+  root,
+  checksum,
+}: ArchivedCheckpoint): string {
+  const name = [String(index).padStart(16, '0'), time, root, checksum].join('-');
+  return `${VERSION}/${cluster}/${generation}/manifests/${name}`;
+}
+
+/** Returns an empty generation that sorts after `highest`. @param suffix 8 random hex digits. */
+export function nextGeneration(
+  cluster: ClusterId,
+  highest: Generation | undefined,
+  suffix: string,
+): Generation {
+  const number = Number.parseInt(highest?.generation ?? '0', 10) + 1;
+  return emptyGeneration({ cluster, generation: `${String(number).padStart(10, '0')}-${suffix}` });
+}
+
+/** Lists the generations of a cluster, in ascending order. */
+export async function listGenerations(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<readonly Generation[]> {
+  return generationsOf(await client.list(`${VERSION}/${cluster}/`, signal));
+}
+
+/**
+ * Lists the checkpoints of all clusters in an archive, in ascending order of log index and then of generation.
+ *
+ * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_VERSION` if a newer release has written to the archive.
+ */
+export async function listCheckpoints(
+  client: ArchiveClient,
+  signal: AbortSignal,
+): Promise<readonly ArchivedCheckpoint[]> {
+  const objects = await client.list('v', signal);
+  const newer = objects.find(({ key }) => /^v(?!1\/)\d+\/[0-9a-f]{32}\//.test(key));
+  if (newer !== undefined) {
+    const message = `${client.location} has the unsupported layout ${newer.key.split('/')[0]}: use the release that wrote it, or a newer one`;
+    throw new SmaltiError('STORAGE_VERSION', message);
+  }
+  return generationsOf(objects)
+    .flatMap(({ checkpoints }) => checkpoints)
+    .sort((a, b) => a.index - b.index);
+}
+
+/** Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never deleted. */
+function generationsOf(objects: readonly ArchiveObject[]): Generation[] {
+  const generations = new Map<string, Generation>();
+  for (const { key, bytes } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
+    const [, cluster = '', generation = '', kind, name = ''] = KEY.exec(key) ?? [];
+    const match = (kind === 'manifests' ? MANIFEST_NAME : PACK_ID).exec(name);
+    if (match === null) continue;
+    const place = { cluster: cluster as ClusterId, generation };
+    const found = generations.get(cluster + generation) ?? emptyGeneration(place);
+    generations.set(cluster + generation, found);
+    found.bytes += bytes;
+    if (kind === 'manifests') {
+      const [, index, time, root, checksum = ''] = match;
+      found.checkpoints.push({
+        ...place,
+        index: Number(index),
+        time: Number(time),
+        root: root as PartName,
+        checksum,
+      });
+    } else (kind === 'packs' ? found.packs : found.indexes).set(name, bytes);
+  }
+  return [...generations.values()];
+}
+
+function emptyGeneration(name: GenerationName): Generation {
+  return { ...name, packs: new Map(), indexes: new Map(), checkpoints: [], bytes: 0 };
+}

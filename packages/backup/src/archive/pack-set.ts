@@ -1,0 +1,123 @@
+import { type ArchivedParts, isNameOf, type PartName, type PartRead } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { type Generation, type GenerationName, indexKey, packKey } from './layout.ts';
+import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
+import { type PartPlace, PartTable } from './part-table.ts';
+
+/** Parts that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
+const MAX_GAP_BYTES = 64 * 1024;
+
+/** A pack whose index is loaded. */
+export interface Pack {
+  readonly generation: GenerationName;
+  readonly id: string;
+  readonly bytes: number;
+}
+
+type Placed = PartPlace & { readonly name: PartName };
+
+/** Some packs of an archive, with the place of each of their parts. */
+export class PackSet implements ArchivedParts {
+  readonly packs: Pack[] = [];
+  readonly #client: ArchiveClient;
+  readonly #table = new PartTable();
+
+  constructor(client: ArchiveClient) {
+    this.#client = client;
+  }
+
+  has(name: PartName): boolean {
+    return this.#table.get(name) !== null;
+  }
+
+  packOf(name: PartName): Pack | undefined {
+    return this.packs[this.#table.get(name)?.pack ?? -1];
+  }
+
+  add(pack: Pack, entries: readonly IndexEntry[]): void {
+    const number = this.packs.push(pack) - 1;
+    for (const { name, offset, length } of entries) this.#table.add(name, { pack: number, offset, length });
+  }
+
+  /** Loads the indexes of these packs. A pack is skipped unless its index is intact and the pack is listed with the right size. */
+  async load(
+    generation: Generation,
+    ids: Iterable<string>,
+    signal: AbortSignal,
+    progress = (): void => {},
+  ): Promise<void> {
+    const name = { cluster: generation.cluster, generation: generation.generation };
+    await forEachConcurrently(ids, async (id) => {
+      const bytes = generation.packs.get(id);
+      if (bytes === undefined) return;
+      const pack = { generation: name, id, bytes };
+      const entries = await this.#readIndex(pack, signal);
+      if (entries !== null) this.add(pack, entries);
+      progress();
+    });
+  }
+
+  /** Reads a whole pack back. Returns false if it or its index is missing or corrupt. */
+  async verify(pack: Pack, signal: AbortSignal, pace: () => Promise<void>): Promise<boolean> {
+    const entries = await this.#readIndex(pack, signal);
+    const bytes = await this.#client.get(
+      packKey(pack.generation, pack.id),
+      { offset: 0, length: pack.bytes },
+      signal,
+    );
+    if (entries === null || bytes === null) return false;
+    for (const { name, offset, length } of entries) {
+      if (!isNameOf(name, bytes.subarray(offset, offset + length), this.#client.ports.hasher)) return false;
+      await pace();
+    }
+    return true;
+  }
+
+  plan(names: Iterable<PartName>, maxBytes: number): readonly PartRead[] {
+    const placed: Placed[] = [];
+    for (const name of names) {
+      const place = this.#table.get(name);
+      if (place !== null) placed.push({ ...place, name });
+    }
+    const runs: Placed[][] = [];
+    for (const part of placed.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
+      const run = runs.at(-1) ?? [];
+      const [first, last] = [run[0], run.at(-1)];
+      const joins =
+        first?.pack === part.pack &&
+        part.offset - endOf(last as Placed) <= MAX_GAP_BYTES &&
+        endOf(part) - first.offset <= maxBytes;
+      if (joins) run.push(part);
+      else runs.push([part]);
+    }
+    return runs.map((run) => this.#readOf(run));
+  }
+
+  #readOf(parts: readonly Placed[]): PartRead {
+    const { pack, offset } = parts[0] as Placed;
+    const length = endOf(parts.at(-1) as Placed) - offset;
+    const { generation, id } = this.packs[pack] as Pack;
+    const run = async (signal: AbortSignal): Promise<(Uint8Array | null)[]> => {
+      const range = await this.#client.get(packKey(generation, id), { offset, length }, signal);
+      return parts.map((part) => {
+        // A view would keep the gaps in memory too.
+        const bytes = new Uint8Array(range?.subarray(part.offset - offset, endOf(part) - offset) ?? []);
+        return isNameOf(part.name, bytes, this.#client.ports.hasher) ? bytes : null;
+      });
+    };
+    return { names: parts.map(({ name }) => name), bytes: length, run };
+  }
+
+  async #readIndex({ generation, id, bytes }: Pack, signal: AbortSignal): Promise<IndexEntry[] | null> {
+    const index = await this.#client.get(
+      indexKey(generation, id),
+      { offset: 0, length: MAX_OBJECT_BYTES },
+      signal,
+    );
+    return index === null ? null : decodeIndex(index, id, bytes, this.#client.ports.hasher);
+  }
+}
+
+function endOf({ offset, length }: PartPlace): number {
+  return offset + length;
+}

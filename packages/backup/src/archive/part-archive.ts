@@ -1,0 +1,33 @@
+import type { PartArchive } from '@smalti/core';
+import type { ArchiveClient } from './archive-client.ts';
+import { listGenerations } from './layout.ts';
+import { readManifestObject } from './objects.ts';
+import { PackSet } from './pack-set.ts';
+
+/** Returns an archive as a source of parts, for `StateSync.withArchive`. */
+export function partArchive(client: ArchiveClient): PartArchive {
+  return {
+    async open(cluster, root, signal, progress) {
+      const generations = await listGenerations(client, cluster, signal);
+      progress();
+      const packs = new PackSet(client);
+      const holder = generations.findLast(({ checkpoints }) =>
+        checkpoints.some((each) => each.root === root),
+      );
+      const checkpoint = holder?.checkpoints.find((each) => each.root === root);
+      const object = checkpoint === undefined ? null : await readManifestObject(client, checkpoint, signal);
+      if (holder !== undefined && object !== null) {
+        progress();
+        await packs.load(holder, object.packs, signal, progress);
+        return packs;
+      }
+      // The checkpoint has not been uploaded yet. It shares parts with the newest complete generation and with an upload in progress.
+      const complete = generations.findLast(({ checkpoints }) => checkpoints.length > 0);
+      for (const generation of new Set([generations.at(-1), complete])) {
+        if (generation !== undefined)
+          await packs.load(generation, generation.indexes.keys(), signal, progress);
+      }
+      return packs;
+    },
+  };
+}

@@ -1,0 +1,68 @@
+import type { PartName } from '@smalti/core';
+
+/** A row has the name in eight words, and then the pack's number, the offset and the length. A length of 0 marks a free row. */
+const NAME_WORDS = 8;
+const ROW_WORDS = NAME_WORDS + 3;
+const FIRST_ROWS = 256;
+
+/** Where a part is stored. */
+export interface PartPlace {
+  /** The number that the table's owner gave the pack. */
+  readonly pack: number;
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** A hash table from part names to their places, at about 80 bytes per part. It keeps whole names, because an upload trusts a match. */
+export class PartTable {
+  #rows = new Uint32Array(FIRST_ROWS * ROW_WORDS);
+  #size = 0;
+  readonly #row = new Uint32Array(ROW_WORDS);
+
+  get(name: PartName): PartPlace | null {
+    const at = this.#find(this.#parse(name)) + NAME_WORDS;
+    const length = this.#rows[at + 2] as number;
+    return length === 0
+      ? null
+      : { pack: this.#rows[at] as number, offset: this.#rows[at + 1] as number, length };
+  }
+
+  /** Keeps the earlier place if the part has one. */
+  add(name: PartName, { pack, offset, length }: PartPlace): void {
+    if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
+    this.#parse(name).set([pack, offset, length], NAME_WORDS);
+    this.#insert(this.#row);
+  }
+
+  #parse(name: PartName): Uint32Array {
+    for (let i = 0; i < NAME_WORDS; i++) this.#row[i] = Number.parseInt(name.slice(8 * i, 8 * i + 8), 16);
+    return this.#row;
+  }
+
+  /** Returns the position of the row with this name, or of the free row where it belongs. */
+  #find(row: Uint32Array): number {
+    const rows = this.#rows;
+    for (let at = ((row[0] as number) * ROW_WORDS) % rows.length; ; at = (at + ROW_WORDS) % rows.length) {
+      if (rows[at + ROW_WORDS - 1] === 0) return at;
+      let equal = 0;
+      while (equal < NAME_WORDS && rows[at + equal] === row[equal]) equal += 1;
+      if (equal === NAME_WORDS) return at;
+    }
+  }
+
+  #insert(row: Uint32Array): void {
+    const at = this.#find(row);
+    if (this.#rows[at + ROW_WORDS - 1] !== 0) return;
+    this.#rows.set(row, at);
+    this.#size += 1;
+  }
+
+  #grow(): void {
+    const old = this.#rows;
+    this.#rows = new Uint32Array(2 * old.length);
+    this.#size = 0;
+    for (let at = 0; at < old.length; at += ROW_WORDS) {
+      if (old[at + ROW_WORDS - 1] !== 0) this.#insert(old.subarray(at, at + ROW_WORDS));
+    }
+  }
+}

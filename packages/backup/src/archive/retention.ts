@@ -1,0 +1,59 @@
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { type ArchivedCheckpoint, type Generation, indexKey, manifestKey, packKey } from './layout.ts';
+
+const DAY_MS = 86_400_000;
+
+/** Which generations are kept. A generation is deleted only if neither rule keeps it. */
+export interface Retention {
+  /** The number of newest complete generations, at least 1. */
+  readonly generations: number;
+  /** The last checkpoint of each of this many days (UTC) before the newest one is kept, with its generation. */
+  readonly days: number;
+}
+
+export const DEFAULT_RETENTION: Retention = Object.freeze({ generations: 2, days: 7 });
+
+/**
+ * Returns the generations that may be deleted. Any node may act on the result at any later time, also after it has lost leadership.
+ *
+ * @param generations a listing that began after `uploaded` was written, and shows no higher generation than that of `uploaded`. Every upload
+ *   that has succeeded or will succeed in a lower generation is in that listing: it would otherwise see the higher one and move there.
+ */
+export function expiredGenerations(
+  generations: readonly Generation[],
+  uploaded: ArchivedCheckpoint,
+  retention: Retention,
+): readonly Generation[] {
+  const complete = generations.filter(({ checkpoints }) => checkpoints.length > 0);
+  const kept = new Set(complete.slice(-retention.generations));
+  const byDay = new Map<number, Generation>();
+  for (const generation of complete) {
+    for (const { time } of generation.checkpoints) byDay.set(dayOf(time), generation);
+  }
+  for (const [day, generation] of byDay)
+    if (dayOf(uploaded.time) - day <= retention.days) kept.add(generation);
+  return generations.filter(
+    (each) =>
+      each.generation < uploaded.generation &&
+      // A deposed leader's upload can be older than a checkpoint in a lower generation.
+      each.checkpoints.every(({ index }) => index <= uploaded.index) &&
+      !kept.has(each),
+  );
+}
+
+/** Deletes a generation, manifests first, so that an interrupted deletion leaves no checkpoint without its packs. */
+export async function deleteGeneration(
+  client: ArchiveClient,
+  generation: Generation,
+  signal: AbortSignal,
+): Promise<void> {
+  const manifests = generation.checkpoints.map(manifestKey);
+  const indexes = [...generation.indexes.keys()].map((id) => indexKey(generation, id));
+  const packs = [...generation.packs.keys()].map((id) => packKey(generation, id));
+  for (const keys of [manifests, indexes, packs])
+    await forEachConcurrently(keys, (key) => client.delete(key, signal));
+}
+
+function dayOf(time: number): number {
+  return Math.floor(time / DAY_MS);
+}

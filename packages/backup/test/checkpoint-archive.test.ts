@@ -1,0 +1,197 @@
+import { readFileSync } from 'node:fs';
+import { type CheckpointArchive, fromHex, SmaltiError } from '@smalti/core';
+import { Simulation } from '@smalti/simulator';
+import { MemoryArchive } from '@smalti/storage-memory';
+import { describe, expect, it } from 'vitest';
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchiveUploader,
+  CheckpointDownload,
+  listCheckpoints,
+  partArchive,
+  type UploaderOptions,
+} from '../src/index.ts';
+import { type Checkpoint, cut, hasher, header, items, partsIn } from './support.ts';
+
+const DAY_MS = 86_400_000;
+const { signal } = new AbortController();
+
+function checkpointAt(index: number, seed = 'a', time = index): Checkpoint {
+  return cut({ machine: items(200, seed) }, { ...header(index), time });
+}
+
+class Bench {
+  readonly sim = new Simulation({ microtaskTurns: 512 });
+  readonly archive = new MemoryArchive();
+  readonly warnings: string[] = [];
+  readonly client = this.clientOf({});
+  readonly uploader: ArchiveUploader;
+
+  constructor(options: UploaderOptions = {}) {
+    this.uploader = new ArchiveUploader(this.client, {
+      ...options,
+      warn: (text) => this.warnings.push(text),
+    });
+  }
+
+  /** Returns a client of the archive, with some of its methods replaced. */
+  clientOf(methods: Partial<CheckpointArchive>): ArchiveClient {
+    const archive = Object.assign(Object.create(this.archive), methods);
+    return new ArchiveClient(archive, { ...this.sim.node('n1').ports, hasher });
+  }
+
+  upload({ manifest, parts }: Checkpoint, uploader = this.uploader): Promise<ArchivedCheckpoint> {
+    return uploader.upload({ manifest, parts: partsIn(parts), signal });
+  }
+
+  async verify(checkpoint: ArchivedCheckpoint): Promise<CheckpointDownload> {
+    const download = await CheckpointDownload.open(this.client, checkpoint, signal);
+    await download.verify();
+    return download;
+  }
+
+  /** Verifies all checkpoints, and returns their log indices. */
+  async indices(): Promise<number[]> {
+    const checkpoints = await listCheckpoints(this.client, signal);
+    for (const each of checkpoints) await this.verify(each);
+    return checkpoints.map(({ index }) => index);
+  }
+
+  /** Flips a bit in the first object of a kind. */
+  corrupt(kind: string): void {
+    const [, bytes = new Uint8Array()] = [...this.archive.objects].find(([key]) => key.includes(kind)) ?? [];
+    bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
+  }
+}
+
+describe('an upload', () => {
+  it('sends only the parts that another leader has not sent', async () => {
+    const bench = new Bench();
+    await bench.upload(checkpointAt(1));
+    const successor = new ArchiveUploader(bench.client);
+    const next = checkpointAt(2);
+    await bench.upload(next, successor);
+    expect(successor.uploadedBytes).toBe(next.parts.get(next.manifest.root)?.length);
+    expect(await bench.indices()).toEqual([1, 2]);
+  });
+
+  it('refuses a checkpoint that is not agreed', async () => {
+    const bench = new Bench();
+    const { manifest, parts } = checkpointAt(1);
+    await expect(bench.upload({ manifest: { ...manifest, agreed: false }, parts })).rejects.toThrow(
+      /not agreed/,
+    );
+    expect(bench.archive.objects.size).toBe(0);
+  });
+
+  it('writes no manifest if a local part is missing', async () => {
+    const bench = new Bench({ packBytes: 2_048 });
+    const checkpoint = checkpointAt(1);
+    checkpoint.parts.delete([...checkpoint.parts.keys()][20] ?? checkpoint.manifest.root);
+    await expect(bench.upload(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+    expect(await bench.indices()).toEqual([]);
+  });
+
+  it('replaces a generation in which it finds a corrupt pack', async () => {
+    const bench = new Bench();
+    const damaged = await bench.upload(checkpointAt(1));
+    bench.corrupt('/packs/');
+    const repaired = await bench.upload(checkpointAt(1));
+    expect(bench.warnings).toEqual([
+      `generation ${damaged.generation} has a corrupt pack: uploading a full copy`,
+    ]);
+    await bench.verify(repaired);
+  });
+});
+
+describe('retention', () => {
+  /** Uploads two checkpoints a day. Each claims a size of one byte, so its predecessor's generation counts as full. */
+  async function keptOf(generations: number, days: number): Promise<number[]> {
+    const bench = new Bench({ packBytes: 1, retention: { generations, days } });
+    bench.archive.objects.set('v1/notes', Uint8Array.of(1));
+    for (let index = 1; index <= 7; index++) {
+      const checkpoint = cut({ machine: items(3) }, { ...header(index), time: (index * DAY_MS) / 2 });
+      await bench.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+    }
+    expect(bench.archive.objects.has('v1/notes')).toBe(true);
+    return await bench.indices();
+  }
+
+  it.each([
+    [1, 0, [7]],
+    [3, 0, [5, 6, 7]],
+    [1, 2, [3, 5, 7]],
+    [2, 7, [1, 3, 5, 6, 7]],
+  ])('with %i generations and %i days keeps the checkpoints %j', async (generations, days, kept) => {
+    expect(await keptOf(generations, days)).toEqual(kept);
+  });
+});
+
+describe('a reader', () => {
+  it.each(['/packs/', '/indexes/', '/manifests/'])('reports a flipped bit in %s', async (kind) => {
+    const bench = new Bench();
+    const checkpoint = await bench.upload(checkpointAt(1));
+    bench.corrupt(kind);
+    await expect(bench.verify(checkpoint)).rejects.toMatchObject({ code: 'STORAGE_CORRUPT' });
+  });
+
+  it('gives a joiner the intact parts of a corrupt pack, with one request', async () => {
+    const bench = new Bench();
+    const checkpoint = checkpointAt(1);
+    const { cluster } = await bench.upload(checkpoint);
+    bench.corrupt('/packs/');
+    const newer = checkpointAt(2).manifest.root;
+    const parts = await partArchive(bench.client).open(cluster, newer, signal, () => {});
+    const reads = parts.plan(checkpoint.parts.keys(), 1024 * 1024);
+    expect(reads.map(({ names }) => names.length)).toEqual([checkpoint.parts.size]);
+    expect((await reads[0]?.run(signal))?.filter((part) => part === null)).toHaveLength(1);
+  });
+
+  it('refuses the layout of a newer release', async () => {
+    const bench = new Bench();
+    bench.archive.objects.set(`v2/${header(1).cluster}/a`, Uint8Array.of(1));
+    await expect(bench.indices()).rejects.toMatchObject({ code: 'STORAGE_VERSION' });
+  });
+
+  // The sample must never be regenerated: every later release has to read it.
+  it('reads the sample of layout 1, which has a full checkpoint and an increment', async () => {
+    const bench = new Bench();
+    const sample = readFileSync(new URL('archive-v1.sample.json', import.meta.url), 'utf8');
+    for (const [key, hex] of Object.entries<string>(JSON.parse(sample)))
+      bench.archive.objects.set(key, fromHex(hex));
+    const checkpoints = await listCheckpoints(bench.client, signal);
+    const roots = await Promise.all(checkpoints.map(async (each) => (await bench.verify(each)).root));
+    expect(roots).toMatchObject([
+      { anchor: { index: 1 }, sections: [{ name: 'machine', items: 8 }] },
+      { anchor: { index: 2 }, sections: [{ name: 'machine', items: 9 }] },
+    ]);
+  });
+});
+
+describe('a request', () => {
+  it.each([
+    ['is tried eight times during an outage', true, 8],
+    ['is not repeated after a permanent error', false, 1],
+  ])('%s', async (_, retryable, expected) => {
+    const bench = new Bench();
+    const error = new SmaltiError('ARCHIVE_FAILED', 'refused', { retryable });
+    let attempts = 0;
+    const client = bench.clientOf({
+      get: () => {
+        attempts += 1;
+        return Promise.reject(error);
+      },
+    });
+    await expect(bench.sim.complete(client.get('a', null, signal))).rejects.toBe(error);
+    expect(attempts).toBe(expected);
+  });
+
+  it('is repeated after a timeout, even if the archive ignores the signal', async () => {
+    const bench = new Bench();
+    const responses = [new Promise<null>(() => {}), Promise.resolve(null)];
+    const client = bench.clientOf({ get: () => responses.shift() ?? Promise.reject() });
+    expect(await bench.sim.complete(client.get('a', null, signal))).toBeNull();
+    expect(bench.sim.now).toBeGreaterThan(30_000);
+  });
+});

@@ -1,0 +1,56 @@
+import type { CheckpointArchive } from '@smalti/core';
+import { MemoryArchive } from '@smalti/storage-memory';
+import { describe, expect, it } from 'vitest';
+import { archiveSuite, failuresOf, registerCases } from '../src/index.ts';
+
+type Bug = (sound: MemoryArchive) => Partial<CheckpointArchive>;
+
+function suiteWith(bug: Bug) {
+  return archiveSuite(async () => {
+    const sound = new MemoryArchive();
+    return { archive: Object.assign(Object.create(sound), bug(sound)), dispose: async () => {} };
+  });
+}
+
+registerCases(
+  { describe, it },
+  'an archive in memory',
+  suiteWith(() => ({})),
+);
+
+it.each<[string, string, Bug]>([
+  ['ignores ranges', 'ranges', (sound) => ({ get: (key, _, signal) => sound.get(key, null, signal) })],
+  [
+    'lists only its first page',
+    'pages',
+    (sound) => ({
+      async *list(prefix, signal) {
+        let keys = 0;
+        for await (const object of sound.list(prefix, signal)) if (keys++ < 1_000) yield object;
+      },
+    }),
+  ],
+  [
+    'writes in place',
+    'atomic',
+    (sound) => ({
+      async put(key, bytes, signal) {
+        await sound.put(key, bytes.subarray(0, 1), signal);
+        await sound.put(key, bytes, signal);
+      },
+    }),
+  ],
+  ['ignores its signal', 'aborts', (sound) => ({ delete: async (key) => void sound.objects.delete(key) })],
+])('the suite rejects an archive that %s', async (_, id, bug) => {
+  const cases = suiteWith(bug).filter((each) => each.id === `checkpoint-archive/${id}`);
+  expect(await failuresOf(cases)).toHaveLength(1);
+});
+
+it('the suite rejects an archive that works during an outage', async () => {
+  const cases = archiveSuite(async () => ({
+    archive: new MemoryArchive(),
+    interrupt: async () => {},
+    dispose: async () => {},
+  }));
+  expect(await failuresOf(cases)).toMatchObject([{ id: 'checkpoint-archive/reports-failure' }]);
+});
