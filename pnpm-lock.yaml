@@ -42,6 +42,9 @@ catalogs:
     '@types/ws':
       specifier: 8.18.2
       version: 8.18.2
+    aws4fetch:
+      specifier: 1.0.20
+      version: 1.0.20
     axe-core:
       specifier: 4.14.1
       version: 4.14.1
@@ -230,6 +233,9 @@ importers:
       '@types/ws':
         specifier: 8.18.2
         version: 8.18.2
+      aws4fetch:
+        specifier: 1.0.20
+        version: 1.0.20
       cborg:
         specifier: 6.2.1
         version: 6.2.1
@@ -796,6 +802,9 @@ importers:
       '@smalti/auto-sync':
         specifier: workspace:^
         version: link:../auto-sync
+      '@smalti/backup':
+        specifier: workspace:^
+        version: link:../backup
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../keyspace
@@ -817,6 +826,9 @@ importers:
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../storage-memory
+      '@smalti/storage-s3':
+        specifier: workspace:^
+        version: link:../storage-s3
       '@smalti/storage-wal':
         specifier: workspace:^
         version: link:../storage-wal
@@ -1150,6 +1162,28 @@ importers:
       '@smalti/simulator':
         specifier: workspace:^
         version: link:../simulator
+      '@types/node':
+        specifier: 'catalog:'
+        version: 24.19.2
+      typescript:
+        specifier: 'catalog:'
+        version: 7.0.2
+      vitest:
+        specifier: 'catalog:'
+        version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(yaml@2.9.1))
+
+  packages/storage-s3:
+    dependencies:
+      aws4fetch:
+        specifier: 'catalog:'
+        version: 1.0.20
+    devDependencies:
+      '@smalti/config':
+        specifier: workspace:^
+        version: link:../../tooling/config
+      '@smalti/core':
+        specifier: workspace:^
+        version: link:../core
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
@@ -1730,6 +1764,9 @@ importers:
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../../packages/storage-memory
+      '@smalti/storage-s3':
+        specifier: workspace:^
+        version: link:../../packages/storage-s3
       '@smalti/storage-sqlite':
         specifier: workspace:^
         version: link:../../packages/storage-sqlite
@@ -1920,6 +1957,9 @@ importers:
       '@smalti/storage-memory':
         specifier: workspace:^
         version: link:../../packages/storage-memory
+      '@smalti/storage-s3':
+        specifier: workspace:^
+        version: link:../../packages/storage-s3
       '@smalti/storage-sqlite':
         specifier: workspace:^
         version: link:../../packages/storage-sqlite
@@ -3136,6 +3176,9 @@ packages:
 
   avvio@9.3.1:
     resolution: {integrity: sha512-QyTKW61/qlba+cUQBm/sT9X8lri4UdomqSDwCnrnj1IvLVDRRiXRkz4CgBRWB+/cmfC7SK5WQc8T1vSdGvaUcQ==}
+
+  aws4fetch@1.0.20:
+    resolution: {integrity: sha512-/djoAN709iY65ETD6LKCtyyEI04XIBP5xVvfmNxsEP0uJB5tyaGBztSryRr4HqMStr9R06PisQE7m9zDTXKu6g==}
 
   axe-core@4.14.1:
     resolution: {integrity: sha512-FHfa+lmNjQZfJz1q8wKqIDwC6DExcHt/pkjNQb09a3NPjCKg2rhu5qb2S4r76ASyFNNtuFooJpZe37OgudVGtQ==}
@@ -5246,6 +5289,8 @@ snapshots:
     dependencies:
       '@fastify/error': 4.3.0
       fastq: 1.20.5
+
+  aws4fetch@1.0.20: {}
 
   axe-core@4.14.1: {}
 

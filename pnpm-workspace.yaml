@@ -38,6 +38,7 @@ catalog:
   "@types/express-session": 1.19.0
   "@types/node": 24.19.2
   "@types/ws": 8.18.2
+  aws4fetch: 1.0.20
   axe-core: 4.14.1
   bull: 4.16.5
   bullmq: 6.9.0

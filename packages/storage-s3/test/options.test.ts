@@ -1,0 +1,43 @@
+import { expect, it } from 'vitest';
+import { settingsOf } from '../src/options.ts';
+
+const environment = { AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'hidden' };
+
+// `settingsOf` only computes, so no case sends a request.
+it.each([
+  ['s3://b', {}, 'https://b.s3.us-east-1.amazonaws.com', ''],
+  ['s3://b/x//y/', { AWS_REGION: 'eu-west-1' }, 'https://b.s3.eu-west-1.amazonaws.com', 'x/y/'],
+  [
+    's3://a.b/x?region=eu-west-2',
+    { AWS_REGION: 'eu-west-1' },
+    'https://s3.eu-west-2.amazonaws.com/a.b',
+    'x/',
+  ],
+  ['s3://b', { AWS_ENDPOINT_URL: 'http://127.0.0.1:1/' }, 'http://127.0.0.1:1/b', ''],
+  [
+    's3://b?endpoint=http://127.0.0.1:2',
+    { AWS_ENDPOINT_URL: 'http://127.0.0.1:1' },
+    'http://127.0.0.1:2/b',
+    '',
+  ],
+])('resolves %s with the variables %j', (url, variables, bucketUrl, prefix) => {
+  expect(settingsOf({ url, environment: { ...environment, ...variables } })).toMatchObject({
+    bucketUrl,
+    prefix,
+  });
+});
+
+it.each([
+  ['s3://key:hidden@b/x', /invalid S3 URL/],
+  ['s3://b/../x', /invalid prefix/],
+  ['s3://b?secret=hidden', /unknown parameter secret/],
+  ['s3://b?region=a/b', /invalid region/],
+  ['s3://b?endpoint=http://key:hidden@127.0.0.1', /invalid endpoint/],
+])('refuses %s without showing a secret', (url, message) => {
+  expect(() => settingsOf({ url, environment })).toThrow(message);
+  expect(() => settingsOf({ url, environment })).not.toThrow(/hidden/);
+});
+
+it('requires credentials', () => {
+  expect(() => settingsOf({ url: 's3://b', environment: {} })).toThrow(/set AWS_ACCESS_KEY_ID/);
+});
