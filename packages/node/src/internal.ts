@@ -1,4 +1,5 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
+export * from './archive/open-archive.ts';
 export * from './audit/index.ts';
 export * from './embedded/adapt-telemetry.ts';
 export * from './embedded/member-options.ts';

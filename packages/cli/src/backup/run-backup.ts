@@ -4,6 +4,7 @@ import { type Failure, printFailure } from '../client/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
 import { showTime, withProgress } from '../progress/index.ts';
 import type { BackupSettings, VerifySettings } from '../settings/index.ts';
+import { ArchiveSource, timeOf } from './archive-source.ts';
 import { BackupFile, type Stdin } from './backup-file.ts';
 import { openDestination, type Stdout } from './destination.ts';
 import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-archive.ts';
@@ -59,13 +60,16 @@ export async function runBackup(
 /**
  * Verifies every byte of a backup. Returns the exit code.
  *
- * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`.
+ * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_FOREIGN`, `STORAGE_VERSION`, `STORAGE_ACCESS`, `ARCHIVE_FAILED`.
  */
-export async function runVerify(
-  { file, json }: VerifySettings,
-  output: Output,
-  stdin?: Stdin,
-): Promise<number> {
+export async function runVerify(settings: VerifySettings, output: Output, stdin?: Stdin): Promise<number> {
+  const { file, json } = settings;
+  const archive = await ArchiveSource.open(settings);
+  if (archive !== null) {
+    if (settings.list) printList(archive, json, output);
+    else print(await verifyArchived(archive, json, output), 'whole', json, output);
+    return ExitCode.done;
+  }
   const source = await BackupFile.openInput(file, stdin);
   try {
     print(summaryOf(file, await verify(source, json, output)), 'whole', json, output);
@@ -117,6 +121,25 @@ function verify(source: BackupFile, json: boolean, output: Output): Promise<Veri
   return withProgress('verifying', json ? null : output, (progress) =>
     verifyArchive(source, { hasher: nodeHasher, progress }),
   );
+}
+
+function verifyArchived(archive: ArchiveSource, json: boolean, output: Output): Promise<BackupSummary> {
+  return archive.read(async (download) => {
+    await withProgress('verifying', json ? null : output, (progress) => download.verify(progress));
+    return summaryOf(archive.location, download);
+  });
+}
+
+function printList({ checkpoints }: ArchiveSource, json: boolean, output: Output): void {
+  if (json) {
+    output.out(`${JSON.stringify(checkpoints, null, 2)}\n`);
+    return;
+  }
+  const rows = checkpoints.map((each) =>
+    [each.cluster, each.generation, timeOf(each), each.index].join('  '),
+  );
+  const head = `${'cluster'.padEnd(34)}${'generation'.padEnd(21)}${'time'.padEnd(26)}index`;
+  output.out(`${[head, ...rows].join('\n')}\n`);
 }
 
 function print(summary: BackupSummary, headline: string, json: boolean, output: Output): void {

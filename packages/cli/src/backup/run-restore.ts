@@ -15,6 +15,7 @@ import { type Founding, foundFrom } from '@smalti/raft';
 import { ExitCode, type Output } from '../program/index.ts';
 import { withProgress } from '../progress/index.ts';
 import type { RestoreSettings } from '../settings/index.ts';
+import { ArchiveSource } from './archive-source.ts';
 import { BackupFile, type Stdin } from './backup-file.ts';
 import { called, NewNode } from './new-node.ts';
 import { startCommands } from './start-commands.ts';
@@ -22,11 +23,13 @@ import { startCommands } from './start-commands.ts';
 /** A node under construction, and its initial checkpoint. */
 interface Restored extends Target {
   readonly node: NewNode;
+  /** The root of the backup. */
+  readonly old: CheckpointRoot;
   readonly checkpoint: Founding;
 }
 
 /**
- * Restores a backup as the first node of a new cluster. The backup is verified before anything is written, and no node can start in the
+ * Restores a backup as the first node of a new cluster. A file is verified before anything is written, and an archive while it is read. No node can start in the
  * directory until the restore is complete. Returns the exit code.
  * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
  * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
@@ -40,22 +43,29 @@ export async function runRestore(
   const { file, data, json } = settings;
   await refuseUsed(data);
   if (doubt !== null) output.error(`${settings.keyFile}: ${doubt}\n`);
-  const source = await BackupFile.openInput(file, stdin);
+  const source = (await ArchiveSource.open(settings)) ?? (await BackupFile.openInput(file, stdin));
+  const name = source instanceof ArchiveSource ? source.location : file;
   const begun: NewNode[] = [];
   const held: Release[] = [];
   const begin = async (old: CheckpointRoot): Promise<Restored> => {
-    checkMachine(settings, old);
+    checkMachine({ ...settings, file: name }, old);
     const { log, release } = await beginRestore(data);
     held.push(release);
     const node = await NewNode.make(log, settings, keys);
     begun.push(node);
-    return { node, store: node.store, checkpoint: foundFrom(old, node.founder, nodeHasher) };
+    return { node, old, store: node.store, checkpoint: foundFrom(old, node.founder, nodeHasher) };
   };
   let restored: Restored;
   try {
     try {
       restored = await withProgress('restoring', json ? null : output, (progress) =>
-        restoreArchive(source, { hasher: nodeHasher, progress, begin }),
+        source instanceof ArchiveSource
+          ? source.read(async (download) => {
+              const target = await begin(download.root);
+              await download.restore(target, progress);
+              return target;
+            })
+          : restoreArchive(source, { hasher: nodeHasher, progress, begin }),
       );
       const { manifest, hardState, birth } = restored.checkpoint;
       // The log starts where the committed checkpoint ends.
@@ -63,16 +73,17 @@ export async function runRestore(
         called((done) => log.resetTo(manifest.anchor, hardState, birth, done)),
       );
     } finally {
-      await source.close();
+      if (source instanceof BackupFile) await source.close();
       for (const each of begun) await each.close();
     }
     await finishRestore(data);
     const { cluster } = restored.node.founder;
-    await auditMade(data, settings.id, { order: 'restore', detail: `restore ${file} as cluster ${cluster}` });
+    await auditMade(data, settings.id, { order: 'restore', detail: `restore ${name} as cluster ${cluster}` });
   } finally {
     for (const release of held) await release();
   }
-  printResult(settings, restored, output);
+  printResult({ ...settings, file: name }, restored, output);
+  if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored.old));
   return ExitCode.done;
 }
 
@@ -89,11 +100,19 @@ function checkMachine(settings: RestoreSettings, { machine: { signature, version
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }
 
-function printResult(settings: RestoreSettings, { node, checkpoint }: Restored, output: Output): void {
+function lossWarning({ cluster, time }: CheckpointRoot): string {
+  const minutes = Math.max(0, Math.round((Date.now() - time) / 60_000));
+  return (
+    `warning: this is the state of cluster ${cluster} at ${new Date(time).toISOString()}, ${minutes} min ago. Later writes and lock ` +
+    'grants are lost: stop the old cluster and its lock holders before you use the new one\n'
+  );
+}
+
+function printResult(settings: RestoreSettings, { node, old, checkpoint }: Restored, output: Output): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
   const { index } = checkpoint.manifest.anchor;
-  const facts = { file, data, network, cluster, group, index, ...member };
+  const facts = { file, data, network, cluster, group, index, time: old.time, ...member };
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {
     const made = `${data}: created ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;

@@ -3,7 +3,7 @@ import type { VerifiedArchive } from '@smalti/backup';
 /** The machine-readable summary of a backup. */
 export interface BackupSummary {
   readonly file: string;
-  /** The size of the file. */
+  /** The size of the file, or of the checkpoint in an archive. */
   readonly bytes: number;
   readonly parts: number;
   readonly cluster: string;
@@ -21,7 +21,10 @@ export interface BackupSummary {
   readonly ageMs?: number;
 }
 
-export function summaryOf(file: string, { root, parts, bytes }: VerifiedArchive): BackupSummary {
+export function summaryOf(
+  file: string,
+  { root, parts, bytes }: Pick<VerifiedArchive, 'root' | 'parts' | 'bytes'>,
+): BackupSummary {
   const { cluster, group, anchor, time, machine } = root;
   const sections = root.sections.map(({ name, items, bytes: all }) => [name, { items, bytes: all }] as const);
   return {

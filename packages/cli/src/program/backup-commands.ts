@@ -14,8 +14,8 @@ export const CONFIG_FLAG = [
 
 /** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
 export function addBackupCommands(program: Command, run: Run): void {
-  const define = (name: BackupCommand, text: string, what = 'file'): Command => {
-    const command = program.command(`${name} <${what}>`).description(text);
+  const define = (name: BackupCommand, text: string, argument = '<file>'): Command => {
+    const command = program.command(`${name} ${argument}`).description(text);
     command.option('--json', 'print JSON');
     return command.action((file: string) => run(name, file, command.opts()));
   };
@@ -35,17 +35,23 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--password-file <file>', 'file with the client password; not needed with the admin token')
     .option('--tls', "connect with TLS, trusting the system's certificate authorities")
     .option('--tls-ca-file <file>', 'connect with TLS, trusting the certificate authority in this file');
-  define('verify', 'Verify a backup offline, from a file or from - (stdin).');
+  const verify = define(
+    'verify',
+    'Verify a backup offline: a file, - (stdin), or an archive in a directory or at s3://.',
+    '[file]',
+  );
+  addSelection(verify.option(...CONFIG_FLAG)).option('--list', 'only list the checkpoints of an archive');
   const restore = define(
     'restore',
-    'Create the first node of a new cluster from a backup file or from - (stdin).',
+    'Create the first node of a new cluster from a backup file, - (stdin), or an archive in a directory or at s3://.',
+    '[file]',
   );
   restore.option('--id <name>', 'the name of the new node, e.g. n1');
-  addPlace(restore);
+  addSelection(addPlace(restore));
   const recover = define(
     'recover',
     'Create a new cluster from one surviving data directory. Shows possible data loss first.',
-    'directory',
+    '<directory>',
   );
   recover.option('--id <name>', 'the name of the surviving node, which the new node keeps');
   addPlace(recover)
@@ -55,6 +61,15 @@ export function addBackupCommands(program: Command, run: Run): void {
     )
     .option('--dry-run', 'only show what the directory holds and what may be lost')
     .option('--yes <words>', 'confirmation phrase, for use in scripts');
+}
+
+/** Adds the flags that select a checkpoint in an archive. */
+function addSelection(command: Command): Command {
+  return command
+    .option('--cluster <id>', 'the cluster to read, if the archive has several')
+    .option('--at <index>', 'the log index of the checkpoint in the archive (default: the highest)')
+    .option('--generation <name>', 'the generation to read it from (default: the highest that has it)')
+    .option('--root <hash>', 'its root hash, if the archive has two states at that index');
 }
 
 /** Adds the flags that describe a new node. */

@@ -116,7 +116,8 @@ async function runBackupCommand(
   actions: Actions,
 ): Promise<number> {
   if (name === 'backup') return actions.backup(backupSettings(file, await withNodeConfig(given, ['http'])));
-  if (name === 'verify') return actions.verify(verifySettings(file, given));
+  if (name === 'verify')
+    return actions.verify(verifySettings(file, await withNodeConfig(given, ['archive'])));
   const flags = await withNodeConfig(given, [
     'id',
     'data',
@@ -125,6 +126,7 @@ async function runBackupCommand(
     'keyFile',
     'network',
     'group',
+    'archive',
   ]);
   if (name === 'recover') {
     const settings = recoverSettings(file, flags);

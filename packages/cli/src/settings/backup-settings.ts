@@ -1,4 +1,4 @@
-import type { GroupId } from '@smalti/core';
+import type { CheckpointArchive, GroupId } from '@smalti/core';
 import {
   type ClientTls,
   checked,
@@ -31,14 +31,27 @@ export interface BackupSettings {
   readonly json: boolean;
 }
 
-export interface VerifySettings {
+/** The backup that a command reads. The optional fields select a checkpoint in an archive. */
+export interface BackupSource {
+  /** A backup file, or the directory or URL of an archive. */
   readonly file: string;
+  /** The archive at that location, if it comes from a config module. */
+  readonly archive?: CheckpointArchive | undefined;
+  readonly cluster?: string | undefined;
+  /** The log index. */
+  readonly at?: number | undefined;
+  readonly generation?: string | undefined;
+  readonly root?: string | undefined;
+  /** List the checkpoints instead of reading one. */
+  readonly list?: boolean | undefined;
+}
+
+export interface VerifySettings extends BackupSource {
   readonly json: boolean;
 }
 
 /** The validated settings of `smalti restore`. */
-export interface RestoreSettings extends OfflineSettings {
-  readonly file: string;
+export interface RestoreSettings extends OfflineSettings, BackupSource {
   readonly data: string;
   readonly id: string;
   /** The address that the new node will listen on. */
@@ -92,14 +105,14 @@ export function backupSettings(file: string, flags: Flags): BackupSettings {
 }
 
 /** @throws UsageError. */
-export function verifySettings(file: string, flags: Flags): VerifySettings {
-  return { file: checked('FILE', file, checks.path), json: take(flags, 'json', checks.flag, false) };
+export function verifySettings(file: string | undefined, flags: Flags): VerifySettings {
+  return { ...backupSource(file, flags), json: take(flags, 'json', checks.flag, false) };
 }
 
 /** @throws UsageError. */
-export function restoreSettings(file: string, flags: Flags): RestoreSettings {
+export function restoreSettings(file: string | undefined, flags: Flags): RestoreSettings {
   return {
-    file: checked('FILE', file, checks.path),
+    ...backupSource(file, flags),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
     id: required(flags, 'id', checks.peerId, 'give the new node a name, such as --id n1'),
     ...reachOf(flags),
@@ -124,6 +137,30 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
     into: take(flags, 'dry-run', checks.flag, false) ? null : newPlace(flags),
     yes: take<string | null>(flags, 'yes', checks.text, null),
     json: take(flags, 'json', checks.flag, false),
+  };
+}
+
+/** Without an argument, the source is the archive in the node's configuration. */
+function backupSource(given: string | undefined, flags: Flags): BackupSource {
+  const archive = given === undefined ? offlineSettings(flags).plugins?.archive : undefined;
+  const location = given ?? flags.archive;
+  if (location === undefined && archive === undefined) {
+    throw new UsageError(
+      'FILE',
+      undefined,
+      'is missing; give a backup file, an archive, or --config with an archive',
+    );
+  }
+  const optional = <T>(name: string, check: checks.Check<T>) =>
+    take<T | undefined>(flags, name, check, undefined);
+  return {
+    file: archive?.location ?? checked('FILE', location, checks.archiveLocation),
+    archive,
+    cluster: optional('cluster', checks.clusterId),
+    at: optional('at', checks.wholeNumber(1, Number.MAX_SAFE_INTEGER)),
+    generation: optional('generation', checks.text),
+    root: optional('root', checks.text),
+    list: optional('list', checks.flag),
   };
 }
 

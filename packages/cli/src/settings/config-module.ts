@@ -45,7 +45,17 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
  */
 export async function withNodeConfig(
   given: Flags,
-  keys: readonly ('id' | 'data' | 'listen' | 'advertise' | 'keyFile' | 'network' | 'group' | 'http')[],
+  keys: readonly (
+    | 'id'
+    | 'data'
+    | 'listen'
+    | 'advertise'
+    | 'keyFile'
+    | 'network'
+    | 'group'
+    | 'http'
+    | 'archive'
+  )[],
 ): Promise<Flags> {
   const flags = await withConfigModule(given);
   if (flags.config === undefined) return flags;

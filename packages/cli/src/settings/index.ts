@@ -1,5 +1,6 @@
 export {
   type BackupSettings,
+  type BackupSource,
   backupSettings,
   type NewPlace,
   type RecoverSettings,

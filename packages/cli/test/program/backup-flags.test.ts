@@ -148,9 +148,9 @@ describe('backup commands', () => {
     [['backup', 'a', '--timeout', '0'], /--timeout "0": must be a duration/],
     [['backup', 'a', '--timeout', '3600001'], /--timeout "3600001": must be a duration/],
     [['backup', 'a', '--token-file', '/nowhere/token'], /--token-file "\/nowhere\/token": cannot be read/],
-    [['verify'], /missing required argument/],
+    [['verify'], /FILE.* is missing/],
     [['verify', 'a', '--http', '127.0.0.1:1'], /unknown option '--http'/],
-    [['restore'], /missing required argument/],
+    [['restore'], /FILE.* is missing/],
     [['restore', 'a', '--force'], /unknown option '--force'/],
   ])('refuse %j', async (args, rule) => {
     const { code, error, settings } = await run(...args);

@@ -299,6 +299,46 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       (from) => from.told.total('chunks.damaged_parts'),
     ),
   ],
+  Archive: [
+    gaugeOfGroup(
+      'archive.age',
+      's',
+      'The age of the last good backup: the archive has every write that is older. Only the leader reports it.',
+      ({ service }) => {
+        const ageMs = service.archive?.status.ageMs ?? null;
+        return ageMs === null ? null : ageMs / 1_000;
+      },
+    ),
+    gaugeOfGroup(
+      'archive.size',
+      'By',
+      "The size of this cluster's objects in the archive. Only the leader reports it.",
+      ({ service }) => service.archive?.status.bytes ?? null,
+    ),
+    counterOfGroup(
+      'archive.uploads',
+      '{upload}',
+      'Finished uploads of a checkpoint.',
+      ({ service }) =>
+        Object.entries(service.archive?.status.uploads ?? {}).map(([outcome, value]) => ({
+          value,
+          labels: { outcome },
+        })),
+      { outcome: '`done` or `failed`; a failed upload is retried' },
+    ),
+    counterOfGroup(
+      'archive.sent',
+      'By',
+      'Checkpoint chunks sent to the archive.',
+      ({ service }) => service.archive?.status.sentBytes ?? null,
+    ),
+    counterOfGroup(
+      'archive.received',
+      'By',
+      'Checkpoint chunks that catch-up sessions fetched from the archive instead of from peers.',
+      ({ service }) => service.archive?.status.receivedBytes ?? null,
+    ),
+  ],
   'Catch-up': [
     ofStatus('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
       sync === null ? null : flag(sync.session !== null),

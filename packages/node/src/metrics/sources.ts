@@ -3,7 +3,8 @@ import type { KvGroup, KvService } from '../service/index.ts';
 import type { Recorder } from './recorder.ts';
 
 /** The measurable parts of a node. Those that it lacks are null or absent. */
-export interface MeasuredNode extends Pick<KvService, 'online' | 'memory' | 'times' | 'traffic' | 'tls'> {
+export interface MeasuredNode
+  extends Pick<KvService, 'online' | 'memory' | 'times' | 'traffic' | 'tls' | 'archive'> {
   readonly node: Pick<KvService['node'], 'id' | 'version'>;
   readonly group: Pick<KvGroup, 'status'> | null;
   readonly machine?: { readonly size: number };

@@ -2,6 +2,7 @@ import {
   type AnyStateMachine,
   CHECKPOINT_VERSION,
   type CheckpointFormat,
+  type PartArchive,
   type SnapshotStore,
   type TicketValidator,
 } from '@smalti/core';
@@ -33,6 +34,7 @@ export function joinOptions(
   store: SnapshotStore | null,
   ordered: (order: Order) => void,
   plugins: NodePlugins,
+  archive: PartArchive | null = null,
 ): JoinOptions<unknown, unknown, unknown> {
   const { id: self, bootstrap, join, preference, cluster, group, timing, limits } = settings;
   // A node that bootstraps without peers is the group's only member.
@@ -44,7 +46,7 @@ export function joinOptions(
   return {
     keys,
     machine,
-    sync: strategies(plugins, settings.sync),
+    sync: strategies(plugins, settings.sync, archive),
     namedBy: [{ signature: BUILT_IN_SIGNATURE }],
     peers: alone ? { [self]: settings.advertise ?? (settings.listen || NO_ADDRESS) } : settings.peers,
     bootstrap,

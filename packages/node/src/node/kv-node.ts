@@ -2,6 +2,7 @@ import { type AnyStateMachine, type Logger, type SmaltiError, silentMeter } from
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
+import type { NodeArchive } from '../archive/node-archive.ts';
 import { AuditLog } from '../audit/index.ts';
 import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
 import { NodeMemory, processHeap } from '../memory/index.ts';
@@ -111,6 +112,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   rehearsal: KvRehearsal | null = null;
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
+  archive: NodeArchive | null = null;
   /** Resolves when the node stops because of a fatal error. It never resolves if the node is closed first. */
   failed: Promise<SmaltiError> = new Promise(() => {});
   /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
@@ -323,6 +325,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       scheduler,
       ...this.#parts.ports,
     };
+    if ((settings.archive ?? this.plugins.given.archive) !== undefined) {
+      const { NodeArchive } = await import('../archive/node-archive.ts');
+      this.archive = await NodeArchive.open(settings, this.plugins, this.machine, platform);
+    }
     const transport = await openTransport(settings, platform, servers.tls, this.plugins);
     this.#transport = transport;
     const stores = new DirectoryStores(settings.data, this.plugins);
@@ -358,7 +364,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       const named = { ...settings, cluster, group: groupId };
       const group = await room(() =>
         node.join({
-          ...joinOptions(named, keys, this.machine, checkpoints, ordered, this.plugins),
+          ...joinOptions(named, keys, this.machine, checkpoints, ordered, this.plugins, this.archive?.parts),
           ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
           leadAloneAtOnce,
           ...(preparer === null ? {} : { preparer }),
@@ -475,8 +481,15 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         if (type === 'configuration') this.#lastOpen?.update(this.online, group.status());
       },
     };
-    void broadcastEvents(group.events(), [this.overview, this.metrics, lastOpen]);
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
+    const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
+    if (archiver) this.#closers.push(async () => archiver.close());
+    void broadcastEvents(group.events(), [
+      this.overview,
+      this.metrics,
+      lastOpen,
+      ...(archiver ? [archiver] : []),
+    ]);
     for (const done of this.#early) done();
     this.#online = new OnlineTracker(group, (online) => {
       this.#lastOpen?.update(online, group.status());

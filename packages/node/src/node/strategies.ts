@@ -1,4 +1,5 @@
 import { autoSync } from '@smalti/auto-sync';
+import type { PartArchive } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 import { snapshotSync } from '@smalti/snapshot-sync';
@@ -15,9 +16,18 @@ export const BUILT_IN_SIGNATURE = 'smalti/auto-sync/1(smalti/log-replay/1 smalti
  * Returns the node's sync strategies in order of preference: the configured ones, and then the two built-in ones, combined. A configured
  * strategy with the name of a built-in one takes its place, which is how a program sets its options.
  */
-export function strategies(plugins: NodePlugins, choice: SyncChoice = 'auto'): readonly AnyStateSync[] {
-  const given = (plugins.given.strategies ?? []).map((each) => (typeof each === 'function' ? each() : each));
-  const builtIn = [logReplay(), snapshotSync()].map((strategy: AnyStateSync) => configured(strategy, given));
+export function strategies(
+  plugins: NodePlugins,
+  choice: SyncChoice = 'auto',
+  archive: PartArchive | null = null,
+): readonly AnyStateSync[] {
+  const withArchive = (strategy: AnyStateSync) => (archive && strategy.withArchive?.(archive)) ?? strategy;
+  const given = (plugins.given.strategies ?? []).map((each) =>
+    withArchive(typeof each === 'function' ? each() : each),
+  );
+  const builtIn = [logReplay(), snapshotSync()].map((strategy: AnyStateSync) =>
+    configured(withArchive(strategy), given),
+  );
   const ordered = choice === 'snapshot' ? builtIn.toReversed() : builtIn;
   const combined = configured(autoSync(ordered, { choose: choice === 'auto' ? 'cheapest' : 'first' }), given);
   const added = given.filter((strategy) => strategy !== combined && !builtIn.includes(strategy));

@@ -1,5 +1,6 @@
 /** Every kind of plugin is one row of `PLUGIN_KINDS`. The type of the `plugins` option, its validation and the status follow from the rows. */
 import {
+  type CheckpointArchive,
   type ContractName,
   checkDescriptor,
   type Discovery,
@@ -87,6 +88,8 @@ export const PLUGIN_KINDS = {
   discovery: { contract: 'discovery', check: checkDiscovery },
   /** Verifies tickets, as the option `ticketKey` does for JSON Web Tokens. Default: none. */
   ticketValidator: { contract: 'ticket-validator', check: checkTicketValidator },
+  /** Stores backups outside the cluster, as the option `archive` does in a directory or an S3 bucket. Default: none. */
+  archive: { contract: 'checkpoint-archive', check: checkArchive },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
 export type PluginKindName = keyof typeof PLUGIN_KINDS;
@@ -178,4 +181,18 @@ function checkTicketValidator(value: unknown): TicketValidator {
   }
   checkDescriptor(descriptorOf(value), 'ticket-validator');
   return value as TicketValidator;
+}
+
+function checkArchive(value: unknown): CheckpointArchive {
+  if (
+    ['put', 'get', 'list', 'delete'].some(
+      (method) => typeof Reflect.get(Object(value), method) !== 'function',
+    )
+  ) {
+    throw new RangeError(
+      'must be a checkpoint archive, such as s3Archive(options); for a directory or an s3:// URL, use the option archive',
+    );
+  }
+  checkDescriptor(descriptorOf(value), 'checkpoint-archive');
+  return value as CheckpointArchive;
 }

@@ -1,5 +1,7 @@
+export { syncFolder } from '@smalti/platform-node';
 export { Access, isLoopback } from './access.ts';
 export { type Address, splitAddress } from './address.ts';
+export type { ArchiveStatus } from './archive-status.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
 export { type KvMemory, MEMORY_ADVICE, memoryTrouble } from './kv-memory.ts';
@@ -30,6 +32,5 @@ export {
 } from './node-machine.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';
 export { areSameSecret, digestOfSecret } from './secrets.ts';
-export { syncFolder } from './sync-folder.ts';
 export { decodeText, encodingOf, type TextEncoding } from './text-encoding.ts';
 export { isOwnAddress, isWildcard, unreachable } from './unreachable.ts';

@@ -5,6 +5,7 @@ import type { AuditEntry } from '../audit/audit-entry.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
 import type { Misfortune, RehearsalView } from '../overview/view.ts';
 import type { PluginStatus } from '../plugins/index.ts';
+import type { ArchiveStatus } from './archive-status.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
 import type { KvMemory } from './kv-memory.ts';
 import type { KvTraffic } from './kv-traffic.ts';
@@ -67,6 +68,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly traffic?: KvTraffic | null;
   /** The audit log. Null until the Raft log is open; null or absent if the node keeps none. */
   readonly audit?: KvAudit | null;
+  /** The checkpoint archive; null or absent if the node has none. */
+  readonly archive?: { readonly status: ArchiveStatus } | null;
   /** The plugins in use; absent if the caller composed the node itself. */
   readonly plugins?: { readonly status: readonly PluginStatus[] };
   /** Null or absent if tracing is off. */

@@ -38,6 +38,14 @@ export const path: Check<string> = (value) => {
   return name;
 };
 
+/** Accepts a directory or an S3 URL. `@smalti/storage-s3` checks the rest of the URL. */
+export const archiveLocation: Check<string> = (value) => {
+  const [, scheme] = /^([a-z][a-z0-9+]+):\/\//i.exec(text(value)) ?? [];
+  if (scheme === undefined) return path(value);
+  if (scheme !== 's3') throw new RangeError('must be a directory, or a URL such as s3://bucket/prefix');
+  return text(value);
+};
+
 const BOOLEANS = new Map([
   ...['true', '1', 'yes', 'on'].map((word) => [word, true] as const),
   ...['false', '0', 'no', 'off'].map((word) => [word, false] as const),

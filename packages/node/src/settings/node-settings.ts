@@ -12,6 +12,7 @@ import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
 const AUTOPILOT = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
+const ARCHIVE = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const;
 
 /**
  * Returns the settings of `smalti node`.
@@ -91,6 +92,7 @@ export function commonSettings(source: SettingsSource) {
   }
   checkTiming(settings.timing, source);
   checkDiscovery(source);
+  checkArchive(source);
   checkTickets(source);
   return settings;
 }
@@ -138,6 +140,18 @@ function checkTickets(source: SettingsSource): void {
     throw source.error('ticketAudience', undefined, needsKey);
   if (keyed === null && !hasPlugin && requireJoinTicket)
     throw source.error('requireJoinTicket', undefined, `${needsKey} or plugins.ticketValidator`);
+}
+
+function checkArchive(source: SettingsSource): void {
+  const values = source.values();
+  const [hasLocation, hasPlugin] = [values.archive !== undefined, values.plugins.archive !== undefined];
+  if (hasLocation && hasPlugin) {
+    throw source.error('archive', undefined, 'cannot be given with plugins.archive; give only one of them');
+  }
+  const tuned = ARCHIVE.find((key) => values[key] !== undefined);
+  if (tuned !== undefined && !hasLocation && !hasPlugin) {
+    throw source.error(tuned, undefined, `needs ${settingName(source, 'archive')}`);
+  }
 }
 
 function tokenOf(source: SettingsSource): string | null {

@@ -396,6 +396,35 @@ export const SETTINGS = {
     defaultText: '67108864',
     help: 'Take a checkpoint after this many bytes of log, such as 64M.',
   },
+  archive: {
+    flag: 'archive',
+    option: 'archive',
+    type: valueType(checks.archiveLocation, 'location'),
+    help:
+      'Back up every checkpoint to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from ' +
+      'the AWS_* variables.',
+  },
+  archiveEveryMs: {
+    flag: 'archive-every',
+    option: 'archiveEveryMs',
+    type: duration(7 * DAY_MS),
+    defaultText: '900000',
+    help: 'Take a checkpoint for the archive at least this often while the state changes, such as 15m.',
+  },
+  archiveGenerations: {
+    flag: 'archive-generations',
+    option: 'archiveGenerations',
+    type: valueType(count(1_000), 'count', 'number'),
+    defaultText: '2',
+    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments.',
+  },
+  archiveDays: {
+    flag: 'archive-days',
+    option: 'archiveDays',
+    type: valueType(checks.wholeNumber(0, 3_650), 'count', 'number'),
+    defaultText: '7',
+    help: 'The archive also keeps the last checkpoint of each of this many previous days.',
+  },
   timing: {
     fileKey: 'timing',
     option: 'timing',
@@ -453,7 +482,7 @@ export const SETTINGS = {
     option: 'plugins',
     type: { check: checks.object as checks.Check<Plugins>, fields: PLUGIN_CHECKS, ts: 'Plugins' },
     default: {},
-    help: 'Replaces the stores or the transport, and adds sync strategies, discovery or a ticket validator.',
+    help: 'Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator.',
   },
   logLevel: {
     flag: 'log-level',

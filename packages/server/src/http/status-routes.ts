@@ -85,6 +85,8 @@ interface NodeFacts {
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
   /** `until` when the certificate is good, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
+  /** The checkpoint archive: its `location`, and on the leader the `index` and `ageMs` of the last good backup and the last `error`; null without one. */
+  readonly archive: NonNullable<NodeService['archive']>['status'] | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
@@ -111,6 +113,7 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
     trouble: status.trouble ?? memoryTrouble(service.memory),
     tls: service.tls ?? null,
+    archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],
     digest,
   };

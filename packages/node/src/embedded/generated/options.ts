@@ -44,6 +44,14 @@ export interface MemberOptions extends ServerOptions {
   readonly maxMemoryBytes?: number;
   /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
   readonly notifyKeyspaceEvents?: string;
+  /** Back up every checkpoint to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from the AWS_* variables. */
+  readonly archive?: string;
+  /** Take a checkpoint for the archive at least this often while the state changes, such as 15m. Default: 900000. */
+  readonly archiveEveryMs?: number | string;
+  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. Default: 2. */
+  readonly archiveGenerations?: number;
+  /** The archive also keeps the last checkpoint of each of this many previous days. Default: 7. */
+  readonly archiveDays?: number;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
   /** Limits on commands, buffers and connections. */
@@ -52,7 +60,7 @@ export interface MemberOptions extends ServerOptions {
   readonly checkpoints?: Section<'checkpoints'>;
   /** A custom state machine: the result of `defineMachine`, or a function that returns a new `StateMachine`. Default: the built-in keyspace. */
   readonly machine?: MachineFactory;
-  /** Replaces the stores or the transport, and adds sync strategies, discovery or a ticket validator. */
+  /** Replaces the stores or the transport, and adds an archive, sync strategies, discovery or a ticket validator. */
   readonly plugins?: Plugins;
   /** Receives the log: `console`, pino, winston, or any object with some of their methods. Default: warnings and errors on stderr. */
   readonly logger?: LoggerLike;

@@ -1,0 +1,107 @@
+import { ArchiveClient, ArchiveUploader, DEFAULT_RETENTION, partArchive } from '@smalti/backup';
+import {
+  type AnyStateMachine,
+  type CheckpointArchive,
+  invariant,
+  isSnapshotStateMachine,
+  type PartArchive,
+  type PartRead,
+} from '@smalti/core';
+import type { Platform } from '@smalti/raft';
+import type { NodePlugins } from '../plugins/index.ts';
+import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
+import { type AllSettings, settingName, UsageError } from '../settings/index.ts';
+import { Archiver } from './archiver.ts';
+import { openArchive } from './open-archive.ts';
+
+const DEFAULT_EVERY_MS = 15 * 60_000;
+/** A node that catches up has peers to fall back on, so it gives up on a request sooner than an upload does. */
+const CATCH_UP_ATTEMPTS = 3;
+
+/** The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its backups while it leads. */
+export class NodeArchive {
+  readonly parts: PartArchive;
+  readonly #location: string;
+  readonly #platform: Platform;
+  readonly #uploader: ArchiveUploader;
+  readonly #everyMs: number;
+  #archiver: Archiver | null = null;
+  #receivedBytes = 0;
+
+  private constructor(archive: CheckpointArchive, settings: AllSettings, platform: Platform) {
+    const {
+      archiveGenerations: generations = DEFAULT_RETENTION.generations,
+      archiveDays: days = DEFAULT_RETENTION.days,
+    } = settings;
+    const logger = platform.logger.with({ archive: archive.location });
+    this.#location = archive.location;
+    this.#platform = { ...platform, logger };
+    this.#everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
+    this.#uploader = new ArchiveUploader(new ArchiveClient(archive, platform), {
+      retention: { generations, days },
+      warn: (message) => logger.warn(message),
+    });
+    const source = partArchive(new ArchiveClient(archive, platform, CATCH_UP_ATTEMPTS));
+    this.parts = {
+      open: async (...args) => {
+        const parts = await source.open(...args);
+        return {
+          has: (name) => parts.has(name),
+          plan: (names, maxBytes) => parts.plan(names, maxBytes).map((read) => this.#counted(read)),
+        };
+      },
+    };
+  }
+
+  /**
+   * Opens the configured archive without accessing it, so an outage cannot prevent a start.
+   * @throws SmaltiError `BAD_OPTION`.
+   */
+  static async open(
+    settings: AllSettings,
+    plugins: NodePlugins,
+    machine: AnyStateMachine,
+    platform: Platform,
+  ): Promise<NodeArchive> {
+    if (!isSnapshotStateMachine(machine)) {
+      const rule = 'needs a state machine with snapshots, because an archive holds checkpoints';
+      throw new UsageError(settingName(settings, 'archive'), undefined, rule);
+    }
+    const archive =
+      settings.archive === undefined ? plugins.given.archive : await openArchive(settings.archive);
+    invariant(archive !== undefined, 'an archive is configured');
+    plugins.use('archive', [archive]);
+    return new NodeArchive(archive, settings, platform);
+  }
+
+  get status(): ArchiveStatus {
+    const unknown = { index: null, ageMs: null, bytes: null, error: null, uploads: { done: 0, failed: 0 } };
+    return {
+      location: this.#location,
+      ...(this.#archiver?.status ?? unknown),
+      sentBytes: this.#uploader.uploadedBytes,
+      receivedBytes: this.#receivedBytes,
+    };
+  }
+
+  /** Starts the backups of a group. The caller passes the group's events to the result, and closes it before the group. */
+  serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
+    this.#archiver = new Archiver({
+      group,
+      checkpoints,
+      uploader: this.#uploader,
+      everyMs: this.#everyMs,
+      platform: this.#platform,
+    });
+    return this.#archiver;
+  }
+
+  #counted(read: PartRead): PartRead {
+    const run: PartRead['run'] = async (signal) => {
+      const parts = await read.run(signal);
+      for (const part of parts) this.#receivedBytes += part?.length ?? 0;
+      return parts;
+    };
+    return { ...read, run };
+  }
+}

@@ -1,0 +1,18 @@
+/** The state of a node's checkpoint archive. */
+export interface ArchiveStatus {
+  readonly location: string;
+  /** The log index of the newest archived checkpoint. Null on a follower, and while it is unknown. So are `ageMs` and `bytes`. */
+  readonly index: number | null;
+  /** The age of the last good backup: the archive has every write that is older. */
+  readonly ageMs: number | null;
+  /** The size of this cluster's objects. */
+  readonly bytes: number | null;
+  /** Why this leader's last backup failed, or null if it succeeded. */
+  readonly error: string | null;
+  /** The uploads that this node has finished. */
+  readonly uploads: { readonly done: number; readonly failed: number };
+  /** The size of the chunks that this node has uploaded. */
+  readonly sentBytes: number;
+  /** The size of the chunks that this node has fetched from the archive to catch up. */
+  readonly receivedBytes: number;
+}

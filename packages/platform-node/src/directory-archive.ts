@@ -1,0 +1,167 @@
+import { randomUUID } from 'node:crypto';
+import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
+import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
+import { syncFolder } from './disk/sync-folder.ts';
+
+const SEGMENT = /^[\w-]+$/;
+/** The folder for objects that are being written. No key can name it. */
+const TEMPORARY = '.tmp';
+/** A temporary file of this age was left by a crash. */
+const STALE_MS = 86_400_000;
+const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST']);
+
+/**
+ * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of
+ * several machines, use a network file system that all nodes mount.
+ */
+export function directoryArchive(directory: string): CheckpointArchive {
+  return new DirectoryArchive(resolve(directory));
+}
+
+class DirectoryArchive implements CheckpointArchive {
+  readonly descriptor = {
+    name: '@smalti/platform-node',
+    version: '0.3.0-dev',
+    contract: 'checkpoint-archive',
+    contractVersion: 1,
+  } as const;
+  readonly location: string;
+  #isSwept = false;
+
+  constructor(directory: string) {
+    this.location = directory;
+  }
+
+  async put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    const path = this.#pathOf(key, signal);
+    const temporary = join(this.location, TEMPORARY, randomUUID());
+    try {
+      await makeFolder(dirname(temporary));
+      if (!this.#isSwept) await this.#sweep();
+      await writeFile(temporary, bytes, { mode: PRIVATE_FILE, flush: true, signal });
+      await makeFolder(dirname(path));
+      await rename(temporary, path);
+      // A concurrent put may have created the folders without having synced them yet.
+      for (const folder of [...this.#foldersOf(key), this.location]) await syncFolder(folder);
+    } catch (error) {
+      await rm(temporary, { force: true }).catch(() => {});
+      throw this.#failure(`writing ${key}`, error);
+    }
+  }
+
+  async get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
+    const path = this.#pathOf(key, signal);
+    try {
+      const file = await open(path, 'r').catch(nullIfAbsent);
+      if (file === null) return null;
+      try {
+        const { size } = await file.stat();
+        const { offset, length } = range ?? { offset: 0, length: size };
+        const bytes = new Uint8Array(Math.max(0, Math.min(length, size - offset)));
+        for (let done = 0; done < bytes.length; ) {
+          const { bytesRead } = await file.read(bytes, done, bytes.length - done, offset + done);
+          if (bytesRead === 0) return bytes.subarray(0, done);
+          done += bytesRead;
+        }
+        return bytes;
+      } finally {
+        await file.close();
+      }
+    } catch (error) {
+      throw this.#failure(`reading ${key}`, error);
+    }
+  }
+
+  async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ArchiveObject, void> {
+    try {
+      yield* this.#listFolder('', prefix, signal);
+    } catch (error) {
+      throw this.#failure(`listing ${prefix}`, error);
+    }
+  }
+
+  async delete(key: string, signal: AbortSignal): Promise<void> {
+    const path = this.#pathOf(key, signal);
+    try {
+      await rm(path, { force: true });
+      // The caller relies on the order of its deletions, also after a crash.
+      await syncFolder(dirname(path)).catch(nullIfAbsent);
+    } catch (error) {
+      throw this.#failure(`deleting ${key}`, error);
+    }
+    // Only empty folders can be removed.
+    for (const folder of this.#foldersOf(key)) await rmdir(folder).catch(() => {});
+  }
+
+  /** Reads the folder again when its entries are done, so that an entry that replaces a deleted one during the listing is found. */
+  async *#listFolder(
+    folder: string,
+    prefix: string,
+    signal: AbortSignal,
+  ): AsyncGenerator<ArchiveObject, void> {
+    for (let last = ''; ; ) {
+      signal.throwIfAborted();
+      const entries = await readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent);
+      const keys = (entries ?? [])
+        .filter(({ name }) => SEGMENT.test(name))
+        .map((entry) => folder + entry.name + (entry.isDirectory() ? '/' : ''))
+        .filter(
+          (key) => key > last && (key.startsWith(prefix) || (key.endsWith('/') && prefix.startsWith(key))),
+        )
+        .sort();
+      if (keys.length === 0) return;
+      for (const key of keys) {
+        last = key;
+        if (key.endsWith('/')) yield* this.#listFolder(key, prefix, signal);
+        else {
+          const file = await stat(join(this.location, key)).catch(nullIfAbsent);
+          if (file?.isFile()) yield { key, bytes: file.size };
+        }
+      }
+    }
+  }
+
+  async #sweep(): Promise<void> {
+    this.#isSwept = true;
+    const folder = join(this.location, TEMPORARY);
+    for (const name of await readdir(folder)) {
+      const file = await stat(join(folder, name)).catch(nullIfAbsent);
+      if (file !== null && Date.now() - file.mtimeMs > STALE_MS)
+        await rm(join(folder, name), { force: true });
+    }
+  }
+
+  #pathOf(key: string, signal: AbortSignal): string {
+    signal.throwIfAborted();
+    if (key.split('/').every((segment) => SEGMENT.test(segment))) return join(this.location, key);
+    throw new SmaltiError('ARCHIVE_FAILED', `${this.location}: invalid key ${JSON.stringify(key)}`);
+  }
+
+  /** Returns the folders between a key's file and the archive's directory, innermost first. */
+  #foldersOf(key: string): string[] {
+    const segments = key.split('/').slice(0, -1);
+    return segments.map((_, i) => join(this.location, ...segments.slice(0, segments.length - i)));
+  }
+
+  #failure(what: string, error: unknown): SmaltiError {
+    const { code = String(error) } = error as NodeJS.ErrnoException;
+    const retryable = !PERMANENT_CODES.has(code);
+    const advice = retryable
+      ? 'check the volume and its free space'
+      : 'use a directory that this user may write to';
+    const message = `${this.location}: ${what} failed (${code}); ${advice}`;
+    return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
+  }
+}
+
+async function makeFolder(folder: string): Promise<void> {
+  const created = await mkdir(folder, { recursive: true, mode: PRIVATE_FOLDER });
+  if (created !== undefined) await syncFolder(dirname(created));
+}
+
+function nullIfAbsent(error: NodeJS.ErrnoException): null {
+  if (error.code === 'ENOENT') return null;
+  throw error;
+}
