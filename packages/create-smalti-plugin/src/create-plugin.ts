@@ -73,7 +73,7 @@ function manifestOf(kind: PluginKind, name: string): object {
 function rename(file: string, example: string, name: string): void {
   const renamed = readFileSync(file, 'utf8')
     .replaceAll(`example.com/${example}/`, `${name}/`)
-    .replaceAll(new RegExp(`(\\{ name: |from )'${example}'`, 'g'), `$1'${name}'`)
+    .replaceAll(new RegExp(`(\\{\\s+name: |from )'${example}'`, 'g'), `$1'${name}'`)
     .replace(`# ${example}\n`, `# ${name}\n`)
     // Status and logs show the short name, without the scope.
     .replaceAll(`'${example}'`, `'${basename(name).replace(/[._]/g, '-')}'`);

@@ -5,7 +5,8 @@ export type PluginKind =
   | 'state-sync'
   | 'state-machine'
   | 'discovery'
-  | 'ticket-validator';
+  | 'ticket-validator'
+  | 'archive';
 
 /** The starting point for a new plugin of one kind. */
 export interface KindFacts {
@@ -58,6 +59,13 @@ export const KINDS: Readonly<Record<PluginKind, KindFacts>> = {
   'ticket-validator': {
     title: 'how the tickets of clients are verified',
     example: 'token-table',
+    needs: [],
+    testsNeed: ['@smalti/compliance'],
+    guide: 'docs/plugins.md',
+  },
+  archive: {
+    title: 'where backups are stored',
+    example: 'table-archive',
     needs: [],
     testsNeed: ['@smalti/compliance'],
     guide: 'docs/plugins.md',
