@@ -1,0 +1,78 @@
+import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
+import type { Simulation } from '@smalti/simulator';
+import { MemoryArchive } from '@smalti/storage-memory';
+
+const PAGE_KEYS = 12;
+const { signal: NEVER_ABORTED } = new AbortController();
+
+/**
+ * One node's connection to a shared archive, on virtual time. Requests are delayed, lost, or applied without a response. They ignore their
+ * signal, so one that has timed out still takes effect later.
+ */
+export class FaultyArchive implements CheckpointArchive {
+  readonly descriptor = new MemoryArchive().descriptor;
+  readonly location = 'simulated';
+  /** The probability of each kind of fault. */
+  faults = 0.02;
+  /** Until this time, the node sends no request and handles no response. */
+  pausedUntil = 0;
+  readonly #sim: Simulation;
+  readonly #shared: MemoryArchive;
+  readonly #changed: (key: string) => void;
+
+  /** @param changed is called after each put and delete. */
+  constructor(sim: Simulation, shared: MemoryArchive, changed: (key: string) => void) {
+    this.#sim = sim;
+    this.#shared = shared;
+    this.#changed = changed;
+  }
+
+  put(key: string, bytes: Uint8Array): Promise<void> {
+    return this.#request(() => {
+      this.#shared.objects.set(key, bytes);
+      this.#changed(key);
+    });
+  }
+
+  get(key: string, range: ByteRange | null): Promise<Uint8Array | null> {
+    return this.#request(() => this.#shared.get(key, range, NEVER_ABORTED));
+  }
+
+  async *list(prefix: string): AsyncGenerator<ArchiveObject, void> {
+    const { objects } = this.#shared;
+    for (let last = ''; ; ) {
+      const page = await this.#request(() =>
+        [...objects.keys()]
+          .filter((key) => key.startsWith(prefix) && key > last)
+          .sort()
+          .slice(0, PAGE_KEYS)
+          .map((key) => ({ key, bytes: objects.get(key)?.length ?? 0 })),
+      );
+      yield* page;
+      if (page.length < PAGE_KEYS) return;
+      last = page.at(-1)?.key ?? '';
+    }
+  }
+
+  delete(key: string): Promise<void> {
+    return this.#request(() => {
+      this.#shared.objects.delete(key);
+      this.#changed(key);
+    });
+  }
+
+  async #request<T>(apply: () => T | Promise<T>): Promise<T> {
+    await this.#travel();
+    const result = await apply();
+    await this.#travel();
+    return result;
+  }
+
+  async #travel(): Promise<void> {
+    const sim = this.#sim;
+    const latencyMs = sim.random.next() * (sim.random.next() < this.faults / 8 ? 60_000 : 20);
+    const delayMs = Math.max(latencyMs, this.pausedUntil - sim.now);
+    await new Promise<void>((resolve) => sim.schedule(delayMs, 'archive', resolve));
+    if (sim.random.next() < this.faults) throw new SmaltiError('ARCHIVE_FAILED', 'lost', { retryable: true });
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do. They are paused and crash at
+ * random, and retention deletes as much as it may.
+ */
+import {
+  ArchiveClient,
+  ArchiveUploader,
+  CheckpointDownload,
+  listCheckpoints,
+  type Upload,
+} from '@smalti/backup';
+import {
+  ByteReader,
+  CheckpointCutter,
+  cursor,
+  itemSource,
+  type PartName,
+  SmaltiError,
+  textCodec,
+  toClusterId,
+  toGroupId,
+  toHex,
+} from '@smalti/core';
+import { nodeHasher as hasher } from '@smalti/platform-node';
+import { SimRandom, Simulation } from '@smalti/simulator';
+import { MemoryArchive } from '@smalti/storage-memory';
+import { FaultyArchive } from './faulty-archive.ts';
+
+const NODES = 3;
+const CHECKPOINT_EVERY_MS = 4_000;
+const CHECKPOINTS = Array.from({ length: 40 }, (_, i) => checkpointAt(i + 1));
+const RUN_MS = CHECKPOINTS.length * CHECKPOINT_EVERY_MS;
+const OPTIONS = { retention: { generations: 1, days: 0 }, packBytes: 2_048 };
+const { signal: NEVER_ABORTED } = new AbortController();
+
+/** The violated invariants of a run, and how much happened in it. */
+export interface ArchiveRun {
+  readonly problems: readonly string[];
+  readonly uploads: number;
+  readonly deletedGenerations: number;
+}
+
+/** Each checkpoint changes a third of the items. */
+function checkpointAt(index: number): Pick<Upload, 'manifest' | 'parts'> {
+  const items = Array.from({ length: 48 }, (_, i) => ({
+    key: textCodec.encode(`key ${100 + i}`),
+    value: new SimRandom(`${i} ${Math.floor((index + Math.floor(i / 16)) / 3)}`).bytes(100),
+  }));
+  const anchor = cursor(1, index);
+  const cutter = new CheckpointCutter({
+    header: {
+      format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
+      cluster: toClusterId('c3'.repeat(16)),
+      group: toGroupId('a1'.repeat(32)),
+      anchor,
+      time: index * CHECKPOINT_EVERY_MS,
+      machine: { signature: 'test/items/1', version: 1 },
+      configuration: Uint8Array.of(1),
+    },
+    sections: new Map([['machine', itemSource(items)]]),
+    hasher,
+  });
+  const parts = new Map<PartName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  return {
+    manifest: { anchor, root: cutter.result.name, format: 1, bytes: cutter.result.bytes, agreed: true },
+    parts: { get: async (names) => names.map((name) => parts.get(name) ?? null) },
+  };
+}
+
+/** Checks the raw objects after every change, without the code under test. */
+class Oracle {
+  readonly problems = new Set<string>();
+  readonly deleted = new Set<string>();
+  readonly #objects: ReadonlyMap<string, Uint8Array>;
+  /** The manifests that were written before a higher generation existed. Every node that deletes their generation has listed them. */
+  readonly #seenByAll = new Set<string>();
+  /** The highest index whose upload was reported as done. */
+  #reported = 0;
+
+  constructor(objects: ReadonlyMap<string, Uint8Array>) {
+    this.#objects = objects;
+  }
+
+  report(index: number): void {
+    this.#reported = Math.max(this.#reported, index);
+    this.#check();
+  }
+
+  changed(key: string): void {
+    const generation = generationOf(key);
+    const isWritten = this.#objects.has(key);
+    const highest = [...this.#objects.keys()].map(generationOf).sort().at(-1);
+    if (!isWritten) this.deleted.add(generation);
+    if (isWritten && generation === highest && !this.#objects.has(key.replace('/indexes/', '/packs/'))) {
+      this.problems.add('an index precedes its pack');
+    }
+    if (!isWritten) this.#seenByAll.delete(key);
+    else if (generation === highest && key.includes('/manifests/')) this.#seenByAll.add(key);
+    this.#check();
+  }
+
+  #check(): void {
+    const keys = [...this.#objects.keys()];
+    const intact = keys.filter(
+      (key) => key.includes('/manifests/') && this.#packsOf(key).every((pack) => this.#objects.has(pack)),
+    );
+    if (this.#reported > Math.max(0, ...intact.map(indexOf))) this.problems.add('a reported backup is lost');
+    const broken = [...this.#seenByAll].some((key) => !intact.includes(key));
+    if (broken) this.problems.add('a manifest lacks a pack');
+  }
+
+  /** Returns the keys of the packs and indexes that a manifest names. */
+  #packsOf(manifest: string): string[] {
+    const reader = new ByteReader(this.#objects.get(manifest) as Uint8Array);
+    reader.bytes();
+    const ids = Array.from({ length: reader.remaining / 32 }, () => toHex(reader.raw(32)));
+    return ids.flatMap((id) => ['packs', 'indexes'].map((kind) => `${generationOf(manifest)}/${kind}/${id}`));
+  }
+}
+
+function generationOf(key: string): string {
+  return key.split('/', 3).join('/');
+}
+
+function indexOf(manifest: string): number {
+  return Number.parseInt(manifest.split('/')[4] ?? '', 10);
+}
+
+export async function runArchive(seed: number): Promise<ArchiveRun> {
+  // Listings and walks are long promise chains, which must end before the next timer fires.
+  const sim = new Simulation({ seed, microtaskTurns: 512 });
+  const { random } = sim;
+  const shared = new MemoryArchive();
+  const oracle = new Oracle(shared.objects);
+  const ports = { ...sim.node('nodes').ports, hasher };
+  const sleep = (ms: number) => new Promise<void>((resolve) => sim.schedule(ms, 'sleep', resolve));
+  let uploads = 0;
+
+  const runNode = async (): Promise<void> => {
+    const archive = new FaultyArchive(sim, shared, (key) => oracle.changed(key));
+    const uploader = new ArchiveUploader(new ArchiveClient(archive, ports), OPTIONS);
+    while (sim.now < RUN_MS) {
+      const checkpoint = CHECKPOINTS[
+        Math.floor(sim.now / CHECKPOINT_EVERY_MS)
+      ] as (typeof CHECKPOINTS)[number];
+      const crash = new AbortController();
+      const fault = random.next();
+      sim.schedule(random.next() ** 2 * 800, 'fault', () => {
+        if (fault < 0.2) crash.abort();
+        else if (fault < 0.5) archive.pausedUntil = sim.now + random.next() * 25_000;
+      });
+      try {
+        const { index } = await uploader.upload({ ...checkpoint, signal: crash.signal });
+        oracle.report(index);
+        uploads += 1;
+      } catch (error) {
+        const isExpected =
+          crash.signal.aborted || (error instanceof SmaltiError && error.code === 'ARCHIVE_FAILED');
+        if (!isExpected) throw error;
+      }
+      await sleep(random.next() * CHECKPOINT_EVERY_MS);
+    }
+    // Let delayed requests arrive. Then this node, with whatever it has cached, must be able to finish.
+    await sleep(600_000);
+    archive.faults = 0;
+    await uploader.upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
+  };
+
+  const checkEnd = async (): Promise<void> => {
+    const client = new ArchiveClient(shared, ports);
+    const checkpoints = await listCheckpoints(client, NEVER_ABORTED);
+    for (const each of checkpoints)
+      await (await CheckpointDownload.open(client, each, NEVER_ABORTED)).verify();
+    if (checkpoints.at(-1)?.index !== CHECKPOINTS.length) oracle.problems.add('the last upload is missing');
+    const generations = new Set([...shared.objects.keys()].map(generationOf));
+    if (generations.size > 1) oracle.problems.add('expired generations remain');
+  };
+
+  // The clock stands still during the last check.
+  await sim
+    .complete(Promise.all(Array.from({ length: NODES }, runNode)), 10 * 3_600_000)
+    .then(checkEnd)
+    .catch((error: Error) => oracle.problems.add(error.message));
+  return { problems: [...oracle.problems], uploads, deletedGenerations: oracle.deleted.size };
+}
