@@ -47,6 +47,7 @@ export class NodeMemory implements KvMemory {
   readonly #processMeter: ProcessMeter;
   readonly #stopObserving: () => void;
   readonly #closed = new AbortController();
+  #limit: number | null;
   #group: KvGroup | null = null;
   #timer: Timer;
   #collectAt = 0;
@@ -63,9 +64,10 @@ export class NodeMemory implements KvMemory {
 
   constructor(deps: NodeMemoryDeps) {
     this.#deps = deps;
+    this.#limit = deps.limit;
     this.#heapMeter = new HeapMeter(deps.heap, deps.state);
     this.#processMeter = new ProcessMeter(deps.heap, deps.state);
-    deps.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MAX_SPARE_BYTES));
+    this.#allowSpareHeap();
     this.#stopObserving = deps.heap.collected(() => {
       this.#heapMeter.collected();
       this.#report();
@@ -105,6 +107,12 @@ export class NodeMemory implements KvMemory {
     return { ...reported, bytes: reported.bytes - (memory - this.#reportedState) };
   }
 
+  setLimit(bytes: number | null): void {
+    this.#limit = bytes;
+    this.#allowSpareHeap();
+    this.#report();
+  }
+
   close(): void {
     this.#timer.cancel();
     this.#stopObserving();
@@ -112,16 +120,19 @@ export class NodeMemory implements KvMemory {
   }
 
   get #heapLimit(): number {
-    const { heap, limit } = this.#deps;
-    return Math.min(limit ?? Number.MAX_SAFE_INTEGER, heap.limit * SHARE);
+    return Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, this.#deps.heap.limit * SHARE);
+  }
+
+  #allowSpareHeap(): void {
+    this.#deps.state.allowHeap(Math.min(this.#heapLimit * SPARE_SHARE, MAX_SPARE_BYTES));
   }
 
   /** Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its own. */
   #uses(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
-    const { heap, state, limit } = this.#deps;
+    const { heap, state } = this.#deps;
     return [
       useOf(this.#heapMeter.needed, this.#heapLimit),
-      useOf(state.memory, Math.min(limit ?? Number.MAX_SAFE_INTEGER, heap.machine * SHARE)),
+      useOf(state.memory, Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, heap.machine * SHARE)),
       useOf(this.#processMeter.needed, heap.machine * PROCESS_SHARE),
     ];
   }

@@ -8,6 +8,8 @@ export interface KvMemory {
   readonly full: readonly string[];
   /** The voter with the least free memory, its free bytes and its limit; null or absent if that is unknown. */
   readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
+  /** Replaces `maxMemoryBytes` until the node restarts. Null leaves only the limits of the heap and the machine. */
+  setLimit?(bytes: number | null): void;
 }
 
 export const MEMORY_ADVICE = 'delete keys, let workers drain the queues, or give the node more memory';

@@ -85,6 +85,13 @@ describe('the memory of a node', () => {
     expect(state.allowHeap).toHaveBeenLastCalledWith(40 * 2 ** 20);
   });
 
+  it('reports a new limit at once', () => {
+    memory.setLimit(50);
+    expect(memory.full).toEqual(['n1']);
+    memory.setLimit(null);
+    expect(reported.at(-1)).toEqual({ used: 100, limit: 1_200 });
+  });
+
   it('grows and shrinks with the state, ignoring uncollected garbage', () => {
     state.memory = 600;
     heap.used = 5_000;

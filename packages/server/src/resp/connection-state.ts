@@ -7,6 +7,7 @@ import type { CommandStats } from './command-stats.ts';
 import type { HttpWarning } from './http-warning.ts';
 import type { Protocol } from './reply.ts';
 import type { ScriptWindow } from './script-window.ts';
+import type { Sentinel } from './sentinel.ts';
 import type { SlowLog } from './slow-log.ts';
 import type { Answered } from './steps.ts';
 import { Subscriptions } from './subscriptions.ts';
@@ -217,6 +218,7 @@ export interface ServerFacts {
   readonly broker: TopicBroker;
   readonly httpWarning: HttpWarning;
   readonly writeBatcher: WriteBatcher;
+  readonly sentinel: Sentinel;
   readonly scriptWindow: ScriptWindow;
   readonly access: Access;
 }

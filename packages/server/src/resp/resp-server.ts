@@ -24,6 +24,7 @@ import { DEFAULT_RESP_LIMITS, type RespLimits } from './limits.ts';
 import { failure } from './reply.ts';
 import { RespConnection } from './resp-connection.ts';
 import { ScriptWindow } from './script-window.ts';
+import { Sentinel } from './sentinel.ts';
 import { SlowLog } from './slow-log.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 import { WriteBatcher } from './write-batcher.ts';
@@ -57,6 +58,7 @@ export class RespServer implements ServerFacts {
   readonly access: Access;
   readonly gateway: Gateway;
   readonly broker: TopicBroker;
+  readonly sentinel: Sentinel;
   readonly writeBatcher: WriteBatcher;
   readonly #service: KvService;
   readonly #logger: Logger;
@@ -90,6 +92,7 @@ export class RespServer implements ServerFacts {
     this.#limits = { ...DEFAULT_RESP_LIMITS, ...limits };
     this.gateway = gatewayOf(service);
     this.broker = brokerOf(service);
+    this.sentinel = new Sentinel(service, (channel, message) => this.broker.publishLocally(channel, message));
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
     this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);
@@ -201,6 +204,7 @@ export class RespServer implements ServerFacts {
     this.#tlsAcceptor?.destroy();
     await this.#closed;
     this.writeBatcher.close();
+    this.sentinel.close();
   }
 
   #hangUp(): void {

@@ -785,6 +785,10 @@ export const commonCalls = lines(`
   ZINCRBY z 1 a
   ZRANK z a
   ZREMRANGEBYSCORE z 5 6
+  PUBLISH c m
+  XADD x 1-1 f v
+  XREAD COUNT 1 STREAMS x 0
+  XREADGROUP GROUP g c STREAMS x >
   WATCH s
   MULTI
   EXEC

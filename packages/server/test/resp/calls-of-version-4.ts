@@ -357,6 +357,8 @@ export const inspectionCalls = lines(`
   CONFIG GET slowlog-max-len
   CONFIG SET databases 3
   CONFIG SET maxmemory-policy noeviction
+  CONFIG SET maxmemory 1tb
+  CONFIG SET maxmemory -1
   CONFIG SET save
   CONFIG RESETSTAT x
   SLOWLOG RESET
@@ -366,6 +368,13 @@ export const inspectionCalls = lines(`
   SLOWLOG GET 1 2
   SLOWLOG nope
   CLUSTER INFO
+  WAIT 0 0
+  WAIT x 0
+  WAIT 0 -1
+  RANDOMKEY
+  HSET only f 1
+  RANDOMKEY
+  RANDOMKEY
   CONFIG RESETSTAT
   GET
   NOPE

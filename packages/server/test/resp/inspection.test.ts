@@ -71,6 +71,16 @@ describe('CLIENT', () => {
     expect(await admin.call('CLIENT', 'INFO')).toMatch(/^id=2 .*\n$/);
   });
 
+  it('LIST and INFO count subscriptions, and KILL can select subscribers', async () => {
+    client.send('SUBSCRIBE a b\r\nPSUBSCRIBE c*\r\n');
+    await vi.waitFor(async () =>
+      expect(await listed()).toMatchObject({ flags: 'P', sub: '2', psub: '1', ssub: '0' }),
+    );
+    expect(await info('stats')).toMatchObject({ pubsub_channels: '2', pubsub_patterns: '1' });
+    expect(await admin.call('CLIENT', 'KILL', 'TYPE', 'normal')).toBe(0);
+    expect(await admin.call('CLIENT', 'KILL', 'TYPE', 'pubsub')).toBe(1);
+  });
+
   it.each(['BLPOP q 0', 'BZPOPMIN q 0', 'XREAD BLOCK 0 STREAMS q $'])('UNBLOCK ends %s', async (command) => {
     await block(command);
     expect(await admin.call('CLIENT', 'UNBLOCK', 1)).toBe(1);

@@ -1,5 +1,5 @@
 import { silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
 import { RespServer } from '../../src/resp/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
@@ -43,6 +43,14 @@ it('writes that need memory are refused with the error of Redis, and other comma
   const refused = ['SET c 1', 'MSET c 1', 'INCR a', 'APPEND a 1', 'SETEX c 5 1'];
   expect(await answers(...refused)).toBe(OOM.repeat(refused.length));
   expect([group.applied, group.machine.size]).toEqual([0, 2]);
+});
+
+it('CONFIG SET maxmemory changes the limit of this node, and 0 removes it', async () => {
+  const setLimit = vi.fn();
+  service.memory = { use, full: ['n2'], setLimit };
+  const sizes = ['5', '2k', '3MB', '0'];
+  expect(await answers(...sizes.map((size) => `CONFIG SET maxmemory ${size}`))).toBe('+OK\r\n'.repeat(4));
+  expect(setLimit.mock.calls.flat()).toEqual([5, 2_000, 3 * 1024 * 1024, null]);
 });
 
 it('reads, deletes and expiries need no memory', async () => {

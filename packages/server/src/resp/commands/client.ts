@@ -88,7 +88,7 @@ function setInfo(call: Call): string {
 
 /** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are there, as 0. */
 function describe(client: ConnectionState): string {
-  const { link, transaction } = client;
+  const { link, transaction, subscriptions } = client;
   const secondsSince = (time: number): number => Math.floor((performance.now() - time) / 1_000);
   const fields = {
     id: client.id,
@@ -100,9 +100,9 @@ function describe(client: ConnectionState): string {
     idle: secondsSince(client.activeAt),
     flags: flagsOf(client),
     db: client.db,
-    sub: 0,
-    psub: 0,
-    ssub: 0,
+    sub: subscriptions?.names('channel').size ?? 0,
+    psub: subscriptions?.names('pattern').size ?? 0,
+    ssub: subscriptions?.names('shard').size ?? 0,
     multi: transaction.open ? transaction.commands.length : -1,
     qbuf: link.inputBytes,
     'qbuf-free': 0,
@@ -129,6 +129,7 @@ function describe(client: ConnectionState): string {
 function flagsOf(client: ConnectionState): string {
   const flags = {
     O: client.server.monitors.has(client),
+    P: client.isSubscribed,
     x: client.transaction.open,
     b: client.link.blocked,
     r: client.readonly,
@@ -140,7 +141,7 @@ function flagsOf(client: ConnectionState): string {
 function ofType(given: string): Filter {
   const type = given.toLowerCase();
   if (!CLIENT_TYPES.includes(type)) reject(`ERR Unknown client type '${given.slice(0, 128)}'`);
-  return () => type === 'normal';
+  return ({ isSubscribed }) => type === (isSubscribed ? 'pubsub' : 'normal');
 }
 
 function list({ connection }: Call, args: Arguments): string {

@@ -17,6 +17,8 @@ interface Parameter {
   replicate?(value: string): KvPlainCommand | string;
 }
 
+const IMMUTABLE = "can't set immutable config";
+
 const fixed = (value: string | number): Parameter => ({ get: () => value });
 
 /** The Redis settings that describe this node. For example, every write is on disk before it is acknowledged. */
@@ -27,7 +29,14 @@ const PARAMETERS: ReadonlyMap<string, Parameter> = new Map(
     bind: { get: ({ service: { node } }) => node.resp.slice(0, node.resp.lastIndexOf(':')) },
     databases: fixed(16),
     maxclients: { get: ({ server }) => server.maxConnections },
-    maxmemory: { get: ({ service }) => service.memory?.use.limit ?? 0 },
+    maxmemory: {
+      get: ({ service }) => service.memory?.use.limit ?? 0,
+      parse(text, { service: { memory } }) {
+        const bytes = parseMemory(text);
+        if (bytes === null) return 'argument must be a memory value';
+        return memory?.setLimit === undefined ? IMMUTABLE : () => memory.setLimit?.(bytes || null);
+      },
+    },
     'maxmemory-policy': fixed('noeviction'),
     'notify-keyspace-events': {
       get: ({ service }) => service.machine.eventFlags ?? service.notifyKeyspaceEvents ?? '',
@@ -54,7 +63,7 @@ export const configCommand: RespCommand = {
   group: 'server',
   summary: 'Returns the settings that Redis clients commonly read, and resets the statistics.',
   differs:
-    'Supports `GET`, `RESETSTAT`, and `SET` of `slowlog-log-slower-than` and `slowlog-max-len`, which last until the node restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
+    'Supports `GET`, `RESETSTAT`, and `SET` of `maxmemory`, `slowlog-log-slower-than` and `slowlog-max-len`, which apply to this node until it restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
   run: subcommands({
     get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: get },
     set: { arity: -4, help: '<name> <value> ...: Change settings.', run: set },
@@ -83,6 +92,13 @@ function slowLogParameter(field: 'thresholdUs' | 'maxLength', min: number, max: 
   };
 }
 
+/** Parses a size such as `100mb`. As in Redis, `kb` is 1,024 bytes and `k` is 1,000. */
+function parseMemory(text: string): number | null {
+  const [, digits, unit, binary] = /^(\d+)([kmg])?(b)?$/.exec(text.toLowerCase()) ?? [];
+  const bytes = Number(digits) * (binary ? 1_024 : 1_000) ** (unit ? 'kmg'.indexOf(unit) + 1 : 0);
+  return Number.isSafeInteger(bytes) ? bytes : null;
+}
+
 function get({ words, connection }: Call): string {
   const patterns = words.slice(2).map((pattern) => pattern.toLowerCase());
   const found = [...PARAMETERS].filter(([name]) => patterns.some((pattern) => matchesGlob(pattern, name)));
@@ -105,8 +121,7 @@ function set(call: Call): string | null {
       return failure(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
     // This node's copy of a replicated setting may be stale.
     if (parameter.replicate === undefined && String(parameter.get(connection)) === value) continue;
-    const change =
-      parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? "can't set immutable config";
+    const change = parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? IMMUTABLE;
     if (typeof change === 'string')
       return failure(`ERR CONFIG SET failed (possibly related to argument '${name}') - ${change}`);
     if (typeof change === 'function') changes.push(change);

@@ -53,7 +53,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     aof_enabled: 1,
     aof_rewrite_in_progress: 0,
   }),
-  Stats: ({ server: { traffic, stats } }) => ({
+  Stats: ({ server: { traffic, stats, broker } }) => ({
     total_connections_received: traffic.accepted,
     total_commands_processed: traffic.commands,
     instantaneous_ops_per_sec: stats.rate(performance.now()),
@@ -61,6 +61,9 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     total_net_output_bytes: traffic.bytesWritten,
     rejected_connections: traffic.refused,
     evicted_keys: 0,
+    pubsub_channels: broker.localNames('channel'),
+    pubsub_patterns: broker.localNames('pattern'),
+    pubsubshard_channels: broker.localNames('shard'),
     total_error_replies: stats.errorReplies,
   }),
   // Every node accepts writes and serves linearizable reads, so each is a master to its clients.

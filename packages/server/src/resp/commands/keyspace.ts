@@ -1,5 +1,6 @@
+import { randomInt } from 'node:crypto';
 import { type KvMachine, MAX_DIRECT_STEPS } from '@smalti/keyspace';
-import { array, bulk, failure, type Reply, simple } from '../reply.ts';
+import { array, bulk, failure, nil, type Reply, simple } from '../reply.ts';
 import { inSlices } from '../time-slices.ts';
 import { type Arguments, parsing, reject } from './arguments.ts';
 import { submit } from './calls.ts';
@@ -151,6 +152,16 @@ export const keyspaceCommands: readonly RespCommand[] = [
     run: scan,
   },
   {
+    name: 'randomkey',
+    arity: 1,
+    flags: ['readonly'],
+    keys: none,
+    group: 'generic',
+    summary: 'Returns a random key.',
+    inTransaction: 'never',
+    run: (call) => withScanOrder(call, (db) => randomKey(call, db)),
+  },
+  {
     name: 'dbsize',
     arity: 1,
     flags: ['readonly', 'fast'],
@@ -256,10 +267,27 @@ function scan(call: Call): string | null {
   const options = parseScanOptions(call.words);
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
+  return withScanOrder(call, (db) => page(call, options, db));
+}
+
+/** Returns the first key at or after a random place in the scan order. */
+function randomKey({ connection }: Call, db: number): string {
+  for (const start of [randomInt(2 ** 32), 0]) {
+    for (let from: number | null = start; from !== null; ) {
+      const { keys, next } = connection.service.machine.scan(from, KEYS_A_LOOK, db);
+      if (keys[0] !== undefined) return bulk(keys[0]);
+      from = next === from ? null : next;
+    }
+  }
+  return nil(connection.protocol);
+}
+
+/** Calls `read` once the database's scan order is built. */
+function withScanOrder(call: Call, read: (db: number) => Reply): string | null {
   return readMachine(call, (machine, db) => {
     while (call.script !== undefined && !machine.prepareScan(KEYS_A_LOOK, db)) call.script.checkTime();
-    if (machine.prepareScan(KEYS_A_LOOK, db)) return page(call, options, db);
-    void prepared(machine, db).then(() => call.reply(page(call, options, db)));
+    if (machine.prepareScan(KEYS_A_LOOK, db)) return read(db);
+    void prepared(machine, db).then(() => call.reply(read(db)));
     return null;
   });
 }

@@ -141,6 +141,7 @@ function subscribe(call: Call, kind: SubscriptionKind, command: string): string 
     const refusal = subscriptions.add(kind, name);
     reply += refusal === null ? confirmation(call, command, name, kind) : errorReply(refusal);
     if (refusal !== null) break;
+    connection.server.sentinel.subscribed(name, connection.link);
   }
   connection.server.broker.whenSubscribed((error) => {
     if (error === null) return call.reply(reply);

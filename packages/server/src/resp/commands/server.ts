@@ -1,5 +1,6 @@
 import { timeOf } from '@smalti/node/internal';
 import { array, bulk, failure, integer, map, nil, type Protocol, set, simple, verbatim } from '../reply.ts';
+import { type Arguments, parsing, reject } from './arguments.ts';
 import { type Call, fitsArity, type RespCommand, word } from './command.ts';
 import { hasKeys, keysOf } from './command-keys.ts';
 import { infoText } from './info.ts';
@@ -41,6 +42,24 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
     },
     {
       ...plain,
+      name: 'wait',
+      arity: 3,
+      flags: ['noscript'],
+      summary: 'Returns how many replicas have the earlier writes of this connection.',
+      differs: 'Never waits: every write is on a majority before its reply. Returns that majority minus one.',
+      run: parsing(wait),
+    },
+    {
+      ...plain,
+      name: 'lastsave',
+      arity: 1,
+      flags: ['loading', 'stale', 'fast'],
+      summary: 'Returns the Unix time up to which all writes are on disk.',
+      differs: 'Returns the current time.',
+      run: ({ connection }) => integer(Math.floor(timeOf(connection.service) / 1_000)),
+    },
+    {
+      ...plain,
       name: 'cluster',
       arity: -2,
       flags: ['noscript', 'loading', 'stale'],
@@ -56,6 +75,13 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       run: ({ connection }) => time(timeOf(connection.service)),
     },
   ];
+}
+
+function wait({ connection }: Call, args: Arguments): string {
+  args.integer();
+  if (args.integer() < 0) reject('ERR timeout is negative');
+  const members = connection.service.group?.status().members ?? [];
+  return integer(Math.floor(members.filter(({ role }) => role !== 'learner').length / 2));
 }
 
 function time(now: number): string {

@@ -18,6 +18,7 @@ import { pubsubCommands, refuseWhileSubscribed } from './pubsub.ts';
 import { NO_AUTH, refusalOf } from './refuse-command.ts';
 import { scanCommands } from './scans.ts';
 import { scriptCommands } from './scripts.ts';
+import { sentinelCommand } from './sentinel.ts';
 import { serverCommands } from './server.ts';
 import { sessionCommands } from './sessions.ts';
 import { setCommands } from './sets.ts';
@@ -58,6 +59,7 @@ export const TABLE: ReadonlyMap<string, RespCommand> = new Map(
     ...serverCommands(() => TABLE),
     configCommand,
     ...monitorCommands,
+    sentinelCommand,
     ...sessionCommands(() => TABLE),
   ].map((each) => [each.name, each]),
 );

@@ -1,0 +1,89 @@
+import { errorReply } from '../error-reply.ts';
+import { array, bulk, failure, map, type Protocol, simple } from '../reply.ts';
+import { MASTER_NAME, type SentinelNode, type Topology } from '../sentinel.ts';
+import { type RespCommand, word } from './command.ts';
+import { type Subcommand, subcommands } from './subcommands.ts';
+
+const NO_QUORUM = failure('NOQUORUM this node cannot reach a majority of the voters: ask another node');
+
+type Render = (topology: Topology, name: string, protocol: Protocol) => string;
+
+const replicas = answering('<name>: Describe the nodes other than the master.', (topology, _, protocol) =>
+  describeOthers(topology, topology.master, 'slave', protocol),
+);
+
+/** Every node is also a Sentinel, on the same port. */
+export const sentinelCommand: RespCommand = {
+  name: 'sentinel',
+  arity: -2,
+  flags: ['admin', 'noscript', 'loading', 'stale'],
+  keys: [0, 0, 0],
+  group: 'server',
+  summary: 'Directs a client to a working node.',
+  differs: 'See [failover](#failover-with-sentinel-clients).',
+  inTransaction: 'never',
+  run: subcommands({
+    'get-master-addr-by-name': answering('<name>: Return the host and port of the master.', ({ master }) =>
+      array([bulk(master.host), bulk(String(master.port))]),
+    ),
+    master: answering('<name>: Describe the master.', describeMaster),
+    masters: answering('Describe the master, in a list.', (...args) => array([describeMaster(...args)]), 2),
+    replicas,
+    slaves: replicas,
+    sentinels: answering('<name>: Describe the other nodes.', (topology, _, protocol) =>
+      describeOthers(topology, topology.self, 'sentinel', protocol),
+    ),
+    ckquorum: answering('<name>: Check that a majority of the voters is reachable.', ({ nodes }) =>
+      simple(`OK ${nodes.length} usable Sentinels. Quorum and failover authorization can be reached`),
+    ),
+    myid: answering('Return the ID of this node.', ({ self }) => bulk(self.incarnation), 2),
+  }),
+};
+
+function answering(help: string, render: Render, arity = 3): Subcommand {
+  return {
+    arity,
+    help,
+    run(call) {
+      const { server, link, protocol } = call.connection;
+      const name = word(call, 2).slice(0, 128) || MASTER_NAME;
+      server.sentinel.topology(name, link).then(
+        (topology) => call.reply(topology === null ? NO_QUORUM : render(topology, name, protocol)),
+        (error: unknown) => call.reply(errorReply(error)),
+      );
+      return null;
+    },
+  };
+}
+
+function describeMaster({ master, nodes, quorum, term }: Topology, name: string, protocol: Protocol): string {
+  const others = nodes.length - 1;
+  const fields = { name, 'config-epoch': term, 'num-slaves': others, 'num-other-sentinels': others, quorum };
+  return describe(master, 'master', fields, protocol);
+}
+
+function describeOthers(
+  { nodes, master }: Topology,
+  except: SentinelNode,
+  role: 'slave' | 'sentinel',
+  protocol: Protocol,
+): string {
+  const fields =
+    role === 'slave'
+      ? { 'master-link-status': 'ok', 'master-host': master.host, 'master-port': master.port }
+      : {};
+  return array(nodes.filter((node) => node !== except).map((node) => describe(node, role, fields, protocol)));
+}
+
+function describe(
+  { host, port, incarnation }: SentinelNode,
+  role: string,
+  more: Readonly<Record<string, unknown>>,
+  protocol: Protocol,
+): string {
+  const fields = { name: `${host}:${port}`, ip: host, port, runid: incarnation, flags: role, ...more };
+  return map(
+    Object.entries(fields).map(([name, value]) => [bulk(name), bulk(String(value))]),
+    protocol,
+  );
+}

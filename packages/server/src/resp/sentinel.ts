@@ -1,0 +1,148 @@
+import {
+  type ClusterView,
+  isLoopback,
+  isWildcard,
+  type KvService,
+  splitAddress,
+} from '@smalti/node/internal';
+import type { ClientLink } from './connection-state.ts';
+
+type Link = Pick<ClientLink, 'localAddress'>;
+
+/** The name under which `SENTINEL MASTERS` lists the cluster. It is the one in Redis's examples, and the default of many clients. */
+export const MASTER_NAME = 'mymaster';
+const SWITCH_CHANNEL = '+switch-master';
+
+/** A node as Sentinel clients see it. */
+export interface SentinelNode {
+  readonly id: string;
+  readonly incarnation: string;
+  readonly host: string;
+  readonly port: number;
+}
+
+/** The nodes that a client can use now. */
+export interface Topology {
+  readonly self: SentinelNode;
+  /** The leader, or this node while no leader is reachable: it holds commands until one is elected. */
+  readonly master: SentinelNode;
+  /** The reachable nodes, including those two. */
+  readonly nodes: readonly SentinelNode[];
+  readonly quorum: number;
+  readonly term: number;
+}
+
+/** A master that this node has named to a client. */
+interface NamedMaster {
+  readonly name: string;
+  readonly node: SentinelNode;
+  readonly localHost: string;
+}
+
+/**
+ * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node becomes unreachable. A change of leader alone
+ * publishes nothing: the old leader still serves, and a client that switches resends or fails its commands in flight.
+ */
+export class Sentinel {
+  readonly #service: KvService;
+  readonly #publish: (channel: string, message: string) => void;
+  /** The last known Redis address of each member, so that one late answer does not hide a node. */
+  #addresses = new Map<string, string>();
+  readonly #named = new Map<string, NamedMaster>();
+  #watching: AbortController | null = null;
+
+  /** @param publish delivers a message to this node's subscribers only. */
+  constructor(service: KvService, publish: (channel: string, message: string) => void) {
+    this.#service = service;
+    this.#publish = publish;
+  }
+
+  /**
+   * Returns null while this node cannot reach a majority, so that the client asks another.
+   * @param name the client's name for the master, which the events repeat.
+   */
+  async topology(name: string, link: Link): Promise<Topology | null> {
+    const localHost = splitAddress(link.localAddress).host;
+    this.#watch();
+    await this.#learnAddresses();
+    const topology = this.#topology(localHost);
+    if (topology !== null) this.#named.set(topology.master.id, { name, node: topology.master, localHost });
+    return topology;
+  }
+
+  /** Called for each subscription. A client may ask one node for the master, and expect the events from all of them. */
+  subscribed(channel: string, link: Link): void {
+    if (channel !== SWITCH_CHANNEL) return;
+    const [named] = this.#named.values();
+    this.topology(named?.name ?? MASTER_NAME, link).catch(() => {});
+  }
+
+  close(): void {
+    this.#watching?.abort();
+  }
+
+  async #learnAddresses(): Promise<void> {
+    const text = await this.#service.overview?.look();
+    if (text == null) return;
+    const { members } = JSON.parse(text) as ClusterView;
+    this.#addresses = new Map(
+      members.map(({ id, report }) => [id, report?.resp ?? this.#addresses.get(id) ?? '']),
+    );
+  }
+
+  #topology(localHost: string): Topology | null {
+    const { group, node } = this.#service;
+    if (group === null) return null;
+    const { id, members, leader, term } = group.status();
+    const voters = members.filter(({ role }) => role !== 'learner');
+    const quorum = Math.floor(voters.length / 2) + 1;
+    const nodes = members.flatMap((member) => {
+      const resp = member.id === id ? node.resp : this.#addresses.get(member.id);
+      const address = member.heard && resp ? reachableAt(resp, member.address, localHost) : null;
+      return address === null ? [] : [{ id: member.id, incarnation: member.incarnation, ...address }];
+    });
+    const self = nodes.find((each) => each.id === id);
+    if (self === undefined || voters.filter(({ heard }) => heard).length < quorum) return null;
+    return { self, master: nodes.find((each) => each.id === leader) ?? self, nodes, quorum, term };
+  }
+
+  /** Follows the group's events from the first Sentinel command on. */
+  #watch(): void {
+    const { group } = this.#service;
+    if (this.#watching !== null || group === null) return;
+    this.#watching = new AbortController();
+    const { signal } = this.#watching;
+    const follow = async (): Promise<void> => {
+      for await (const _ of group.events({ signal })) this.#announceLostMasters();
+    };
+    // The events end with an error if the group fails, and the node stops then.
+    follow().catch(() => {});
+  }
+
+  #announceLostMasters(): void {
+    for (const [id, named] of this.#named) {
+      const topology = this.#topology(named.localHost);
+      if (topology?.nodes.some((each) => each.id === id)) continue;
+      this.#named.delete(id);
+      const lost = `${named.name} ${named.node.host} ${named.node.port}`;
+      this.#publish('+sdown', `master ${lost}`);
+      if (topology === null) continue;
+      const { master } = topology;
+      this.#named.set(master.id, { ...named, node: master });
+      this.#publish(SWITCH_CHANNEL, `${lost} ${master.host} ${master.port}`);
+    }
+  }
+}
+
+/** Returns the address of a member's Redis port for a client that has reached this node at `localHost`, or null if it cannot reach it. */
+function reachableAt(
+  resp: string,
+  peerAddress: string,
+  localHost: string,
+): Pick<SentinelNode, 'host' | 'port'> | null {
+  const { host, port } = splitAddress(resp);
+  const peerHost = peerAddress.slice(0, peerAddress.lastIndexOf(':')).replace(/^.*\/\/|[[\]]/g, '');
+  const isHere = peerHost === '' || peerHost === 'localhost' || isLoopback(peerHost);
+  if (isWildcard(resp)) return { host: isHere ? localHost : peerHost, port };
+  return isLoopback(host) && !isLoopback(localHost) ? null : { host, port };
+}

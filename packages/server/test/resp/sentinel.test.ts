@@ -1,0 +1,102 @@
+import { silentLogger } from '@smalti/core';
+import type { KvOverview } from '@smalti/node/internal';
+import type { GroupEvent } from '@smalti/raft';
+import { Redis } from 'ioredis';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { RespServer } from '../../src/resp/index.ts';
+import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { RawClient, request } from '../support/raw-client.ts';
+
+/** The Redis addresses that the other nodes report. This node is n1, at 127.0.0.1:7001. */
+let addresses: Record<string, string | null>;
+let group: FakeGroup;
+let server: RespServer;
+let port: number;
+let client: Redis;
+
+/** Makes only these members reachable. */
+function connected(...ids: string[]): void {
+  group.says.members = [1, 2, 3].map((n) => ({
+    id: `n${n}`,
+    incarnation: `run${n}`,
+    role: 'voter',
+    address: `node${n}.test:9000`,
+    heard: ids.includes(`n${n}`),
+  }));
+  group.news.push({} as GroupEvent);
+}
+
+beforeEach(async () => {
+  addresses = { n1: null, n2: 'node2.test:7002', n3: '0.0.0.0:7003' };
+  group = new FakeGroup();
+  group.machineVersion = { inForce: 4, newest: 4 };
+  group.leader = 'n2';
+  connected('n1', 'n2', 'n3');
+  const service = fakeService(group);
+  const members = () => Object.entries(addresses).map(([id, resp]) => ({ id, report: resp && { resp } }));
+  service.overview = { look: async () => JSON.stringify({ members: members() }) } as KvOverview;
+  server = new RespServer(service, silentLogger);
+  port = await server.listen('127.0.0.1:0');
+  client = new Redis({ host: '127.0.0.1', port, protocol: 2, retryStrategy: () => null });
+});
+
+afterEach(async () => {
+  client.disconnect();
+  await server.close(10);
+});
+
+const master = (): Promise<unknown> => client.call('SENTINEL', 'get-master-addr-by-name', 'any');
+
+async function names(...words: string[]): Promise<unknown[]> {
+  return ((await client.call('SENTINEL', ...words)) as string[][]).map(([, name]) => name);
+}
+
+it('the master is the leader, and a node on a wildcard address has the host of its peer address', async () => {
+  expect(await master()).toEqual(['node2.test', '7002']);
+  expect(await names('masters')).toEqual(['mymaster']);
+  expect(await names('replicas', 'any')).toEqual(['127.0.0.1:7001', 'node3.test:7003']);
+  expect(await names('sentinels', 'any')).toEqual(['node2.test:7002', 'node3.test:7003']);
+});
+
+it('a node names itself if the leader is unreachable', async () => {
+  connected('n1', 'n3');
+  expect(await master()).toEqual(['127.0.0.1', '7001']);
+  expect(await names('replicas', 'any')).toEqual(['node3.test:7003']);
+});
+
+it('a node names itself if the leader has no Redis port', async () => {
+  addresses.n2 = null;
+  expect(await master()).toEqual(['127.0.0.1', '7001']);
+});
+
+it('a leader whose report is late keeps its address', async () => {
+  await master();
+  addresses.n2 = null;
+  expect(await master()).toEqual(['node2.test', '7002']);
+});
+
+it('WAIT reports the replicas that a majority includes', async () => {
+  expect(await client.wait(2, 0)).toBe(1);
+});
+
+it('a node without a quorum makes the client ask another', async () => {
+  connected('n1');
+  await expect(master()).rejects.toThrow(/^NOQUORUM/);
+});
+
+it('a subscriber learns that the master is lost, though it has asked another node for it', async () => {
+  const subscriber = new RawClient(port);
+  await subscriber.ask(
+    'SUBSCRIBE +switch-master\r\n',
+    '*3\r\n$9\r\nsubscribe\r\n$14\r\n+switch-master\r\n:1\r\n',
+  );
+  // A change of leader alone is not announced.
+  group.leader = 'n1';
+  connected('n1', 'n2', 'n3');
+  await client.ping();
+  group.leader = 'n3';
+  connected('n1', 'n3');
+  const message = request('message', '+switch-master', 'mymaster node2.test 7002 node3.test 7003');
+  expect(await subscriber.take(message.length)).toBe(message);
+  subscriber.socket.destroy();
+});
