@@ -121,8 +121,10 @@ describe('a real Redis and the cluster', () => {
   it('agree on the names, arities and keys of the supported commands', async () => {
     const all = (await nodes[1].call('COMMAND')) as readonly (readonly Reply[])[];
     expect(await nodes[0].call('COMMAND', 'COUNT')).toBe(all.length);
-    // Redis has SENTINEL only when it runs as a Sentinel.
-    const ours = all.filter(([name]) => !/^(smalti\.|sentinel$)/.test(String(name)));
+    // Redis has SENTINEL only when it runs as a Sentinel. It lists sharded channels as keys, for the hash slots of its clusters.
+    const ours = all.filter(
+      ([name]) => !/^(smalti\..*|sentinel|s(un)?subscribe|spublish)$/.test(String(name)),
+    );
     const names = ours.map(([name]) => String(name));
     const theirs = (await model.call('COMMAND', 'INFO', ...names)) as readonly (readonly Reply[])[];
     const shape = ([name, arity, , first, last, step]: readonly Reply[]) => [name, arity, first, last, step];
