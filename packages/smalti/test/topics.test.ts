@@ -222,6 +222,7 @@ it(
     using remote = await moving.topic('failover').subscribe();
     using local = await first.topic('last').subscribe();
     const ended = (await third.topic('quiet').subscribe()).next();
+    void third.cell('last').set(1);
     void third.topic('last').publish('goodbye');
     await third.close();
     expect(await take(local, 1)).toEqual([message('goodbye')]);

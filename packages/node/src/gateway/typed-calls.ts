@@ -31,6 +31,8 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
   /** Renewals have their own handle, and so their own client session and credit. */
   readonly #renewals: CallQueue<Command, Query, Result>;
   readonly #end = new AbortController();
+  /** The published messages that wait for earlier writes. */
+  readonly #messages = new Set<Promise<unknown>>();
   /** The writes of the ordered queue that have not settled. */
   readonly #writes = new Set<Promise<unknown>>();
 
@@ -103,9 +105,17 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     });
   }
 
-  /** Waits for the writes that were called before now, as long as they make progress and for {@link MAX_FLUSH_MS} at most. */
+  /** Makes {@link flush} wait for a message that is not sent yet. */
+  flushAlso(sending: Promise<unknown>): void {
+    const forget = (): void => void this.#messages.delete(sending);
+    this.#messages.add(sending);
+    sending.then(forget, forget);
+  }
+
+  /** Waits for the writes and messages that were called before now, as long as they make progress and for {@link MAX_FLUSH_MS} at most. */
   flush(): Promise<void> {
-    let left = this.#writes.size;
+    const pending = [...this.#writes, ...this.#messages];
+    let left = pending.length;
     if (left === 0) return Promise.resolve();
     const clock = this.#clock;
     const end = clock.now() + MAX_FLUSH_MS;
@@ -122,7 +132,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
         timer.cancel();
         resolve();
       };
-      for (const write of this.#writes) write.then(settled, settled);
+      for (const call of pending) call.then(settled, settled);
     });
   }
 

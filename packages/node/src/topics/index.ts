@@ -7,5 +7,5 @@ export {
   type SubscriptionKind,
   type TopicDelivery,
 } from './subscribers.ts';
-export { brokerOf, TopicBroker } from './topic-broker.ts';
+export { brokerOf, refuseName, TopicBroker } from './topic-broker.ts';
 export { typedTopics } from './typed-topics.ts';

@@ -20,8 +20,8 @@ export interface Subscriber {
   lost(): void;
 }
 
-/** Matching one channel against all patterns takes at most this many steps, which is about a tenth of a second. */
-const MAX_MATCH_STEPS = 10_000_000;
+/** Matching channels against patterns takes at most this many steps at a time, which is about a quarter of a second. */
+const MAX_MATCH_STEPS = 25_000_000;
 /** The memory of a name on every member, besides its characters. */
 const NAME_BYTES = 128;
 
@@ -31,6 +31,7 @@ const NO_SUBSCRIBERS: ReadonlySet<Subscriber> = new Set();
 export class Subscribers {
   /** The estimated memory of the names that have subscribers. */
   bytes = 0;
+  readonly #budget = sharedMatchBudget();
   readonly #tables: Record<SubscriptionKind, Map<string, Set<Subscriber>>> = {
     channel: new Map(),
     shard: new Map(),
@@ -66,20 +67,23 @@ export class Subscribers {
   /** Delivers a message once for each subscription that matches, and returns their number. A null payload reports a loss instead. */
   deliver(kind: ChannelKind, channel: string, payload: string | null): number {
     let count = 0;
-    const deliverTo = (subscribers: ReadonlySet<Subscriber>, pattern: string | null, isLost: boolean) => {
-      const delivery = isLost || payload === null ? null : { kind, channel, payload, pattern };
+    const deliverTo = (subscribers: ReadonlySet<Subscriber>, pattern: string | null) => {
+      const delivery = payload === null ? null : { kind, channel, payload, pattern };
       if (delivery !== null) count += subscribers.size;
       for (const subscriber of subscribers) {
         if (delivery === null) subscriber.lost();
         else subscriber.message(delivery);
       }
     };
-    deliverTo(this.of(kind, channel), null, false);
-    if (kind === 'shard') return count;
-    const budget = matchBudget();
+    deliverTo(this.of(kind, channel), null);
+    if (kind === 'shard' || this.#tables.pattern.size === 0) return count;
+    const budget = this.#budget();
     for (const [pattern, subscribers] of this.#tables.pattern) {
+      if (budget.steps < 0) break;
       const matches = matchesChannel(pattern, channel, budget);
-      if (matches !== false) deliverTo(subscribers, pattern, matches === null);
+      if (matches === true) deliverTo(subscribers, pattern);
+      // No pattern is matched until the budget is renewed, so all of them may miss messages.
+      if (matches === null) this.lose((each) => each === 'pattern');
     }
     return count;
   }
@@ -95,6 +99,19 @@ export class Subscribers {
 
 export function matchBudget(): GlobBudget {
   return { steps: MAX_MATCH_STEPS };
+}
+
+/** Returns the source of one budget for all messages that are handled without yielding, such as the notifications of a large write. */
+export function sharedMatchBudget(): () => GlobBudget {
+  let budget: GlobBudget | null = null;
+  const renew = (): void => {
+    budget = null;
+  };
+  return () => {
+    if (budget === null) void Promise.resolve().then(renew);
+    budget ??= matchBudget();
+    return budget;
+  };
 }
 
 /** Returns null if the budget is used up. As in Redis, the empty channel matches only the empty pattern. */

@@ -11,6 +11,7 @@ import {
   type Subscriber,
   Subscribers,
   type SubscriptionKind,
+  sharedMatchBudget,
 } from './subscribers.ts';
 
 /** The machine version from which every member has publish and subscribe. */
@@ -49,6 +50,7 @@ export interface ChannelListener {
 export class TopicBroker {
   readonly #deps: BrokerDeps;
   readonly #subscribers = new Subscribers();
+  readonly #peerBudget = sharedMatchBudget();
   #topics: GroupTopics | undefined;
   #isReady = false;
   #versionWait: Promise<void> | null = null;
@@ -130,7 +132,7 @@ export class TopicBroker {
   publish(kind: ChannelKind, channel: string, payload: string): number | SmaltiError {
     const refusal = this.#begin() ? this.#refuseSize(channel, payload) : needsUpgrade();
     if (refusal !== null) return refusal;
-    const budget = matchBudget();
+    const budget = this.#peerBudget();
     let bytes: Uint8Array | undefined;
     let receivers = 0;
     for (const peer of this.#peers) {
@@ -258,11 +260,15 @@ export class TopicBroker {
   }
 
   #refuseSize(name: string, payload: string): SmaltiError | null {
-    if (name.length > MAX_NAME_BYTES) return tooLarge('a channel or pattern', name.length, MAX_NAME_BYTES);
     const carried = (this.#topics?.maxMessageBytes ?? Number.POSITIVE_INFINITY) - 2 * (name.length + 1);
     const limit = Math.min(MAX_PAYLOAD_BYTES, carried);
-    return payload.length > limit ? tooLarge('a message', payload.length, limit) : null;
+    return refuseName(name) ?? (payload.length > limit ? tooLarge('a message', payload.length, limit) : null);
   }
+}
+
+/** Returns the error for a channel or pattern that is too long; otherwise null. */
+export function refuseName({ length }: string): SmaltiError | null {
+  return length > MAX_NAME_BYTES ? tooLarge('a channel or pattern', length, MAX_NAME_BYTES) : null;
 }
 
 /** Returns false if a subscription cannot receive keyspace notifications. */
@@ -285,8 +291,10 @@ function tooLarge(what: string, bytes: number, limit: number): SmaltiError {
 function receiversAt(peer: TopicPeer, kind: ChannelKind, channel: string, budget: GlobBudget): number {
   let count = peer.topics.get(PREFIXES[kind] + channel) ?? 0;
   if (kind === 'shard') return count;
-  for (const [pattern, subscribers] of peer.patterns)
+  for (const [pattern, subscribers] of peer.patterns) {
+    if (budget.steps < 0) break;
     if (matchesChannel(pattern, channel, budget)) count += subscribers;
+  }
   return count;
 }
 

@@ -13,7 +13,6 @@ export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
       // A strong read waits for the earlier writes, and applies the timeout and the signal.
       const barrier =
         calls.hasWrites || !broker.isReady ? calls.query(READ_BARRIER, 'strong', options) : null;
-      barrier?.catch(() => {});
       const sending = sent.then(async () => {
         await barrier;
         await broker.ready();
@@ -22,7 +21,9 @@ export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
         return broker.publish('channel', name, payload);
       });
       sent = sending.catch(() => {});
-      const count = await sending;
+      calls.flushAlso(sending);
+      // The barrier can time out or abort while an earlier message still waits.
+      const [count] = await Promise.all([sending, barrier]);
       if (typeof count !== 'number') throw count;
       await new Promise<void>((resolve) => broker.whenUncongested(resolve));
       return count;

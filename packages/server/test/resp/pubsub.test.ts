@@ -194,6 +194,13 @@ describe('a subscriber', () => {
     expect(await subscriber.rest()).toBe('');
   });
 
+  it('is disconnected if a burst of messages takes too long to match', async () => {
+    const subscriber = connect();
+    await exchange(subscriber, `PSUBSCRIBE *${'a'.repeat(1_000)}b`);
+    for (let count = 0; count < 1_000; count++) server.broker.publishLocally('a'.repeat(2_000), '');
+    expect(await subscriber.rest()).toBe('');
+  });
+
   it('gets an error for a name that is too long, and inside a transaction', async () => {
     const long = 'c'.repeat(65_537);
     expect(

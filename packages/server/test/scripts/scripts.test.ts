@@ -93,6 +93,12 @@ it('a script that exceeds a limit has no effect, nor has the transaction around 
   ]);
 });
 
+it('a script cannot publish to a channel whose name is too long', async () => {
+  expect(await send([evaluate("return redis.pcall('publish', string.rep('c', 70000), 'm')")])).toEqual([
+    expect.stringMatching(/^-ERR .*has 70000 bytes, but at most 65536/),
+  ]);
+});
+
 it('time stands still in a script', async () => {
   const source = `
     redis.call('set', 'k', 1, 'px', 1)

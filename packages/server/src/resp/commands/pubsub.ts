@@ -1,5 +1,11 @@
 import { READ_BARRIER } from '@smalti/keyspace';
-import { type ChannelKind, matchBudget, matchesChannel, type SubscriptionKind } from '@smalti/node/internal';
+import {
+  type ChannelKind,
+  matchBudget,
+  matchesChannel,
+  refuseName,
+  type SubscriptionKind,
+} from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { array, bulk, failure, integer, nil, push } from '../reply.ts';
 import { LOADING } from './calls.ts';
@@ -174,7 +180,10 @@ function confirmation(call: Call, command: string, name: string | null, kind: Su
 
 function publish(call: Call, kind: ChannelKind): string | null {
   const [channel, payload] = [word(call, 1), word(call, 2)];
-  if (call.script !== undefined) return integer(call.script.publish({ kind, channel, payload }));
+  if (call.script !== undefined) {
+    const refusal = refuseName(channel);
+    return refusal === null ? integer(call.script.publish({ kind, channel, payload })) : errorReply(refusal);
+  }
   const { broker } = call.connection.server;
   const send = (): string => {
     const count = broker.publish(kind, channel, payload);
