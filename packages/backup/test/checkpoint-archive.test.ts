@@ -17,8 +17,8 @@ import { type Checkpoint, cut, hasher, header, items, partsIn } from './support.
 const DAY_MS = 86_400_000;
 const { signal } = new AbortController();
 
-function checkpointAt(index: number, seed = 'a', time = index): Checkpoint {
-  return cut({ machine: items(200, seed) }, { ...header(index), time });
+function checkpointAt(index: number, time = index): Checkpoint {
+  return cut({ machine: items(200) }, { ...header(index), time });
 }
 
 class Bench {
@@ -102,6 +102,32 @@ describe('an upload', () => {
       `generation ${damaged.generation} has a corrupt pack: uploading a full copy`,
     ]);
     await bench.verify(repaired);
+  });
+
+  it('writes no manifest and only one more copy to an archive that corrupts every pack', async () => {
+    const bench = new Bench();
+    const put: CheckpointArchive['put'] = (key, bytes) =>
+      bench.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
+    const uploader = new ArchiveUploader(bench.clientOf({ put }));
+    for (let attempt = 0; attempt < 3; attempt++)
+      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/corrupted a pack twice/);
+    expect([...bench.archive.objects.keys()].map((key) => key.split('/')[3]).sort()).toEqual([
+      'indexes',
+      'indexes',
+      'packs',
+      'packs',
+    ]);
+  });
+
+  it('warns if the cluster was rolled back', async () => {
+    const bench = new Bench();
+    await bench.upload(checkpointAt(9, 100));
+    await bench.upload(checkpointAt(4, 50));
+    expect(bench.warnings).toEqual([]);
+    await bench.upload(checkpointAt(5, 200));
+    expect(bench.warnings).toEqual([
+      expect.stringMatching(/higher index 9: the data directories were rolled back/),
+    ]);
   });
 });
 

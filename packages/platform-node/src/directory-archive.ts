@@ -28,14 +28,35 @@ class DirectoryArchive implements CheckpointArchive {
     contractVersion: 1,
   } as const;
   readonly location: string;
+  readonly #queue = new SerialQueue();
   #isSwept = false;
 
   constructor(directory: string) {
     this.location = directory;
   }
 
-  async put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
-    const path = this.#pathOf(key, signal);
+  put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    return this.#queue.run(signal, () => this.#put(key, bytes, signal));
+  }
+
+  get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
+    return this.#queue.run(signal, () => this.#get(key, range));
+  }
+
+  delete(key: string, signal: AbortSignal): Promise<void> {
+    return this.#queue.run(signal, () => this.#delete(key));
+  }
+
+  async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ArchiveObject, void> {
+    try {
+      yield* this.#listFolder('', prefix, signal);
+    } catch (error) {
+      throw this.#failure(`listing ${prefix}`, error);
+    }
+  }
+
+  async #put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
+    const path = this.#pathOf(key);
     const temporary = join(this.location, TEMPORARY, randomUUID());
     try {
       await makeFolder(dirname(temporary));
@@ -51,8 +72,8 @@ class DirectoryArchive implements CheckpointArchive {
     }
   }
 
-  async get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
-    const path = this.#pathOf(key, signal);
+  async #get(key: string, range: ByteRange | null): Promise<Uint8Array | null> {
+    const path = this.#pathOf(key);
     try {
       const file = await open(path, 'r').catch(nullIfAbsent);
       if (file === null) return null;
@@ -74,16 +95,8 @@ class DirectoryArchive implements CheckpointArchive {
     }
   }
 
-  async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ArchiveObject, void> {
-    try {
-      yield* this.#listFolder('', prefix, signal);
-    } catch (error) {
-      throw this.#failure(`listing ${prefix}`, error);
-    }
-  }
-
-  async delete(key: string, signal: AbortSignal): Promise<void> {
-    const path = this.#pathOf(key, signal);
+  async #delete(key: string): Promise<void> {
+    const path = this.#pathOf(key);
     try {
       await rm(path, { force: true });
       // The caller relies on the order of its deletions, also after a crash.
@@ -102,8 +115,9 @@ class DirectoryArchive implements CheckpointArchive {
     signal: AbortSignal,
   ): AsyncGenerator<ArchiveObject, void> {
     for (let last = ''; ; ) {
-      signal.throwIfAborted();
-      const entries = await readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent);
+      const entries = await this.#queue.run(signal, () =>
+        readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent),
+      );
       const keys = (entries ?? [])
         .filter(({ name }) => SEGMENT.test(name))
         .map((entry) => folder + entry.name + (entry.isDirectory() ? '/' : ''))
@@ -116,7 +130,9 @@ class DirectoryArchive implements CheckpointArchive {
         last = key;
         if (key.endsWith('/')) yield* this.#listFolder(key, prefix, signal);
         else {
-          const file = await stat(join(this.location, key)).catch(nullIfAbsent);
+          const file = await this.#queue.run(signal, () =>
+            stat(join(this.location, key)).catch(nullIfAbsent),
+          );
           if (file?.isFile()) yield { key, bytes: file.size };
         }
       }
@@ -133,8 +149,7 @@ class DirectoryArchive implements CheckpointArchive {
     }
   }
 
-  #pathOf(key: string, signal: AbortSignal): string {
-    signal.throwIfAborted();
+  #pathOf(key: string): string {
     if (key.split('/').every((segment) => SEGMENT.test(segment))) return join(this.location, key);
     throw new SmaltiError('ARCHIVE_FAILED', `${this.location}: invalid key ${JSON.stringify(key)}`);
   }
@@ -153,6 +168,44 @@ class DirectoryArchive implements CheckpointArchive {
       : 'use a directory that this user may write to';
     const message = `${this.location}: ${what} failed (${code}); ${advice}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
+  }
+}
+
+/**
+ * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four threads that the node's own disk
+ * also needs, so the next task starts only when the previous one has really returned.
+ */
+class SerialQueue {
+  readonly #waiting = new Set<() => void>();
+  #isBusy = false;
+
+  async run<T>(signal: AbortSignal, task: () => Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    if (this.#isBusy) await this.#turn(signal);
+    this.#isBusy = true;
+    try {
+      return await task();
+    } finally {
+      const [next] = this.#waiting;
+      if (next === undefined) this.#isBusy = false;
+      else next();
+    }
+  }
+
+  #turn(signal: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const start = (): void => {
+        this.#waiting.delete(start);
+        signal.removeEventListener('abort', abort);
+        resolve();
+      };
+      const abort = (): void => {
+        this.#waiting.delete(start);
+        reject(signal.reason);
+      };
+      this.#waiting.add(start);
+      signal.addEventListener('abort', abort, { once: true });
+    });
   }
 }
 

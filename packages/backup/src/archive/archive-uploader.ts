@@ -20,6 +20,8 @@ const MAX_GENERATION_MS = 7 * 86_400_000;
 const MAX_GENERATION_CHECKPOINTS = 500;
 /** An upload gives up after it has had to move to another generation this often. */
 const MAX_MOVES = 4;
+/** Corruption starts a full copy at most this often, or an archive that corrupts every pack would fill up quickly. */
+const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
 /** The options of an {@link ArchiveUploader}. */
 export interface UploaderOptions {
@@ -53,8 +55,8 @@ export class ArchiveUploader {
   readonly #options: Required<UploaderOptions>;
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
-  /** The generation in which a corrupt pack was found. */
-  #damaged: string | null = null;
+  /** The last generation in which a corrupt pack was found, and when. */
+  #damaged: { readonly generation: string; readonly at: number } | null = null;
 
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
     const { retention = DEFAULT_RETENTION, packBytes = PACK_BYTES, warn = () => {} } = options;
@@ -88,22 +90,43 @@ export class ArchiveUploader {
     let generations = await this.#list(root, signal);
     for (let moves = 0; moves <= MAX_MOVES; moves++) {
       const generation = this.#chooseGeneration(generations.at(-1), root, manifest);
-      const { checkpoint, packs } = await this.#write(generation, root, upload);
+      const packs = await this.#writePacks(generation, upload);
       const isIntact = await this.#verifyOne(packs, upload);
+      const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
       // An uploader that has started a higher generation may delete this one without ever having seen the new manifest.
       generations = await this.#list(root, signal);
       const highest = generations.at(-1);
       if (highest?.generation !== generation.generation || !packs.every((pack) => isListed(pack, highest)))
         continue;
-      if (isIntact) {
+      if (checkpoint !== null) {
+        this.#warnOfFork(checkpoint);
         await this.#sweep(generations, checkpoint, signal);
         return checkpoint;
       }
-      this.#damaged = generation.generation;
-      this.#options.warn(`generation ${generation.generation} has a corrupt pack: uploading a full copy`);
+      this.#abandon(generation);
     }
     const message = `${this.#client.location} does not keep what is written to it; check that no other program changes or deletes its objects`;
     throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+  }
+
+  /** Makes the next attempt start a new generation. */
+  #abandon({ generation }: Generation): void {
+    const at = this.#client.ports.clock.now();
+    if (this.#damaged !== null && at - this.#damaged.at < MIN_REPLACEMENT_INTERVAL_MS) {
+      const message = `${this.#client.location} has corrupted a pack twice within an hour, now in generation ${generation}; check its storage`;
+      throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+    }
+    this.#damaged = { generation, at };
+    this.#options.warn(`generation ${generation} has a corrupt pack: uploading a full copy`);
+  }
+
+  /** Within one history, group time never falls as the log index rises. */
+  #warnOfFork({ index, time }: ArchivedCheckpoint): void {
+    const newest = this.listed?.newest ?? null;
+    if (newest === null || newest.index <= index || newest.time >= time) return;
+    this.#options.warn(
+      `the archive has an earlier checkpoint with the higher index ${newest.index}: the data directories were rolled back or copied, so a restore needs --at`,
+    );
   }
 
   async #list({ cluster }: CheckpointRoot, signal: AbortSignal): Promise<readonly Generation[]> {
@@ -116,7 +139,7 @@ export class ArchiveUploader {
 
   /** Continues the highest generation unless it is full or damaged. An incomplete one is never full, or a slow upload would never end. */
   #chooseGeneration(highest: Generation | undefined, root: CheckpointRoot, manifest: Manifest): Generation {
-    if (highest !== undefined && highest.generation !== this.#damaged) {
+    if (highest !== undefined && highest.generation !== this.#damaged?.generation) {
       const { checkpoints, bytes } = highest;
       const [first] = checkpoints;
       if (first === undefined || checkpoints.some((each) => each.root === manifest.root)) return highest;
@@ -129,12 +152,11 @@ export class ArchiveUploader {
     return nextGeneration(root.cluster, highest, toHex(this.#client.ports.random.bytes(4)));
   }
 
-  /** Writes the parts that the generation lacks, and then the manifest. Returns the packs that the checkpoint needs. */
-  async #write(
+  /** Writes the parts that the generation lacks. Returns the packs that the checkpoint needs. */
+  async #writePacks(
     generation: Generation,
-    root: CheckpointRoot,
     { manifest, parts, signal, pace }: Required<Upload>,
-  ) {
+  ): Promise<Pack[]> {
     const client = this.#client;
     const { hasher } = client.ports;
     const stored = await this.#loadPacks(generation, signal);
@@ -157,18 +179,26 @@ export class ArchiveUploader {
       needed.add(pack);
       this.uploadedBytes += pack.bytes;
     }
-    const packs = [...needed];
+    return [...needed];
+  }
+
+  async #writeManifest(
+    { cluster, generation }: Generation,
+    { anchor, time }: CheckpointRoot,
+    packs: readonly Pack[],
+    { manifest, signal }: Upload,
+  ): Promise<ArchivedCheckpoint> {
     const object = encodeManifestObject({ manifest, packs: packs.map(({ id }) => id).sort() });
-    const { anchor, time } = root;
     const checkpoint = {
-      ...name,
+      cluster,
+      generation,
       index: anchor.index,
       time,
       root: manifest.root,
-      checksum: checksumOf(object, hasher),
+      checksum: checksumOf(object, this.#client.ports.hasher),
     };
-    await client.put(manifestKey(checkpoint), object, signal);
-    return { checkpoint, packs };
+    await this.#client.put(manifestKey(checkpoint), object, signal);
+    return checkpoint;
   }
 
   /** Returns the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */

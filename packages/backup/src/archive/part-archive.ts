@@ -16,12 +16,12 @@ export function partArchive(client: ArchiveClient): PartArchive {
       );
       const checkpoint = holder?.checkpoints.find((each) => each.root === root);
       const object = checkpoint === undefined ? null : await readManifestObject(client, checkpoint, signal);
-      if (holder !== undefined && object !== null) {
+      if (holder !== undefined && object?.packs.every((id) => holder.packs.has(id))) {
         progress();
         await packs.load(holder, object.packs, signal, progress);
         return packs;
       }
-      // The checkpoint has not been uploaded yet. It shares parts with the newest complete generation and with an upload in progress.
+      // The checkpoint has not been uploaded yet, or has lost a pack. It shares parts with the newest complete generation and with an upload in progress.
       const complete = generations.findLast(({ checkpoints }) => checkpoints.length > 0);
       for (const generation of new Set([generations.at(-1), complete])) {
         if (generation !== undefined)

@@ -71,7 +71,7 @@ export class ArchiveSource {
   async read<T>(use: (download: CheckpointDownload) => Promise<T>): Promise<T> {
     const selected = this.#select();
     try {
-      return await use(await CheckpointDownload.open(this.#client, selected, signal));
+      return await use(await this.#open(selected));
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.details.generation !== selected.generation) throw error;
       // The checkpoints of one generation share their packs, so only the last of each is suggested.
@@ -82,6 +82,21 @@ export class ArchiveSource {
         cause: error,
         details: error.details,
       });
+    }
+  }
+
+  /** An upload that replaces a lost pack writes a second manifest for the same state, and only that one is complete. */
+  async #open(selected: ArchivedCheckpoint): Promise<CheckpointDownload> {
+    const copies = this.checkpoints.filter(
+      (each) => each !== selected && each.root === selected.root && each.generation === selected.generation,
+    );
+    for (let next: ArchivedCheckpoint | undefined = selected; ; ) {
+      try {
+        return await CheckpointDownload.open(this.#client, next, signal);
+      } catch (error) {
+        next = copies.pop();
+        if (next === undefined || (error as SmaltiError).code !== 'STORAGE_CORRUPT') throw error;
+      }
     }
   }
 
@@ -109,6 +124,12 @@ export class ArchiveSource {
         this.#source[flag],
         `matches no checkpoint; use ${flagsOf(this.checkpoints)}`,
       );
+    }
+    // Within one history, group time never falls as the log index rises.
+    const later = matches.findLast(({ index, time }) => index < selected.index && time > selected.time);
+    if (later !== undefined) {
+      const rule = `is missing: the data directories were rolled back or copied, and the archive has two histories; use ${flagsOf([selected, later])}`;
+      throw new UsageError('--at', undefined, rule);
     }
     const rivals = matches.filter(({ index }) => index === selected.index);
     if (rivals.every((each) => each.root === selected.root)) return selected;

@@ -12,7 +12,7 @@ const MAX_RETRY_MS = 60_000;
 const CHECKPOINT_TIMEOUT_MS = 60_000;
 /** An upload keeps its checkpoint on disk for this long without progress. */
 const LEASE_MS = 600_000;
-/** An upload yields to other work after this long. */
+/** An upload yields to other work after this long, and pauses if the pacer requires it. */
 const SLICE_MS = 2;
 
 export interface ArchiverDeps {
@@ -159,7 +159,13 @@ export class Archiver {
     const pace = async (): Promise<void> => {
       if (clock.now() - yieldedAt < SLICE_MS) return;
       lease.renew(clock.now() + LEASE_MS);
-      await new Promise<void>((resolve) => scheduler.nextTurn(resolve));
+      // Any time beyond two slices was spent waiting for the disk or the archive.
+      scheduler.pacer?.worked(Math.min(clock.now() - yieldedAt, 2 * SLICE_MS));
+      const waitMs = scheduler.pacer?.waitMs() ?? 0;
+      await new Promise<void>((resolve) => {
+        if (waitMs === 0) scheduler.nextTurn(resolve);
+        else clock.setTimer(waitMs, resolve);
+      });
       yieldedAt = clock.now();
     };
     try {

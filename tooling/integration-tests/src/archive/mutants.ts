@@ -44,10 +44,10 @@ export const MUTANTS: readonly (Mutant & { readonly symptom: RegExp })[] = [
     of: 'retention',
     what: 'A generation counts for retention before it is complete.',
     file: `${FOLDER}/archive-uploader.ts`,
-    find: 'const { checkpoint, packs } = await this.#write(',
+    find: 'const packs = await this.#writePacks(',
     replace: `const planned = { ...generation, index: root.anchor.index, time: root.time };
       await this.#sweep([...generations, { ...generation, checkpoints: [planned] }], planned, signal);
-      const { checkpoint, packs } = await this.#write(`,
+      const packs = await this.#writePacks(`,
     symptom: /a reported backup is lost/,
   },
   {

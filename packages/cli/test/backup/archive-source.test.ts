@@ -1,0 +1,86 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ArchiveClient, ArchiveUploader, partsOf } from '@smalti/backup';
+import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
+import { directoryArchive, nodePlatform } from '@smalti/platform-node';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { runVerify } from '../../src/backup/index.ts';
+import type { VerifySettings } from '../../src/settings/index.ts';
+
+const { signal } = new AbortController();
+let directory: string;
+let client: ArchiveClient;
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), 'smalti-archive-'));
+  client = new ArchiveClient(directoryArchive(directory), nodePlatform());
+});
+afterEach(() => rmSync(directory, { recursive: true }));
+
+async function upload(index: number, keys = index) {
+  const checkpoints = new TestCheckpoints();
+  const manifest = await checkpoints.keep(machineOf(keys), index);
+  return await new ArchiveUploader(client).upload({ manifest, parts: partsOf(checkpoints.store), signal });
+}
+
+async function manifestKeys(): Promise<string[]> {
+  return (await client.list('', signal)).map(({ key }) => key).filter((key) => key.includes('/manifests/'));
+}
+
+async function verify(flags: Partial<VerifySettings> = {}): Promise<unknown> {
+  let json = '';
+  const output = { out: (text: string) => (json += text), error: () => {} };
+  await runVerify({ file: directory, json: true, ...flags }, output);
+  return JSON.parse(json);
+}
+
+describe('the checkpoint that a command reads from an archive', () => {
+  it('has the highest index unless --at selects another, whichever was uploaded last', async () => {
+    for (const index of [20, 10]) await upload(index);
+    expect(await verify()).toMatchObject({ index: 20, cluster: OLD_CLUSTER });
+    expect(await verify({ at: 10 })).toMatchObject({ index: 10 });
+    expect(await verify({ list: true })).toMatchObject([{ index: 10 }, { index: 20 }]);
+    await expect(verify({ at: 15 })).rejects.toThrow(/matches no checkpoint; use --at 20 /);
+  });
+
+  it('needs --root if there are two states at one index', async () => {
+    const { root } = await upload(10, 1);
+    await upload(10, 2);
+    await expect(verify()).rejects.toThrow(/--root.*different states at index 10/);
+    expect(await verify({ root })).toMatchObject({ index: 10 });
+  });
+
+  it('needs --cluster if there are several clusters', async () => {
+    await upload(10);
+    const [key = ''] = await manifestKeys();
+    await client.put(key.replace(OLD_CLUSTER, 'd4'.repeat(16)), Uint8Array.of(1), signal);
+    await expect(verify()).rejects.toThrow(/--cluster.*is missing.*cluster c3c3.*cluster d4d4/);
+    expect(await verify({ cluster: OLD_CLUSTER })).toMatchObject({ index: 10 });
+  });
+
+  it('needs --at if a lower index has a later time', async () => {
+    for (const index of [10, 20]) await upload(index);
+    const [older = ''] = await manifestKeys();
+    await client.put(older.replace('-1700000000000-', '-1800000000000-'), Uint8Array.of(1), signal);
+    await expect(verify()).rejects.toThrow(/--at.*two histories; use --at 20 .* or --at 10 /);
+    expect(await verify({ at: 20 })).toMatchObject({ index: 20 });
+  });
+
+  it('is read by an intact manifest if the same state also has a broken one', async () => {
+    await upload(10);
+    const [key = ''] = await manifestKeys();
+    await client.put(key.replace(/\w{16}$/, 'f'.repeat(16)), Uint8Array.of(1), signal);
+    expect(await verify()).toMatchObject({ index: 10 });
+  });
+
+  it('is never replaced by an older one if it is damaged', async () => {
+    for (const index of [10, 20]) await upload(index);
+    await client.put((await manifestKeys()).at(-1) ?? '', Uint8Array.of(1), signal);
+    await expect(verify()).rejects.toThrow(/index 20 is damaged.*try --at 10 /);
+  });
+
+  it('is reported as missing in an empty archive', async () => {
+    await expect(verify()).rejects.toThrow(/has no checkpoints/);
+  });
+});
