@@ -71,6 +71,23 @@ export const collections: readonly Mutant[] = [
     replace: 'stream.entryRanks(cursor.lastId)',
   },
   {
+    id: 'empty-stream-dropped',
+    of: SAFETY,
+    what: 'A stream that is trimmed to nothing loses its groups and its last ID',
+    file: 'packages/keyspace/src/streams/operations.ts',
+    find: '      stream.remove([ranks]);\n',
+    replace:
+      '      stream.remove([lengthOf(ranks) === stream.length ? { start: 0, end: stream.size } : ranks]);\n',
+  },
+  {
+    id: 'stream-trimmed-by-replica',
+    of: SAFETY,
+    what: 'Approximate trimming removes different entries on each replica',
+    file: 'packages/keyspace/src/streams/operations.ts',
+    find: 'most - (most % unit)',
+    replace: 'most - (most % (1 + ((globalThis.trims = (globalThis.trims ?? 0) + 1) % unit)))',
+  },
+  {
     id: 'pending-entries-not-loaded',
     of: SAFETY,
     what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
