@@ -50,5 +50,6 @@ export {
   waiterRefreshMs,
   waitersKey,
 } from './system/lock-keys.ts';
+export type { LockView } from './system/lock-listing.ts';
 export { guardConditions } from './watch/guards.ts';
 export type { KeyWatch } from './watch/key-watch.ts';

@@ -26,7 +26,7 @@ export {
   type TakenJob,
   takenIn,
 } from './jobs/job-record.ts';
-export { jobsKey, type QueuePart, queueKey } from './jobs/queue-keys.ts';
+export { jobsKey, type QueuePart, queueKey, SCHEDULE_QUEUE_PREFIX } from './jobs/queue-keys.ts';
 export {
   DECLARATION_MS,
   JOB_STATES,

@@ -1,4 +1,5 @@
 import { type Codec, jsonCodec, type OptionNames, SmaltiError } from '@smalti/core';
+import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import { storedJson } from '../queue/job-info.ts';
 import { JOB_OPTIONS, type JobOptions, milliseconds } from '../queue/options.ts';
 import { queueViews } from '../queue/stats.ts';
@@ -49,7 +50,6 @@ const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
   missed: true,
   signal: true,
 };
-const QUEUE_PREFIX = 'schedule:';
 const DEFAULT_GRACE_MS = 60_000;
 const MIN_GRACE_MS = 1_000;
 
@@ -64,7 +64,7 @@ let calendars: typeof import('./calendar.ts') | undefined;
 
 function queueOf(client: Backend, name: string): StoredKey {
   if (typeof name !== 'string') throw badOption('schedule', 'the name', name, 'a string');
-  return new StoredKey(client, 'queue', QUEUE_PREFIX + name);
+  return new StoredKey(client, 'queue', SCHEDULE_QUEUE_PREFIX + name);
 }
 
 /** Implements `Collections.schedule`. */
@@ -95,7 +95,7 @@ export async function schedule(
     missed,
     graceMs: milliseconds(at.where, 'graceMs', graceMs, MIN_GRACE_MS),
   };
-  const queue = new WorkQueue(client, QUEUE_PREFIX + name, { ...jobOptions, codec: runs }, workers);
+  const queue = new WorkQueue(client, SCHEDULE_QUEUE_PREFIX + name, { ...jobOptions, codec: runs }, workers);
   calendars ??= await import('./calendar.ts');
   const scheduler = new Scheduler(at, spec, calendarOf(calendars.Calendar, name, spec));
   const failed = new AbortController();
@@ -128,7 +128,7 @@ export async function* schedules(client: Backend, options: ReadOptions): AsyncIt
     const queue = toText(name);
     yield {
       ...(storedJson(record.spec) as Spec),
-      name: queue.slice(QUEUE_PREFIX.length),
+      name: queue.slice(SCHEDULE_QUEUE_PREFIX.length),
       queue,
       nextAt: record.next && new Date(record.next[0]),
       lastAt: record.last === null ? null : new Date(record.last),

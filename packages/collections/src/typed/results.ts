@@ -5,7 +5,8 @@ import { type KvResult, type KvScored, OUT_OF_MEMORY } from '@smalti/keyspace/wi
 export function checked(result: KvResult, where: string): KvResult {
   if (result.kind !== 'error') return result;
   if (result.message === OUT_OF_MEMORY.message) {
-    const advice = 'delete keys, let workers drain the queues, or give the nodes more memory';
+    const advice =
+      'delete keys, let workers drain the queues (see smalti queues), or give the nodes more memory';
     throw new SmaltiError(
       'OUT_OF_MEMORY',
       `${where}: a voter has too little memory left for this call: ${advice}`,

@@ -10,7 +10,7 @@ import { keysWithPrefix } from '../system/keys-with-prefix.ts';
 import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, type DeadRecord, deadIn, type JobRecord } from './job-record.ts';
-import { type QueuePart, queueKey } from './queue-keys.ts';
+import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 import { scheduleRecordOf } from './schedules.ts';
 import { PARKED, PRIORITY_STEP, recordOf, StoredQueue } from './stored-queue.ts';
 import {
@@ -200,6 +200,8 @@ const jobevents = operation({
   },
 });
 
+const ALL_PARTS = Object.keys(QUEUE_PARTS) as readonly QueuePart[];
+
 function viewOfQueue(system: Database, name: string): QueueView {
   const queue = new StoredQueue(system, name);
   const { jobs, time, settings } = queue;
@@ -213,6 +215,7 @@ function viewOfQueue(system: Database, name: string): QueueView {
     running: running.size,
     dead: queue.part('dead').size,
     oldestWaitingAt: oldestWaitingAt(queue),
+    bytes: ALL_PARTS.reduce((sum, part) => sum + (system.memoryOf(queueKey(part, name)) ?? 0), 0),
     counters: queue.history.counters,
     settings,
     schedule: scheduleRecordOf(queue),

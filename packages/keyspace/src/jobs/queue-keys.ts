@@ -36,6 +36,9 @@ export const QUEUE_PARTS = {
   schedule: ['c', 'hash'],
 } as const;
 
+/** The name of a schedule's queue is this prefix and the name of the schedule. */
+export const SCHEDULE_QUEUE_PREFIX = 'schedule:';
+
 export type QueuePart = keyof typeof QUEUE_PARTS;
 
 export function queueKey(part: QueuePart, name: string): string {

@@ -70,6 +70,8 @@ export interface QueueView {
   readonly dead: number;
   /** The time since which the oldest waiting job has waited; null if none waits. */
   readonly oldestWaitingAt: number | null;
+  /** The estimated memory of all the queue's collections; 0 if the queue does not exist. */
+  readonly bytes: number;
   readonly counters: QueueCounters;
   readonly settings: QueueSettings;
   readonly schedule: ScheduleRecord | null;

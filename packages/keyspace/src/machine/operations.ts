@@ -19,6 +19,7 @@ import { streamCommands, streamQueries } from '../streams/operations.ts';
 import { bitCommands, bitQueries } from '../strings/bits.ts';
 import { stringCommands, stringQueries } from '../strings/operations.ts';
 import { leaseCommands, leaseQueries } from '../system/leases.ts';
+import { lockListingQueries } from '../system/lock-listing.ts';
 import { rateLimitCommands, rateLimitQueries } from '../system/rate-limit.ts';
 import { waiterCommands, waiterQueries } from '../system/waiters.ts';
 import { guardCommands } from '../watch/guards.ts';
@@ -84,6 +85,7 @@ const queries = [
   ...inspectionQueries,
   ...leaseQueries,
   ...waiterQueries,
+  ...lockListingQueries,
   ...jobQueries,
   ...scheduleQueries,
   ...rateLimitQueries,

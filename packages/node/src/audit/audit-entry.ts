@@ -4,7 +4,7 @@ export interface AuditEntry {
   readonly time: number;
   /** The node that received the request. */
   readonly node: string;
-  readonly order: 'members' | 'transfer' | 'skip' | 'restore' | 'recover';
+  readonly order: 'members' | 'transfer' | 'skip' | 'restore' | 'recover' | 'jobs';
   /** A description of the operation, such as `remove n3`. */
   readonly detail: string;
   /** Identifies the requester. */
@@ -13,12 +13,16 @@ export interface AuditEntry {
   readonly outcome: string;
 }
 
+/** The part of an entry that the operation itself provides. */
+export type AuditOrder = Omit<AuditEntry, 'time' | 'node'>;
+
 const ORDERS: readonly unknown[] = [
   'members',
   'transfer',
   'skip',
   'restore',
   'recover',
+  'jobs',
 ] satisfies AuditEntry['order'][];
 
 /** Texts are truncated to this length, which fits the reason of a skip (at most 1,024 bytes). */

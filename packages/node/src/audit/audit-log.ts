@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Clock, Logger } from '@smalti/core';
 import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
-import { type AuditEntry, bounded, entryOf } from './audit-entry.ts';
+import { type AuditEntry, type AuditOrder, bounded, entryOf } from './audit-entry.ts';
 
 /** The audit file in a node's directory. It has one JSON entry per line, oldest first. */
 export const AUDIT_FILE = 'audit.jsonl';
@@ -55,7 +55,7 @@ export class AuditLog {
     return this.#entries;
   }
 
-  record(order: Pick<AuditEntry, 'order' | 'detail' | 'by' | 'outcome'>): AuditEntry {
+  record(order: AuditOrder): AuditEntry {
     const { clock, logger } = this.#parts;
     const entry = bounded({ time: clock.wallNow(), node: this.#node, ...order });
     this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);

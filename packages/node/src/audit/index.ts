@@ -1,3 +1,3 @@
-export type { AuditEntry } from './audit-entry.ts';
+export type { AuditEntry, AuditOrder } from './audit-entry.ts';
 export { AUDIT_FILE, type AuditDeps, AuditLog, readAudit } from './audit-log.ts';
 export { auditMade } from './made-directory.ts';

@@ -10,7 +10,7 @@ import {
   TOO_MUCH_WORK,
 } from '@smalti/keyspace';
 import { GroupError } from '@smalti/raft';
-import { isKeyspace, MEMORY_ADVICE, memoryTrouble, type NodeService } from '../service/index.ts';
+import { isKeyspace, memoryAdvice, memoryTrouble, type NodeService } from '../service/index.ts';
 import { type CommandRules, rulesOf } from './command-rules.ts';
 
 /** A write may exceed the free memory by this much. Small writes then fill a voter completely, so its status reports that it is full. */
@@ -189,7 +189,7 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** A program that joined a group by itself has no `memory`, but its group still receives the reports of other voters. */
-  get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest'> | undefined {
+  get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest' | 'backlogAdvice'> | undefined {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }
 
@@ -203,7 +203,7 @@ export class Gateway<Command = KvCommand> {
     const memory = this.#memory;
     return (
       memoryTrouble(memory) ??
-      `${memory?.tightest?.voter} has no memory left for a write of this size: ${MEMORY_ADVICE}`
+      `${memory?.tightest?.voter} has no memory left for a write of this size: ${memoryAdvice(memory)}`
     );
   }
 }

@@ -2,6 +2,7 @@ import type { Clock, Logger, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
 import type { KvGroup, KvMemory } from '../service/index.ts';
+import type { Backlog } from './backlog.ts';
 import type { Heap } from './heap.ts';
 import { HeapMeter } from './heap-meter.ts';
 import { ProcessMeter } from './process-meter.ts';
@@ -20,6 +21,8 @@ const REPORT_SHARE = 1 / 128;
 const MIN_COLLECT_MS = 5_000;
 const MAX_COLLECT_MS = 60_000;
 const WARN_EVERY_MS = 60_000;
+/** Every refused write needs the backlog for its error, so a scan of the queues is reused for this long. */
+const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
 /** The state may use this share of the heap, up to this many bytes, to be written faster during checkpoints. */
 const SPARE_SHARE = 1 / 16;
@@ -35,6 +38,8 @@ export interface NodeMemoryDeps {
   readonly limit: number | null;
   /** The flag or option that sets `limit`, for messages. */
   readonly limitName?: string;
+  /** Scans the job queues; absent for a custom machine. */
+  readonly scanBacklog?: (() => Backlog | null) | undefined;
 }
 
 /**
@@ -61,6 +66,7 @@ export class NodeMemory implements KvMemory {
   #reported: FreeMemory | null = null;
   #reportedState = 0;
   #stateAtLastTick = 0;
+  #scanned: { readonly at: number; readonly backlog: Backlog | null } | null = null;
 
   constructor(deps: NodeMemoryDeps) {
     this.#deps = deps;
@@ -113,10 +119,21 @@ export class NodeMemory implements KvMemory {
     this.#report();
   }
 
+  get backlogAdvice(): string | null {
+    return this.#backlog()?.advice ?? null;
+  }
+
   close(): void {
     this.#timer.cancel();
     this.#stopObserving();
     this.#closed.abort();
+  }
+
+  #backlog(): Backlog | null {
+    const at = this.#deps.clock.now();
+    if (this.#scanned === null || at - this.#scanned.at >= BACKLOG_CACHE_MS)
+      this.#scanned = { at, backlog: this.#deps.scanBacklog?.() ?? null };
+    return this.#scanned.backlog;
   }
 
   get #heapLimit(): number {
@@ -196,8 +213,13 @@ export class NodeMemory implements KvMemory {
     const { clock, logger } = this.#deps;
     if (clock.now() - this.#warnedAt < WARN_EVERY_MS) return;
     this.#warnedAt = clock.now();
+    const backlog = this.#backlog();
+    const advice =
+      backlog === null
+        ? 'Delete keys'
+        : `The largest queues are ${backlog.largest}. In all, ${backlog.advice}`;
     logger.warn(
-      'out of memory: if this node is a voter, the group refuses writes that grow the state. Delete keys, or ' +
+      `out of memory: if this node is a voter, the group refuses writes that grow the state. ${advice}, or ` +
         'give the node more memory (a larger container, --max-old-space-size of Node.js, or ' +
         `${this.#deps.limitName ?? '--max-memory'})`,
       { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },

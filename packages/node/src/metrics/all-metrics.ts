@@ -1,9 +1,10 @@
-import { KEYSPACE_SIGNATURE } from '../service/index.ts';
+import { KEYSPACE_SIGNATURE, MAX_QUEUES_SCANNED } from '../service/index.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
+import { MAX_LABELLED_QUEUES, MAX_LOCKS_SCANNED, OTHER_QUEUES, perQueue, workOf } from './work-samples.ts';
 
 /** Bucket bounds for network and disk latency, in seconds: from the fsync of a fast disk up to the deadline of a call. */
 const CALL_BOUNDS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -54,6 +55,8 @@ function histogram(
 
 const MEMBER = { member: 'the id of the member' };
 const PROTOCOL = { protocol: '`redis` or `http`' };
+const QUEUE = { queue: 'the name of the queue' };
+const QUEUE_OR_OTHER = { queue: `the name of the queue, or \`${OTHER_QUEUES}\`` };
 
 const HISTOGRAMS = [
   histogram(
@@ -183,6 +186,19 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
     syncDuration,
     counter('disk.written', 'By', 'Bytes written to the log.', (from) => from.told.total('wal.bytes')),
+    gauge('disk.used', 'By', 'The size of the data directory.', ({ service }) => service.disk?.used ?? null),
+    gauge(
+      'disk.free',
+      'By',
+      'Free space on the file system of the data directory.',
+      ({ service }) => service.disk?.free ?? null,
+    ),
+    gauge(
+      'disk.capacity',
+      'By',
+      'The size of the file system of the data directory.',
+      ({ service }) => service.disk?.total ?? null,
+    ),
     counter(
       'disk.refusals',
       '{write}',
@@ -339,6 +355,91 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       ({ service }) => service.archive?.status.receivedBytes ?? null,
     ),
   ],
+  'Queues, schedules and locks': [
+    gauge(
+      'queues',
+      '{queue}',
+      `Job queues, counted up to ${MAX_QUEUES_SCANNED}. The first ${MAX_LABELLED_QUEUES} by name have their own series.`,
+      (from) => workOf(from)?.queues.length ?? null,
+    ),
+    gauge(
+      'queue.jobs',
+      '{job}',
+      'Jobs in the queue.',
+      (from) =>
+        (['waiting', 'delayed', 'running', 'dead'] as const).flatMap((state) =>
+          perQueue(from, (queue) => queue[state], add, { state }),
+        ),
+      { ...QUEUE_OR_OTHER, state: '`waiting`, `delayed`, `running` or `dead`' },
+    ),
+    gauge(
+      'queue.wait',
+      's',
+      'How long the oldest waiting job has waited; 0 if none waits.',
+      (from) => perQueue(from, ({ oldestWaitingAt }, time) => secondsSince(oldestWaitingAt, time), Math.max),
+      QUEUE_OR_OTHER,
+    ),
+    counter(
+      'queue.outcomes',
+      '{job}',
+      'Outcomes of jobs in the whole cluster. The counts restart when no job has ended for one to two days.',
+      (from) =>
+        (['completed', 'failed', 'dead'] as const).flatMap((outcome) =>
+          perQueue(from, ({ counters }) => counters[outcome], undefined, { outcome }),
+        ),
+      {
+        ...QUEUE,
+        outcome: '`completed`; `failed`, for each failed attempt; `dead`, when the last attempt has failed',
+      },
+    ),
+    gauge(
+      'queue.memory',
+      'By',
+      'The estimated memory of the queue.',
+      (from) => perQueue(from, ({ bytes }) => bytes, add),
+      QUEUE_OR_OTHER,
+    ),
+    gauge(
+      'queue.paused',
+      '',
+      '1 while the queue is paused.',
+      (from) => perQueue(from, ({ settings }) => flag(settings.isPaused), Math.max),
+      QUEUE_OR_OTHER,
+    ),
+    gauge(
+      'schedule.delay',
+      's',
+      'How late the next occurrence of a schedule is. It grows while no process runs the schedule.',
+      (from) =>
+        perQueue(
+          from,
+          ({ schedule }, time) => schedule && secondsSince(schedule.next?.[0] ?? null, time),
+          Math.max,
+        ),
+      { queue: `\`schedule:\` and the name of the schedule, or \`${OTHER_QUEUES}\`` },
+    ),
+    gauge(
+      'lock.holders',
+      '{holder}',
+      `Holders of the first ${MAX_LOCKS_SCANNED} locks by name.`,
+      (from) => workOf(from)?.locks.reduce((sum, lock) => sum + lock.holderCount, 0) ?? null,
+    ),
+    gauge(
+      'lock.waiters',
+      '{process}',
+      `Processes that wait for the first ${MAX_LOCKS_SCANNED} locks by name.`,
+      (from) => workOf(from)?.locks.reduce((sum, lock) => sum + lock.waiterCount, 0) ?? null,
+    ),
+    gauge(
+      'lock.wait',
+      's',
+      'The longest current wait for one of those locks; 0 if no process waits.',
+      (from) => {
+        const work = workOf(from);
+        return work && Math.max(0, ...work.locks.map((lock) => secondsSince(lock.waitingSince, work.time)));
+      },
+    ),
+  ],
   'Catch-up': [
     ofStatus('catchup.active', '', '1 while the node is catching up from its peers.', ({ sync }) =>
       sync === null ? null : flag(sync.session !== null),
@@ -425,6 +526,15 @@ export const allMetrics: readonly Metric[] = Object.values(METRICS).flat();
 
 function flag(is: boolean): number {
   return is ? 1 : 0;
+}
+
+function add(a: number, b: number): number {
+  return a + b;
+}
+
+/** Returns 0 if `since` is null or in the future. */
+function secondsSince(since: number | null, time: number): number {
+  return Math.max(0, time - (since ?? time)) / 1_000;
 }
 
 function isFull({ memory }: Sources['service']): boolean {

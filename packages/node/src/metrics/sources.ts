@@ -4,10 +4,10 @@ import type { Recorder } from './recorder.ts';
 
 /** The measurable parts of a node. Those that it lacks are null or absent. */
 export interface MeasuredNode
-  extends Pick<KvService, 'online' | 'memory' | 'times' | 'traffic' | 'tls' | 'archive'> {
+  extends Pick<KvService, 'online' | 'memory' | 'disk' | 'times' | 'traffic' | 'tls' | 'archive'> {
   readonly node: Pick<KvService['node'], 'id' | 'version'>;
   readonly group: Pick<KvGroup, 'status'> | null;
-  readonly machine?: { readonly size: number };
+  readonly machine?: { readonly size: number; readonly signature?: string };
 }
 
 /** The sources of a node's metrics, read once per collection. */

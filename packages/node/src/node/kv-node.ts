@@ -3,12 +3,13 @@ import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
 import { NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, LeaveOptions, Order, Platform } from '@smalti/raft';
 import type { NodeArchive } from '../archive/node-archive.ts';
-import { AuditLog } from '../audit/index.ts';
+import { AuditLog, type AuditOrder } from '../audit/index.ts';
 import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
-import { NodeMemory, processHeap } from '../memory/index.ts';
+import { backlogOf, NodeMemory, processHeap } from '../memory/index.ts';
 import type { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
+import type { DiskUse } from '../overview/view.ts';
 import { NodePlugins } from '../plugins/index.ts';
 import {
   type AnyGroup,
@@ -36,6 +37,7 @@ import { awaitedPeers } from './awaited-peers.ts';
 import { broadcastEvents } from './broadcast-events.ts';
 import { checkDirectory, makeDirectory } from './data-directory.ts';
 import { DirectoryStores } from './directory-stores.ts';
+import { DiskMeter } from './disk-meter.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { LastOpen } from './last-open.ts';
@@ -123,6 +125,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
   #lastOpen: LastOpen | null = null;
+  #diskMeter: DiskMeter | null = null;
   /** Returns the time since the log was opened. */
   #aliveMs = (): number => 0;
   /** Cleanup functions, which run in reverse order of creation. */
@@ -159,6 +162,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   get traffic(): KvTraffic | null {
     return this.#servers?.traffic ?? null;
+  }
+
+  get disk(): DiskUse | null {
+    return this.#diskMeter?.use ?? null;
   }
 
   get awaitedPeers(): string | null {
@@ -294,6 +301,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     if (tracer != null) this.tracer = new CommandTracer(tracer, openTelemetryApi(), this.node.id);
   }
 
+  recordOrder(order: AuditOrder): void {
+    const entry = this.audit?.record(order);
+    if (entry !== undefined) this.overview.ordered(entry);
+  }
+
   /** Simulates a network partition: isolates this node from all others until it is called with false. */
   cutOff(isCutOff: boolean): void {
     this.#transport?.cutOff?.(isCutOff);
@@ -349,6 +361,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#closers.push(() => node.close());
     this.failed = node.failed;
     if (this.#parts.ports === undefined) this.memory = this.#watchMemory(settings, platform);
+    if (settings.data !== '' && !this.#parts.withoutMetrics) this.#watchDisk(settings.data, platform);
     const loadEngine = () => loadScriptEngine(this.#parts.loadProtocols, logger);
     const preparer = isKeyspace(this.machine)
       ? new ScriptPreparer({
@@ -445,15 +458,23 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     // A failed transfer at shutdown, as when no other node can lead, is not worth recording.
     if (order.by === ITSELF && error !== null) return;
     const outcome = error === null ? 'done' : `${error.code} ${error.message}`;
-    const entry = this.audit?.record({ ...order, outcome });
-    if (entry !== undefined) this.overview.ordered(entry);
+    this.recordOrder({ ...order, outcome });
+  }
+
+  #watchDisk(directory: string, { clock }: Platform): void {
+    const meter = new DiskMeter(directory, clock);
+    this.#diskMeter = meter;
+    this.#closers.push(async () => meter.close());
+    void meter.start();
   }
 
   #watchMemory(settings: MemberSettings, { clock, logger }: Platform): NodeMemory {
     const [limit, limitName] = [settings.maxMemoryBytes ?? null, settingName(settings, 'maxMemoryBytes')];
+    const { machine } = this;
     const memory = new NodeMemory({
       heap: processHeap,
-      state: measured(this.machine),
+      state: measured(machine),
+      scanBacklog: isKeyspace(machine) ? () => backlogOf(machine) : undefined,
       clock,
       logger,
       limit,

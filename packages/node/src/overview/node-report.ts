@@ -32,6 +32,7 @@ export function nodeReport(
     log,
     keys: isKeyspace(service.machine) ? service.machine.size : 0,
     memory: service.memory?.use ?? null,
+    disk: service.disk ?? null,
     commands: service.times?.report() ?? null,
     roundTrips,
     followers: role === 'leader' ? status.members.filter((each) => each.id !== id).map(followerReport) : [],

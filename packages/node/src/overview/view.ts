@@ -3,6 +3,8 @@
  * new fields must be optional, and a change of meaning needs a new {@link REPORT}.
  */
 
+export type * from './work-view.ts';
+
 /** Everything that the dashboard shows about a cluster, as one node sees it. */
 export interface ClusterView {
   /** The node that produced this view. */
@@ -62,6 +64,7 @@ export interface NodeReport {
   /** The number of keys in the keyspace; 0 for a custom machine. */
   readonly keys: number;
   readonly memory: { readonly used: number; readonly limit: number } | null;
+  readonly disk?: DiskUse | null;
   readonly commands: CommandReport | null;
   /** The round-trip time to each other node, by its id. */
   readonly roundTrips: Readonly<Record<string, number>>;
@@ -73,6 +76,13 @@ export interface NodeReport {
   readonly events: readonly EventReport[];
   /** The plugins that the node uses. */
   readonly plugins?: readonly { readonly kind: string; readonly name: string; readonly version: string }[];
+}
+
+/** The size of a node's data directory, and the free and total space of its file system, in bytes. */
+export interface DiskUse {
+  readonly used: number;
+  readonly free: number;
+  readonly total: number;
 }
 
 export interface FollowerReport {

@@ -4,7 +4,7 @@ export { type Address, splitAddress } from './address.ts';
 export type { ArchiveStatus } from './archive-status.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
-export { type KvMemory, MEMORY_ADVICE, memoryTrouble } from './kv-memory.ts';
+export { type KvMemory, memoryAdvice, memoryTrouble } from './kv-memory.ts';
 export {
   type KvAudit,
   type KvGroup,
@@ -31,6 +31,7 @@ export {
   type NodeMachine,
 } from './node-machine.ts';
 export { type Certificate, NodeTls } from './node-tls.ts';
+export { MAX_QUEUES_SCANNED, percentEncoded, queryJson, scanQueues, storedText } from './queue-scan.ts';
 export { areSameSecret, digestOfSecret } from './secrets.ts';
 export { decodeText, encodingOf, type TextEncoding } from './text-encoding.ts';
 export { isOwnAddress, isWildcard, unreachable } from './unreachable.ts';

@@ -10,14 +10,21 @@ export interface KvMemory {
   readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
   /** Replaces `maxMemoryBytes` until the node restarts. Null leaves only the limits of the heap and the machine. */
   setLimit?(bytes: number | null): void;
+  /** What to do about the job queues, if they hold much of the state; otherwise null or absent. */
+  readonly backlogAdvice?: string | null;
 }
 
-export const MEMORY_ADVICE = 'delete keys, let workers drain the queues, or give the node more memory';
+type Advised = Pick<KvMemory, 'full' | 'backlogAdvice'> | null | undefined;
+
+/** Returns what to do about a memory shortage. */
+export function memoryAdvice(memory: Advised): string {
+  return `${memory?.backlogAdvice ?? 'delete keys, let workers drain the queues'}, or give the node more memory`;
+}
 
 /** Returns why writes that need memory are refused and what to do, or null if no voter is full. */
-export function memoryTrouble(memory: Pick<KvMemory, 'full'> | null | undefined): string | null {
+export function memoryTrouble(memory: Advised): string | null {
   const full = memory?.full ?? [];
   if (full.length === 0) return null;
   const have = full.length === 1 ? 'has' : 'have';
-  return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${MEMORY_ADVICE}`;
+  return `${full.join(', ')} ${have} no memory left, so writes that grow the state are refused: ${memoryAdvice(memory)}`;
 }

@@ -1,9 +1,9 @@
 import type { AnyStateMachine, Cursor, Meter, Scheduler } from '@smalti/core';
 import type { KvCommand, KvMachine, KvQuery, KvResult } from '@smalti/keyspace';
 import type { Group, GroupHandle } from '@smalti/raft';
-import type { AuditEntry } from '../audit/audit-entry.ts';
+import type { AuditEntry, AuditOrder } from '../audit/audit-entry.ts';
 import type { CommandTimes } from '../overview/command-times.ts';
-import type { Misfortune, RehearsalView } from '../overview/view.ts';
+import type { DiskUse, Misfortune, RehearsalView } from '../overview/view.ts';
 import type { PluginStatus } from '../plugins/index.ts';
 import type { ArchiveStatus } from './archive-status.ts';
 import type { KvCheckpoints } from './kv-checkpoints.ts';
@@ -52,6 +52,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly exposed?: string | null;
   /** Null or absent if memory is not measured, in which case this node refuses nothing for lack of its own memory. */
   readonly memory?: KvMemory | null;
+  /** Null or absent if the node has no directory, or has not measured it yet. */
+  readonly disk?: DiskUse | null;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
   /** The flags of keyspace notifications, unless the group has stored others. Default: none. */
@@ -70,6 +72,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly audit?: KvAudit | null;
   /** The checkpoint archive; null or absent if the node has none. */
   readonly archive?: { readonly status: ArchiveStatus } | null;
+  /** Adds an admin operation to the audit log and to the dashboard's events. */
+  recordOrder?(order: AuditOrder): void;
   /** The plugins in use; absent if the caller composed the node itself. */
   readonly plugins?: { readonly status: readonly PluginStatus[] };
   /** Null or absent if tracing is off. */

@@ -224,6 +224,7 @@ export function expensiveArguments(
     acquire: () => [{ ...lock, note: long(), when: 'always' }],
     release: () => [{ name, holder: 'holder' }],
     holders: () => [{ name }],
+    locks: () => [{ after: null }],
     lock: () => [{ ...lock, note: long(), process: 'process', since: null, next: null }],
     abandon: () => [{ name, holder: 'holder', process: 'process' }],
     lockturn: () => [{ name, permits: MAX, process: null, since: null }],

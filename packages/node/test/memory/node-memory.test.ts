@@ -2,7 +2,9 @@ import { type Logger, silentLogger } from '@smalti/core';
 import type { MemoryUse } from '@smalti/raft';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { NodeMemory } from '../../src/memory/index.ts';
+import type { NodeMemoryDeps } from '../../src/memory/node-memory.ts';
 import type { KvGroup } from '../../src/service/index.ts';
+import { memoryTrouble } from '../../src/service/index.ts';
 
 const LIMIT = 1_000;
 const heap = {
@@ -41,9 +43,9 @@ const clock = {
   },
 };
 
-function make(limit: number | null): NodeMemory {
+function make(limit: number | null, scanBacklog?: NodeMemoryDeps['scanBacklog']): NodeMemory {
   const logger: Logger = { ...silentLogger, warn: (text) => warned.push(text) };
-  return new NodeMemory({ heap, state, clock, logger, limit });
+  return new NodeMemory({ heap, state, clock, logger, limit, scanBacklog });
 }
 
 /** Returns a group that behaves like a one-node Raft group. */
@@ -189,6 +191,17 @@ describe('the memory of a node', () => {
     expect(measure({ state: 15_000, resident: 69_000, allocated: 36_000 })).toEqual([]);
     // The allocator takes new memory instead of reusing the freed memory.
     expect(measure({ state: 16_000, resident: 70_000, allocated: 37_000 })).toEqual(['n1']);
+  });
+
+  it('points to a backlog in the log and in errors, and names its queues only in the log', () => {
+    const scan = vi.fn(() => ({ advice: 'job queues hold 9 MiB', largest: 'mails (9 MiB)' }));
+    memory = make(LIMIT, scan);
+    memory.serve(group());
+    state.memory = 2_000;
+    timer?.();
+    expect(warned).toEqual([expect.stringContaining('The largest queues are mails (9 MiB)')]);
+    expect(memoryTrouble(memory)).toMatch(/refused: job queues hold 9 MiB, or give the node more memory$/);
+    expect(scan).toHaveBeenCalledOnce();
   });
 
   it('logs once a minute that memory is full, and nothing after it is closed', () => {

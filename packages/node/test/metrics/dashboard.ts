@@ -14,6 +14,8 @@ interface Panel {
 }
 
 const rate = (metric: string, by: string): string => `sum by (${by}) (rate(${metric}[$__rate_interval]))`;
+/** Every node reports the same queues, so their series must not be added up. */
+const ofQueues = (metric: string): string => `max by (queue) (${metric})`;
 const quantile = (share: number, histogram: string): string =>
   `histogram_quantile(${share}, ${rate(`${histogram}_bucket`, 'le, node')})`;
 
@@ -124,6 +126,12 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       ],
     },
     {
+      title: 'Free disk space',
+      says: "The free share of the data directory's file system.",
+      unit: 'percentunit',
+      queries: [['smalti_disk_free_bytes / smalti_disk_capacity_bytes', '{{node}}']],
+    },
+    {
       title: 'Memory',
       says: 'The share of the limit in use. At 100 %, writes that grow the state are refused.',
       unit: 'percentunit',
@@ -140,6 +148,52 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       says: 'Data that nodes fetch from their peers to catch up.',
       unit: 'Bps',
       queries: [[rate('smalti_catchup_received_bytes_total', 'node'), '{{node}}']],
+    },
+  ],
+  'Queues and locks': [
+    {
+      title: 'Waiting jobs',
+      says: 'Jobs that are due and that no worker has taken.',
+      unit: 'short',
+      queries: [[ofQueues('smalti_queue_jobs{state="waiting"}'), '{{queue}}']],
+    },
+    {
+      title: 'Oldest waiting job',
+      says: 'It grows while the workers of a queue are missing or too slow.',
+      unit: 's',
+      queries: [[ofQueues('smalti_queue_wait_seconds'), '{{queue}}']],
+    },
+    {
+      title: 'Job throughput',
+      says: 'Completed jobs, failed attempts and dead jobs per second.',
+      unit: 'ops',
+      queries: [
+        [
+          'max by (queue, outcome) (rate(smalti_queue_outcomes_total[$__rate_interval]))',
+          '{{queue}} {{outcome}}',
+        ],
+      ],
+    },
+    {
+      title: 'Dead jobs',
+      says: 'Jobs that stay in the dead-letter queue until they are retried or deleted.',
+      unit: 'short',
+      queries: [[ofQueues('smalti_queue_jobs{state="dead"}'), '{{queue}}']],
+    },
+    {
+      title: 'Memory of queues',
+      says: 'The estimated memory of each queue.',
+      unit: 'bytes',
+      queries: [[ofQueues('smalti_queue_memory_bytes'), '{{queue}}']],
+    },
+    {
+      title: 'Locks',
+      says: 'Holders of locks, and the processes that wait for one.',
+      unit: 'short',
+      queries: [
+        ['max(smalti_lock_holders)', 'holders'],
+        ['max(smalti_lock_waiters)', 'waiters'],
+      ],
     },
   ],
   'Clients and processes': [
@@ -251,8 +305,9 @@ function shown({ title, says, unit, queries, stat }: Panel): Record<string, unkn
 
 /** Restricts an expression to the chosen job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from names. */
 export function ofJob(expression: string): string {
-  return expression.replaceAll(/\bsmalti_\w+/g, (name) => {
+  return expression.replaceAll(/\b(smalti_\w+)(?:\{([^}]+)\})?/g, (_, name: string, labels?: string) => {
+    const selector = labels === undefined ? 'job="$job"' : `job="$job",${labels}`;
     const pattern = name.replace(/_(seconds|bytes)(?=$|_total$|_bucket$)/, '($&)?');
-    return pattern === name ? `${name}{job="$job"}` : `{__name__=~"${pattern}",job="$job"}`;
+    return pattern === name ? `${name}{${selector}}` : `{__name__=~"${pattern}",${selector}}`;
   });
 }

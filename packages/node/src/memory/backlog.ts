@@ -1,0 +1,43 @@
+import type { KvMachine } from '@smalti/keyspace';
+import { percentEncoded, scanQueues } from '../service/index.ts';
+
+/** The queues count as a cause of a memory shortage from this share of the state on. */
+const MIN_BACKLOG_SHARE = 1 / 4;
+const MAX_QUEUES_NAMED = 3;
+const MIB = 1024 * 1024;
+
+/** Job queues that hold a large share of the state. */
+export interface Backlog {
+  /** What to do. It names no queue, because clients whose tickets do not grant the queue receive it too. */
+  readonly advice: string;
+  /** The largest queues, for the log. */
+  readonly largest: string;
+}
+
+/** Returns null if the queues hold too little of the state to explain a memory shortage. */
+export function backlogOf(machine: KvMachine): Backlog | null {
+  const queues = scanQueues(machine)
+    .map(({ name, bytes, waiting, delayed, running, dead }) => ({
+      name,
+      bytes,
+      jobs: waiting + delayed + running + dead,
+    }))
+    .sort((a, b) => b.bytes - a.bytes);
+  const bytes = queues.reduce((sum, queue) => sum + queue.bytes, 0);
+  if (bytes === 0 || bytes < machine.memory * MIN_BACKLOG_SHARE) return null;
+  const jobs = queues.reduce((sum, queue) => sum + queue.jobs, 0);
+  return {
+    advice:
+      `job queues hold ${amountOf({ bytes, jobs })} (see smalti queues, or the dashboard); ` +
+      'add workers to drain the queues, delete jobs with smalti delete-jobs',
+    largest: queues
+      .slice(0, MAX_QUEUES_NAMED)
+      .filter((queue, rank) => rank === 0 || queue.bytes >= MIB)
+      .map((queue) => `${percentEncoded(queue.name)} (${amountOf(queue)})`)
+      .join(', '),
+  };
+}
+
+function amountOf({ bytes, jobs }: { readonly bytes: number; readonly jobs: number }): string {
+  return `${Math.round(bytes / MIB)} MiB in ${jobs} ${jobs === 1 ? 'job' : 'jobs'}`;
+}

@@ -1,0 +1,84 @@
+import { isUtf8 } from 'node:buffer';
+import type { KvMachine, LockView } from '@smalti/keyspace';
+import type { QueueView } from '@smalti/keyspace/wire';
+import {
+  KEYSPACE_SIGNATURE,
+  type KvService,
+  percentEncoded,
+  queryJson,
+  scanQueues,
+  storedText,
+  timeOf,
+} from '../service/index.ts';
+import type { Sample } from './recorder.ts';
+import type { Sources } from './sources.ts';
+
+/** The cap on the values of the label `queue`. The first queues in the order of their names get their own series. */
+export const MAX_LABELLED_QUEUES = 100;
+/** The label under which gauges report the other queues. A real name with parentheses is percent-encoded, so it cannot collide. */
+export const OTHER_QUEUES = '(other)';
+export const MAX_LOCKS_SCANNED = 1_000;
+
+/** The queues and locks of a node's state. */
+interface Work {
+  readonly time: number;
+  readonly queues: readonly QueueView[];
+  readonly locks: readonly LockView[];
+}
+
+const scans = new WeakMap<Sources, Work>();
+
+/** Scans the state once for each collection. Returns null for a custom machine, and while there is no group. */
+export function workOf(from: Sources): Work | null {
+  const { machine, group } = from.service;
+  if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
+  const service = from.service as KvService;
+  const work = scans.get(from) ?? {
+    time: timeOf(service),
+    queues: scanQueues(service.machine),
+    locks: scanLocks(service.machine),
+  };
+  scans.set(from, work);
+  return work;
+}
+
+function scanLocks(machine: KvMachine): readonly LockView[] {
+  const all: LockView[] = [];
+  while (all.length < MAX_LOCKS_SCANNED) {
+    const page = queryJson<LockView[]>(machine, { op: 'locks', after: all.at(-1)?.name ?? null });
+    if (page.length === 0) break;
+    all.push(...page);
+  }
+  return all.slice(0, MAX_LOCKS_SCANNED);
+}
+
+/**
+ * Returns a sample for each labelled queue that has a value.
+ *
+ * @param combine merges the values of the other queues into one sample. Without it they are omitted, as for counters: a sum over a changing
+ * set of queues would not be monotonic.
+ */
+export function perQueue(
+  from: Sources,
+  read: (queue: QueueView, time: number) => number | null,
+  combine?: (a: number, b: number) => number,
+  labels: Readonly<Record<string, string>> = {},
+): Sample[] {
+  const { queues = [], time = 0 } = workOf(from) ?? {};
+  const values = new Map<string, number>();
+  for (const [rank, queue] of queues.entries()) {
+    const isLabelled = rank < MAX_LABELLED_QUEUES;
+    const value = isLabelled || combine !== undefined ? read(queue, time) : null;
+    if (value === null) continue;
+    const label = isLabelled ? labelOf(queue.name) : OTHER_QUEUES;
+    const earlier = values.get(label);
+    values.set(label, earlier === undefined || combine === undefined ? value : combine(earlier, value));
+  }
+  return [...values].map(([queue, value]) => ({ value, labels: { queue, ...labels } }));
+}
+
+/** Returns the name itself if it is plain text, and otherwise its percent-encoding, so that no two queues share a label. */
+function labelOf(name: string): string {
+  const text = storedText(name);
+  return isUtf8(Buffer.from(name, 'latin1')) && !/[\p{C}%()]/u.test(text) ? text : percentEncoded(name);
+}
