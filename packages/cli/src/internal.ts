@@ -4,4 +4,5 @@ export * from './bench/latencies.ts';
 export * from './bench/run-bench.ts';
 export * from './client/index.ts';
 export * from './copy/run-copy.ts';
+export { type Actions, runProgram } from './program/index.ts';
 export * from './settings/index.ts';

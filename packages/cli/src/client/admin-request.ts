@@ -1,4 +1,4 @@
-import type { ClientCommand, ClientSettings } from '../settings/index.ts';
+import type { ClientSettings, GroupCommand } from '../settings/index.ts';
 
 /** A request to the HTTP interface of a node. */
 export interface AdminRequest {
@@ -7,10 +7,12 @@ export interface AdminRequest {
   readonly body: string | null;
   /** True for a read-only request that still needs the admin token. */
   readonly isForOperator?: boolean;
+  /** The command that shows whether a change without a response was applied. Default: `members`. */
+  readonly checkWith?: string;
 }
 
 /** Returns the HTTP request for a command. */
-export function requestOf({ command, force, timeoutMs }: ClientSettings): AdminRequest {
+export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSettings): AdminRequest {
   const query = new URLSearchParams({ timeout: String(timeoutMs), ...(force ? { force: 'true' } : {}) });
   switch (command.name) {
     case 'status':
@@ -44,7 +46,7 @@ export function requestOf({ command, force, timeoutMs }: ClientSettings): AdminR
 }
 
 /** Omits the fields that were not given, because the node may know them. */
-function newMember(command: Extract<ClientCommand, { name: 'add' }>): string {
+function newMember(command: Extract<GroupCommand, { name: 'add' }>): string {
   const { id, incarnation, address, preference } = command;
   const said = Object.entries({ id, incarnation, address, preference });
   return JSON.stringify(Object.fromEntries(said.filter(([, value]) => value !== null)));

@@ -35,7 +35,7 @@ export interface Credentials {
 /** Sends one request to one node, without retries. Never throws. */
 export function askNode(
   address: string,
-  { method, path, body, isForOperator = false }: AdminRequest,
+  { method, path, body, isForOperator = false, checkWith }: AdminRequest,
   credentials: Credentials,
   timeoutMs: number,
   cancel?: AbortSignal,
@@ -48,7 +48,9 @@ export function askNode(
       const isLate = error.name === 'AbortError' || error.name === 'TimeoutError';
       const what = isLate ? 'timed out' : failureOf(error);
       resolve(
-        connected ? unanswered(address, what, isChange) : unreachable(address, error.code ?? what, tls),
+        connected
+          ? unanswered(address, what, isChange, checkWith)
+          : unreachable(address, error.code ?? what, tls),
       );
     };
     const headers = {
@@ -164,9 +166,9 @@ export function unreachable(address: string, why: string, tls: ClientTls | null)
 }
 
 /** Returns the failure for a request that may have been received, but whose outcome is unknown. */
-export function unanswered(address: string, what: string, isChange: boolean): Refused {
+export function unanswered(address: string, what: string, isChange: boolean, checkWith = 'members'): Refused {
   const rest = isChange
-    ? '; the change may have been applied, or may still be: check with smalti members'
+    ? `; the change may have been applied, or may still be: check with smalti ${checkWith}`
     : '';
   const outcome = isChange ? 'unknown' : null;
   return {

@@ -10,4 +10,5 @@ export {
   understand,
   unreachable,
 } from './ask-node.ts';
-export { printFailure, runClient } from './run-client.ts';
+export { printFailure } from './print-failure.ts';
+export { runClient } from './run-client.ts';

@@ -1,30 +1,35 @@
 import { ExitCode, type Output } from '../program/index.ts';
-import type { ClientCommand, ClientSettings } from '../settings/index.ts';
+import { type ClientSettings, type GroupCommand, isWorkCommand } from '../settings/index.ts';
 import { requestOf } from './admin-request.ts';
-import { askNode, type Failure, type NodeAnswer } from './ask-node.ts';
-import { listOf } from './body.ts';
+import { askAny } from './ask-any.ts';
+import { askNode, type NodeAnswer } from './ask-node.ts';
+import { jsonText, listOf } from './body.ts';
+import { failureLine, printFailure } from './print-failure.ts';
+import { runWork } from './run-work.ts';
 import { showAudit, showMembers, showStatuses } from './views.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
-  if (settings.command.name === 'status') return queryAllNodes(settings, output, 'status', showStatuses);
-  if (settings.command.name === 'audit') return queryAllNodes(settings, output, 'audit', showAudit);
-  const answer = await askAny(settings);
+  const { command } = settings;
+  if (isWorkCommand(command)) return runWork(command, settings, output);
+  if (command.name === 'status') return queryAllNodes(command, settings, output, showStatuses);
+  if (command.name === 'audit') return queryAllNodes(command, settings, output, showAudit);
+  const answer = await askAny(settings, requestOf(command, settings));
   if (!answer.ok) return printFailure(answer.failure, settings.json, output);
-  if (settings.json) output.out(`${JSON.stringify(answer.body, null, 2)}\n`);
-  else output.out(`${summary(settings.command, answer.body)}${showMembers(answer.body)}`);
+  if (settings.json) output.out(jsonText(answer.body));
+  else output.out(`${summary(command, answer.body)}${showMembers(answer.body)}`);
   return ExitCode.done;
 }
 
 /** Queries all nodes, even if some of them fail. */
 async function queryAllNodes(
+  command: GroupCommand,
   settings: ClientSettings,
   output: Output,
-  what: string,
   show: (answers: readonly (readonly [string, NodeAnswer])[]) => string,
 ): Promise<number> {
   const { http, json, timeoutMs, started = [] } = settings;
-  const request = requestOf(settings);
+  const request = requestOf(command, settings);
   const all = await Promise.all(
     http.map(async (address) => [address, await askNode(address, request, settings, timeoutMs)] as const),
   );
@@ -37,12 +42,12 @@ async function queryAllNodes(
   if (json) {
     const nodes = answers.map(([address, answer]) => ({
       http: address,
-      ...(answer.ok ? { [what]: answer.body } : { failure: answer.failure }),
+      ...(answer.ok ? { [command.name]: answer.body } : { failure: answer.failure }),
     }));
-    output.out(`${JSON.stringify(nodes, null, 2)}\n`);
+    output.out(jsonText(nodes));
   } else output.out(show(answers));
   const failures = answers.flatMap(([, answer]) => (answer.ok ? [] : [answer.failure]));
-  for (const failure of failures) output.error(lineOf(failure));
+  for (const failure of failures) output.error(failureLine(failure));
   return failures.length === 0 ? ExitCode.done : ExitCode.failed;
 }
 
@@ -52,51 +57,7 @@ function membersIn(answers: readonly (readonly [string, NodeAnswer])[]): Readonl
   return members.length === 0 ? null : new Set(members.map(({ id }) => id));
 }
 
-/**
- * Tries the nodes in turn until one accepts the request. It moves on only if a node certainly did nothing: every request is safe to repeat,
- * but an operator should inspect an unknown outcome.
- */
-async function askAny(settings: ClientSettings): Promise<NodeAnswer> {
-  const request = requestOf(settings);
-  let last: NodeAnswer | null = null;
-  for (const address of settings.http) {
-    const answer = await askNode(address, request, settings, settings.timeoutMs);
-    if (answer.ok || !isForAnother(answer.failure)) return answer;
-    last = answer;
-  }
-  if (last === null) throw new Error('at least one address is required');
-  return last;
-}
-
-/** A skip must go to the leader, because only the leader knows where the other nodes' state machines have failed. */
-function isForAnother({ code, reason }: Failure): boolean {
-  return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
-}
-
-/** The failures after which another node may succeed. */
-const ELSEWHERE: ReadonlySet<string> = new Set([
-  'UNREACHABLE',
-  'NOT_READY',
-  'ADMIN_DISABLED',
-  'GROUP_CLOSED',
-  'STOPPED',
-  'REMOVED',
-  'DIVERGED',
-]);
-
-/** Prints a failure, and returns the exit code. */
-export function printFailure(failure: Failure, json: boolean, output: Output): number {
-  if (json) output.out(`${JSON.stringify(failure, null, 2)}\n`);
-  output.error(lineOf(failure));
-  return failure.code === 'BAD_REQUEST' || failure.code === 'BAD_OPTION' ? ExitCode.usage : ExitCode.failed;
-}
-
-function lineOf({ code, message, reason }: Failure): string {
-  const why = reason === null ? '' : ` (${reason})`;
-  return `smalti: ${code}${why} ${message.replaceAll(/\s+/g, ' ')}\n`;
-}
-
-function summary(command: ClientCommand, body: Readonly<Record<string, unknown>>): string {
+function summary(command: GroupCommand, body: Readonly<Record<string, unknown>>): string {
   switch (command.name) {
     case 'add':
       return `${command.id} is a member\n`;

@@ -1,5 +1,6 @@
+import { showBytes } from '../progress/index.ts';
 import type { NodeAnswer } from './ask-node.ts';
-import { type Body, cell, listOf, NONE } from './body.ts';
+import { type Body, cell, listOf, NONE, timeCell } from './body.ts';
 import { isHeard, memberNews } from './member-news.ts';
 import { table } from './table.ts';
 
@@ -29,7 +30,7 @@ const HEARD: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 
 const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
-/** Formats a row for each queried node, followed by the membership problems that the leader, or else another node, reports. */
+/** Formats a row for each queried node, their resources and plugins, and the membership problems that the leader, or else another node, reports. */
 export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]): string {
   const rows = answers.map(([address, answer]) => {
     if (!answer.ok) return [NONE, address, NONE, NONE, NONE, NONE, NONE, NONE, answer.failure.code];
@@ -53,7 +54,35 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const told = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
   const best =
     told.find(({ role }) => role === 'leader') ?? told.find(({ leader }) => leader !== null) ?? told[0];
-  return table(head, rows) + (best === undefined ? '' : memberNews(best));
+  return table(head, rows) + showResources(told) + (best === undefined ? '' : memberNews(best));
+}
+
+/** Formats the memory, the disk and the plugins of the nodes. Nodes of older releases do not report all of them. */
+function showResources(statuses: readonly Body[]): string {
+  if (statuses.length === 0) return '';
+  const size = (use: unknown, field: string): string =>
+    use == null ? NONE : showBytes(Number((use as Body)[field]));
+  const rows = statuses.map(({ id, memory, disk }) => [
+    cell(id),
+    size(memory, 'used'),
+    size(memory, 'limit'),
+    size(disk, 'used'),
+    size(disk, 'free'),
+  ]);
+  return `\n${table(['NODE', 'MEMORY', 'LIMIT', 'DISK', 'DISK FREE'], rows)}${showPlugins(statuses)}`;
+}
+
+/** Lists each plugin once, with the nodes that use it. */
+function showPlugins(statuses: readonly Body[]): string {
+  const users = new Map<string, string[]>();
+  for (const { id, plugins } of statuses) {
+    for (const { kind, name, version } of listOf(plugins)) {
+      const plugin = [name, version, kind].map(cell).join('\n');
+      users.set(plugin, [...(users.get(plugin) ?? []), cell(id)]);
+    }
+  }
+  const rows = [...users].map(([plugin, nodes]) => [...plugin.split('\n'), nodes.join(', ')]);
+  return rows.length === 0 ? '' : `\n${table(['PLUGIN', 'VERSION', 'KIND', 'NODES'], rows)}`;
 }
 
 /** Formats the audit entries of all queried nodes, oldest first. */
@@ -63,14 +92,8 @@ export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): 
   const rows = told
     .flat()
     .sort((a, b) => Number(a.time) - Number(b.time))
-    .map(({ time, node, detail, by, outcome }) => [timeOf(time), ...[node, detail, outcome, by].map(cell)]);
+    .map(({ time, node, detail, by, outcome }) => [timeCell(time), ...[node, detail, outcome, by].map(cell)]);
   return rows.length === 0
     ? 'the audit log is empty\n'
     : table(['TIME', 'NODE', 'ORDER', 'OUTCOME', 'BY'], rows);
-}
-
-/** Formats a time in UTC, to the second. */
-function timeOf(time: unknown): string {
-  const date = new Date(Number(time));
-  return Number.isNaN(date.getTime()) ? NONE : `${date.toISOString().slice(0, 19)}Z`;
 }

@@ -1,6 +1,6 @@
 import { checks, type Flags } from '@smalti/node/internal';
 import type { Command } from 'commander';
-import type { ClientCommand } from '../settings/index.ts';
+import { type ClientCommand, DEFAULT_JOB_LIMIT, DEFAULT_LIST_LIMIT } from '../settings/index.ts';
 
 type Run = (name: ClientCommand['name'], words: readonly string[], flags: Flags) => Promise<void>;
 
@@ -17,12 +17,12 @@ export function addClientCommands(program: Command, run: Run): void {
   const forced = (name: ClientCommand['name'], usage: string, text: string): Command =>
     change(name, usage, text).option('--force', 'make the change even if the group may lose its quorum');
 
-  define('status', '', 'Show the status of each node.');
+  define('status', '', 'Show the status, memory, disk use and plugins of each node.');
   define('members', '', 'List the members of the group, according to the first node that responds.');
   change(
     'audit',
     '',
-    'Show the audit log: membership changes, leadership transfers, skips, restores and recoveries.',
+    'Show the audit log: membership changes, leadership transfers, skips, restores, recoveries and changes to queues.',
   );
   forced(
     'add',
@@ -40,6 +40,42 @@ export function addClientCommands(program: Command, run: Run): void {
     ' <index>',
     "Skip the command in a log entry at which every replica's state machine has failed.",
   ).option('--reason <text>', 'the reason, which is recorded in the log (required)');
+
+  // A node without a password lists its data under a DNS name only with the admin token, so these commands accept one.
+  const list = (
+    name: ClientCommand['name'],
+    usage: string,
+    text: string,
+    limit = DEFAULT_LIST_LIMIT,
+  ): Command =>
+    change(name, usage, text).option(
+      '--limit <count>',
+      `print at most this many ${name} (default: ${limit})`,
+    );
+  list(
+    'queues',
+    '',
+    'List the job queues with their counts, oldest waiting job, throughput and memory.',
+  ).option('--sample <ms>', 'measure the throughput for this long, such as 10s; 0 omits it (default: 1s)');
+  list(
+    'jobs',
+    ' <queue> [id]',
+    'List the jobs of a queue, or show one job with its data and stack.',
+    DEFAULT_JOB_LIMIT,
+  ).option('--state <state>', 'waiting, delayed, running, dead, completed or cancelled (default: waiting)');
+  list('schedules', '', 'List the cron schedules with their next and last occurrences.');
+  list('locks', '', 'List the locks with their holders and waiters.');
+  change('pause-queue', ' <queue>', 'Stop workers from taking the jobs of a queue. Running jobs finish.');
+  change('resume-queue', ' <queue>', 'Let workers take the jobs of a paused queue again.');
+  change('retry-jobs', ' <queue> [ids...]', 'Make dead or delayed jobs ready to run.').option(
+    '--state <state>',
+    'retry all jobs that are dead, or all that are delayed',
+  );
+  change('delete-jobs', ' <queue> [ids...]', 'Delete jobs that are not running, permanently.').option(
+    '--state <state>',
+    'delete all jobs in this state: dead, delayed or waiting',
+  );
+  change('delete-schedule', ' <name>', 'Delete a cron schedule that no process declares any more.');
 }
 
 /** Returns a parser for a flag that may be repeated. */

@@ -14,9 +14,13 @@ import {
   UsageError,
 } from '@smalti/node/internal';
 import { START_DATA, startedNodes } from './started-nodes.ts';
+import { isWorkName, type WorkCommand, workCommandOf } from './work-command.ts';
 
 /** An operator's command and its arguments. */
-export type ClientCommand =
+export type ClientCommand = GroupCommand | WorkCommand;
+
+/** A command on the group and its members. */
+export type GroupCommand =
   | { readonly name: 'status' | 'members' | 'audit' | 'init' }
   | { readonly name: 'voters'; readonly count: number }
   | {
@@ -60,7 +64,7 @@ export function clientSettings(
   words: readonly string[],
   flags: Flags,
 ): ClientSettings {
-  const command = commandOf(name, words, flags);
+  const command = isWorkName(name) ? workCommandOf(name, words, flags) : commandOf(name, words, flags);
   return {
     command,
     ...clientAccess(flags),
@@ -102,7 +106,7 @@ export function clientAccess(flags: Flags): Pick<ClientSettings, 'http' | 'token
   };
 }
 
-function commandOf(name: ClientCommand['name'], words: readonly string[], flags: Flags): ClientCommand {
+function commandOf(name: GroupCommand['name'], words: readonly string[], flags: Flags): GroupCommand {
   const [first, second] = words;
   switch (name) {
     case 'status':

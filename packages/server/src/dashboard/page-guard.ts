@@ -20,7 +20,7 @@ export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => 
 };
 
 /**
- * Protects the key listing against DNS rebinding. Any client of the node may read all keys, but a rebinding page that reaches a
+ * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all keys, but a rebinding page that reaches a
  * node without a password does not know their names, and must not be able to list them.
  */
 export function knownReaderOnly(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
@@ -31,8 +31,8 @@ export function knownReaderOnly(access: Access, token: string | null): Middlewar
     throw new HttpError(
       403,
       'FOREIGN_PAGE',
-      'this node has no password, and the request uses an untrusted host name: open the dashboard by the ' +
-        "node's IP address, such as 127.0.0.1, or enter the admin token",
+      'this node has no password, and the request uses an untrusted host name: use the ' +
+        "node's IP address, such as 127.0.0.1, or give the admin token",
     );
   };
 }

@@ -9,11 +9,11 @@ import {
 import type { Misfortune } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { checkToken } from '../http/admin-token.ts';
-import { handleOf } from '../http/connection-handles.ts';
 import { HttpError, noSuchPath, pageForBrowsers } from '../http/http-error.ts';
-import { openGroup } from '../http/kv-routes.ts';
+import { checkWeakRead } from '../http/kv-routes.ts';
 import { etagOf, isNotModified } from '../http/preconditions.ts';
-import { decodeKey, type HttpEnv, rawPath } from '../http/raw-path.ts';
+import { bytesOf } from '../http/query.ts';
+import { type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { keyContent } from './key-content.ts';
 import { isKeyType, keyPage } from './key-pages.ts';
 import { pageFile } from './page-files.ts';
@@ -83,7 +83,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
   app.use('/page/key', knownReaderOnly(access, token));
 
   app.get('/page/keys', async (context) => {
-    await mayAnswer(context, service);
+    await checkWeakRead(context, service);
     const type = context.req.query('type') ?? '';
     const question = {
       prefix: bytesOf(context, 'prefix') ?? '',
@@ -94,7 +94,7 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
   });
 
   app.get('/page/key', async (context) => {
-    await mayAnswer(context, service);
+    await checkWeakRead(context, service);
     // The key is a query parameter, because browsers resolve `..` in a path.
     const key = bytesOf(context, 'key') ?? '';
     const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
@@ -122,18 +122,6 @@ function json(context: Context<HttpEnv>, text: string): Response {
   context.header('cache-control', 'no-store');
   context.header('content-type', 'application/json');
   return context.body(text);
-}
-
-/** Checks that this node may serve weak reads. The dashboard then reads the local state. */
-async function mayAnswer(context: Context<HttpEnv>, service: KvService): Promise<void> {
-  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
-}
-
-/** Returns a binary query parameter as a latin1 string. */
-function bytesOf(context: Context<HttpEnv>, name: string): string | null {
-  const query = context.env.incoming.url?.split('?')[1] ?? '';
-  const found = query.split('&').find((each) => each.startsWith(`${name}=`));
-  return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }
 
 function rehearsalOf(context: Context<HttpEnv>, service: NodeService, token: string | null): KvRehearsal {

@@ -2,7 +2,7 @@ import { type Logger, memberKey, type PeerId, type SmaltiError } from '@smalti/c
 import { type AnyGroup, byName, membersAsLed, type NodeService } from '@smalti/node/internal';
 import type { ChangeOptions, GroupStatus, MemberChange } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
-import { checkToken } from './admin-token.ts';
+import { askerOf, checkToken } from './admin-token.ts';
 import { backup, takeCheckpoint } from './backup-route.ts';
 import { HttpError } from './http-error.ts';
 import { readNewMember } from './new-member.ts';
@@ -117,7 +117,8 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
       `${context.req.method} ${context.req.path}: no such route; use GET and POST /admin/members, DELETE ` +
         '/admin/members/{ids}, POST /admin/members/{ids}/promote and /demote, POST /admin/voters/{count}, ' +
         'POST /admin/init, POST /admin/transfer, POST ' +
-        '/admin/skip/{index}, POST /admin/checkpoint, or GET /admin/backup',
+        '/admin/skip/{index}, POST /admin/checkpoint, POST /admin/queues/pause and /resume, ' +
+        'POST /admin/jobs/retry and /delete, POST /admin/schedules/delete, or GET /admin/backup',
     );
   });
   return app;
@@ -135,12 +136,6 @@ async function change(
   };
   await group.members.change(changes, options);
   return done(context, group);
-}
-
-/** Describes the client for the audit log. */
-function askerOf(context: Context<HttpEnv>): string {
-  const { remoteAddress = 'an unknown address' } = context.env.incoming.socket;
-  return `${remoteAddress.replace(/^::ffff:/, '')}, with the admin token`;
 }
 
 /** Waits until this node knows the new leader, which can be after the transfer has returned. */

@@ -38,3 +38,9 @@ function tokenIn(context: Context<HttpEnv>): string | null {
 export function isToken(given: string, token: string | null): boolean {
   return token !== null && areSameSecret(digestOfSecret(given), digestOfSecret(token));
 }
+
+/** Describes the client for the audit log. */
+export function askerOf(context: Context<HttpEnv>): string {
+  const { remoteAddress = 'an unknown address' } = context.env.incoming.socket;
+  return `${remoteAddress.replace(/^::ffff:/, '')}, with the admin token`;
+}

@@ -30,7 +30,7 @@ export class HttpError extends Error {
   readonly status: ContentfulStatusCode;
   readonly code: HttpErrorCode | ErrorCode;
   readonly outcome: Outcome;
-  /** The machine-readable reason why a membership change or a skip was refused, or null. */
+  /** The machine-readable reason why a request was refused, or null. */
   readonly reason: string | null;
   /** The suggested delay before a retry, in milliseconds, or null if it is unknown. */
   readonly retryAfterMs: number | null;

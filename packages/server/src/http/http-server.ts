@@ -16,6 +16,8 @@ import { type Context, Hono } from 'hono';
 import { pageRoutes } from '../dashboard/index.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
+import { changeRoutes } from '../work/change-routes.ts';
+import { listingRoutes } from '../work/listing-routes.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { auditRoute } from './audit-route.ts';
 import { checkAccess } from './check-access.ts';
@@ -63,11 +65,23 @@ const CHECK_MS = 1_000;
 /** How long a client has to send one more request when the server stops, in milliseconds. */
 const LEAVING_MS = 100;
 
-const KEYSPACE_PATHS = ['/kv/*', '/sessions', '/page/keys', '/page/key'];
+const KEYSPACE_PATHS = [
+  '/kv/*',
+  '/sessions',
+  '/page/keys',
+  '/page/key',
+  '/queues',
+  '/jobs',
+  '/schedules',
+  '/locks',
+  '/admin/queues/*',
+  '/admin/jobs/*',
+  '/admin/schedules/*',
+];
 
 function noKeyspace({ machine }: NodeService): HttpError {
   const text = `this route needs the built-in keyspace, but this node runs the state machine ${machine.descriptor.name}`;
-  return new HttpError(404, 'NOT_FOUND', text, 'not-applied');
+  return new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, 'no-keyspace');
 }
 
 /** Returns the application with all routes. */
@@ -83,6 +97,8 @@ export function routesOf(
   if (usesKeyspace(service)) {
     app.route('/', kvRoutes(service, maxValueBytes));
     app.route('/', sessionRoutes(service));
+    app.route('/', listingRoutes(service, access, adminToken));
+    app.route('/', changeRoutes(service, adminToken));
   } else {
     for (const path of KEYSPACE_PATHS) app.all(path, () => Promise.reject(noKeyspace(service)));
   }

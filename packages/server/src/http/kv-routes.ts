@@ -186,6 +186,11 @@ export async function openGroup(service: KvService): Promise<KvGroup> {
   return group;
 }
 
+/** Throws unless this node may serve weak reads. The caller then reads the local state. */
+export async function checkWeakRead(context: Context<HttpEnv>, service: KvService): Promise<void> {
+  await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'weak');
+}
+
 function notFound(): HttpError {
   return new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
 }

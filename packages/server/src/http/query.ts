@@ -1,6 +1,6 @@
 import type { Context } from 'hono';
 import { HttpError } from './http-error.ts';
-import type { HttpEnv } from './raw-path.ts';
+import { decodeKey, type HttpEnv } from './raw-path.ts';
 import { wholeNumber } from './whole-number.ts';
 
 const DEFAULT_WAIT_MS = 10_000;
@@ -26,4 +26,11 @@ export function timeoutOf(
 ): number {
   const text = context.req.query(name);
   return text === undefined ? defaultMs : wholeNumber(name, text, maxMs, 'the timeout in milliseconds');
+}
+
+/** Returns a binary query parameter as a latin1 string; null if it is absent. */
+export function bytesOf(context: Context<HttpEnv>, name: string): string | null {
+  const query = context.env.incoming.url?.split('?')[1] ?? '';
+  const found = query.split('&').find((each) => each.startsWith(`${name}=`));
+  return found === undefined ? null : decodeKey(found.slice(name.length + 1));
 }

@@ -82,10 +82,35 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
   },
   {
     method: 'GET',
+    path: '/queues',
+    needs: 'password',
+    answer: 'A [page](dashboard.md#over-http) of the job queues, with their counts, totals and memory.',
+  },
+  {
+    method: 'GET',
+    path: '/jobs',
+    needs: 'password',
+    answer:
+      'A page of the jobs of `?queue=NAME` in `&state=STATE` (default `waiting`), up to `&limit=N` (default 20, at most 100), or only the job `&id=ID`.',
+  },
+  {
+    method: 'GET',
+    path: '/schedules',
+    needs: 'password',
+    answer: 'A page of the cron schedules, with their next and last occurrences.',
+  },
+  {
+    method: 'GET',
+    path: '/locks',
+    needs: 'password',
+    answer: 'A page of the locks, with their holders and waiters.',
+  },
+  {
+    method: 'GET',
     path: '/audit',
     needs: 'token',
     answer:
-      'The audit log of membership changes, leadership transfers, skips, restores and recoveries made through ' +
+      'The audit log of membership changes, leadership transfers, skips, restores, recoveries and changes to queues made through ' +
       'this node: `entries`, oldest first, with `time`, `node`, `order`, `detail`, `by` and ' +
       '`outcome`.',
   },
@@ -154,6 +179,37 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/admin/checkpoint',
     needs: 'token',
     answer: 'Takes a checkpoint now. The response has `checkpoint`, with its `marker` and `bytes`.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/queues/pause',
+    needs: 'token',
+    answer: 'Stops workers from taking the jobs of `?queue=NAME`.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/queues/resume',
+    needs: 'token',
+    answer: 'Lets workers take the jobs of `?queue=NAME` again.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/jobs/retry',
+    needs: 'token',
+    answer:
+      'Makes dead or delayed jobs of `?queue=NAME` ready: those in `&id=ID,ID`, or all in `&state=STATE`. `changed` counts them, and `done` is false if the timeout came first.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/jobs/delete',
+    needs: 'token',
+    answer: 'Deletes dead, delayed or waiting jobs, which are selected and counted in the same way.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/schedules/delete',
+    needs: 'token',
+    answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
   },
   {
     method: 'GET',

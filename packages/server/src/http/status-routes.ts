@@ -83,6 +83,8 @@ interface NodeFacts {
   readonly exposed: string | null;
   /** Memory of this node, `used` and `limit` in bytes, and `full`: the voters that have none left, so that writes are refused. */
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
+  /** The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system, measured every ten seconds; null without a directory. */
+  readonly disk: NonNullable<NodeService['disk']> | null;
   /** `until` when the certificate is good, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
   /** The checkpoint archive: its `location`, and on the leader the `index` and `ageMs` of the last good backup and the last `error`; null without one. */
@@ -111,6 +113,7 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
     online: service.online,
     exposed: service.exposed ?? null,
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
+    disk: service.disk ?? null,
     trouble: status.trouble ?? memoryTrouble(service.memory),
     tls: service.tls ?? null,
     archive: service.archive?.status ?? null,

@@ -117,6 +117,21 @@ describe('operator output shows', () => {
     expect(out).toContain('smalti remove n2@cd\n');
   });
 
+  it('the memory, the disk and the plugins in the status', async () => {
+    service.memory = { use: { used: 2 ** 20, limit: 2 ** 30 }, full: [] };
+    service.disk = { used: 2_048, free: 2 ** 31, total: 2 ** 32 };
+    service.plugins = { status: [{ kind: 'transport', name: 'ws', version: '1.2.3' }] };
+    expect((await run({ name: 'status' })).out).toContain(
+      [
+        'NODE  MEMORY   LIMIT    DISK     DISK FREE',
+        'n1    1.0 MiB  1.0 GiB  2.0 KiB  2.0 GiB',
+        '',
+        'PLUGIN  VERSION  KIND       NODES',
+        'ws      1.2.3    transport  n1',
+      ].join('\n'),
+    );
+  });
+
   it('no node of smalti start that the group has removed', async () => {
     const nowhere = `127.0.0.1:${await freePort()}`;
     const http = [here, nowhere];

@@ -1,0 +1,39 @@
+import type { ClientSettings } from '../settings/index.ts';
+import type { AdminRequest } from './admin-request.ts';
+import { askNode, type Failure, type NodeAnswer } from './ask-node.ts';
+
+/** The failures after which another node may succeed. */
+const ELSEWHERE: ReadonlySet<string> = new Set([
+  'UNREACHABLE',
+  'NOT_READY',
+  'ADMIN_DISABLED',
+  'GROUP_CLOSED',
+  'STOPPED',
+  'REMOVED',
+  'DIVERGED',
+]);
+
+/**
+ * Tries the nodes in turn until one accepts the request. It moves on only if a node certainly did nothing: every request is safe to repeat,
+ * but an operator should inspect an unknown outcome.
+ */
+export async function askAny(settings: ClientSettings, request: AdminRequest): Promise<NodeAnswer> {
+  let last: NodeAnswer | null = null;
+  for (const address of settings.http) {
+    last = await askNode(address, request, settings, settings.timeoutMs);
+    if (last.ok) return last;
+    const { failure } = last;
+    // Without a reason, it is the path that was not found.
+    if (failure.code === 'NOT_FOUND' && failure.reason === null) {
+      const message = `${address}: this node runs a release without this command; upgrade it, or name an upgraded node with --http`;
+      last = { ok: false, failure: { ...failure, message } };
+    } else if (!isForAnother(failure)) return last;
+  }
+  if (last === null) throw new Error('at least one address is required');
+  return last;
+}
+
+/** A skip must go to the leader, because only the leader knows where the other nodes' state machines have failed. */
+function isForAnother({ code, reason }: Failure): boolean {
+  return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
+}

@@ -1,0 +1,78 @@
+import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
+
+/** A command that lists queues, jobs, schedules or locks. It prints at most `limit` rows. */
+export type ListCommand = { readonly limit: number } & (
+  | { readonly name: 'schedules' | 'locks' }
+  /** The throughput is measured over `sampleMs`, or not at all if that is 0. */
+  | { readonly name: 'queues'; readonly sampleMs: number }
+  | { readonly name: 'jobs'; readonly queue: string; readonly state: string; readonly id: string | null }
+);
+
+/** A command that changes a queue, its jobs or a schedule. */
+export type ChangeCommand =
+  | { readonly name: 'pause-queue' | 'resume-queue'; readonly queue: string }
+  | { readonly name: 'delete-schedule'; readonly schedule: string }
+  | {
+      readonly name: 'retry-jobs' | 'delete-jobs';
+      readonly queue: string;
+      /** Either `ids` is empty, or `state` is null. */
+      readonly ids: readonly string[];
+      readonly state: string | null;
+    };
+
+export type WorkCommand = ListCommand | ChangeCommand;
+
+const NAMES: readonly string[] = [
+  'queues',
+  'jobs',
+  'schedules',
+  'locks',
+  'pause-queue',
+  'resume-queue',
+  'retry-jobs',
+  'delete-jobs',
+  'delete-schedule',
+] satisfies WorkCommand['name'][];
+
+export const DEFAULT_JOB_LIMIT = 20;
+export const DEFAULT_LIST_LIMIT = 1_000;
+const MAX_LIST_LIMIT = 100_000;
+const MAX_SAMPLE_MS = 60_000;
+
+export function isWorkName(name: string): name is WorkCommand['name'] {
+  return NAMES.includes(name);
+}
+
+export function isWorkCommand(command: { readonly name: string }): command is WorkCommand {
+  return isWorkName(command.name);
+}
+
+/** The node validates states and job ids. @throws UsageError */
+export function workCommandOf(
+  name: WorkCommand['name'],
+  words: readonly string[],
+  flags: Flags,
+): WorkCommand {
+  const [first = '', ...ids] = words;
+  const state = take<string | null>(flags, 'state', checks.text, null);
+  const byDefault = name === 'jobs' ? DEFAULT_JOB_LIMIT : DEFAULT_LIST_LIMIT;
+  const limit = take(flags, 'limit', checks.wholeNumber(1, MAX_LIST_LIMIT), byDefault);
+  switch (name) {
+    case 'queues':
+      return { name, limit, sampleMs: take(flags, 'sample', checks.duration(0, MAX_SAMPLE_MS), 1_000) };
+    case 'schedules':
+    case 'locks':
+      return { name, limit };
+    case 'jobs':
+      return { name, limit, queue: first, state: state ?? 'waiting', id: ids[0] ?? null };
+    case 'pause-queue':
+    case 'resume-queue':
+      return { name, queue: first };
+    case 'delete-schedule':
+      return { name, schedule: first };
+    default:
+      if ((ids.length === 0) === (state === null))
+        throw new UsageError('--state', undefined, 'selects all jobs in a state; give either it or job ids');
+      return { name, queue: first, ids, state };
+  }
+}

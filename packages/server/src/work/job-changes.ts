@@ -1,0 +1,84 @@
+import { setImmediate } from 'node:timers/promises';
+import type { KvCommand, KvMachine, KvResult } from '@smalti/keyspace';
+import type { JobView } from '@smalti/keyspace/wire';
+import type { JobsChanged } from '@smalti/node/view';
+import { queueView, storedJobs } from './listings.ts';
+
+/** One log entry changes at most this many jobs, so that other writes are not held up. */
+const JOBS_PER_ENTRY = 500;
+
+export type JobAction = 'retry' | 'delete';
+
+/** The states of the jobs that each action applies to. A running job belongs to its worker. */
+export const STATES_OF_ACTION = {
+  retry: ['dead', 'delayed'],
+  delete: ['dead', 'delayed', 'waiting'],
+} as const;
+
+export type ChangeableState = (typeof STATES_OF_ACTION)[JobAction][number];
+
+/** Applies an action to the jobs of one queue. The caller has made sure that the local state is current. */
+export class JobChanges {
+  /** The number of jobs changed so far. It stays valid after a failure. */
+  changed = 0;
+  readonly #machine: KvMachine;
+  readonly #execute: (command: KvCommand) => Promise<KvResult>;
+  readonly #name: string;
+  readonly #action: JobAction;
+
+  constructor(
+    machine: KvMachine,
+    execute: (command: KvCommand) => Promise<KvResult>,
+    name: string,
+    action: JobAction,
+  ) {
+    this.#machine = machine;
+    this.#execute = execute;
+    this.#name = name;
+    this.#action = action;
+  }
+
+  /** Changes these jobs, and skips those that do not exist or are in another state. */
+  async byId(ids: readonly string[]): Promise<JobsChanged> {
+    const name = this.#name;
+    const states: readonly string[] = STATES_OF_ACTION[this.#action];
+    const jobs = ids.flatMap(
+      (id) => storedJobs(this.#machine, { op: 'getjobs', name, ids: [id], values: false }).jobs,
+    );
+    await this.#change(jobs.filter(({ state }) => states.includes(state)));
+    return { changed: this.changed, done: true };
+  }
+
+  /** Changes the jobs in a state, but no more than it had at the start, because producers may keep adding jobs. */
+  async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
+    const name = this.#name;
+    const total = queueView(this.#machine, name)[state];
+    for (let after: string | null = ''; after !== null && this.changed < total; ) {
+      if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
+      const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
+      const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
+      // A run of empty pages must not block the event loop.
+      await (jobs.length === 0 ? setImmediate() : this.#change(jobs));
+      after = next;
+    }
+    return { changed: this.changed, done: true };
+  }
+
+  async #change(jobs: readonly JobView[]): Promise<void> {
+    const [name, isRetry] = [this.#name, this.#action === 'retry'];
+    // Dead jobs have an operation of their own, which machine version 3 has too.
+    const dead = jobs.filter(({ state }) => state === 'dead').map(({ id }) => id);
+    if (dead.length > 0)
+      await this.#count({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });
+    const steps = jobs
+      .filter(({ state }) => state !== 'dead')
+      .map(({ id }) => ({ op: 'changejob', name, id, how: isRetry ? 'retry' : 'cancel' }) as const);
+    if (steps.length > 0) await this.#count({ op: 'transaction', conditions: [], steps });
+  }
+
+  async #count(command: KvCommand): Promise<void> {
+    const result = await this.#execute(command);
+    for (const each of result.kind === 'results' ? result.results : [result])
+      if (each.kind === 'integer') this.changed += Number(each.value);
+  }
+}

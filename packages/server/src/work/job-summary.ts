@@ -1,0 +1,70 @@
+import { createdAt, type JobView, shownId } from '@smalti/keyspace/wire';
+import { storedText } from '@smalti/node/internal';
+import type { Excerpt, JobSummary } from '@smalti/node/view';
+
+const MAX_REASON_BYTES = 4_096;
+const MAX_STACK_LENGTH = 16_384;
+const MAX_ERRORS_SHOWN = 8;
+
+/** Describes a job. @param maxBytes bounds each of its data, progress and result. */
+export function jobSummary(view: JobView, payload: string | null, maxBytes: number): JobSummary {
+  const { id, state, attempt, lostLeases, priority, key, at = null, progress, result, reason, error } = view;
+  return {
+    id: shownId(id),
+    state,
+    attempts: attempt,
+    lostLeases,
+    priority,
+    key: key === '' ? null : storedText(key),
+    createdAt: createdAt(id),
+    dueAt: state === 'delayed' ? at : null,
+    endedAt: state === 'delayed' ? null : at,
+    data: payload === null ? null : excerptOf(payload, maxBytes),
+    progress: progress ? excerptOf(progress, maxBytes) : null,
+    result: result ? excerptOf(result, maxBytes) : null,
+    reason: reason ? storedText(reason.slice(0, MAX_REASON_BYTES)) : null,
+    stack: error ? stackOf(objectIn(error)) : null,
+  };
+}
+
+/** Parses a JSON object that a client has stored. Anything else yields an empty object. */
+export function objectIn(stored: string): Readonly<Record<string, unknown>> {
+  try {
+    return Object(JSON.parse(storedText(stored)));
+  } catch {
+    return {};
+  }
+}
+
+export function stringOr(value: unknown, otherwise = ''): string {
+  return typeof value === 'string' ? value : otherwise;
+}
+
+function excerptOf(stored: string, maxBytes: number): Excerpt {
+  const start = Buffer.from(stored.slice(0, maxBytes), 'latin1');
+  const size = { bytes: stored.length, truncated: stored.length > maxBytes };
+  try {
+    // With `stream`, the decoder drops a character that the truncation has split.
+    const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+    return { text: decoder.decode(start, { stream: size.truncated }), encoding: 'utf8', ...size };
+  } catch {
+    return { text: start.toString('base64'), encoding: 'base64', ...size };
+  }
+}
+
+/** Joins the stacks of a `JobError` and of its nested errors. Any client can store an error, so its shape is not trusted. */
+function stackOf(error: unknown): string | null {
+  const pending = [error];
+  const texts: string[] = [];
+  for (let at = 0; at < Math.min(pending.length, MAX_ERRORS_SHOWN); at++) {
+    const { name, message, stack, code, cause, errors }: Readonly<Record<string, unknown>> = Object(
+      pending[at],
+    );
+    const text = stringOr(stack, [stringOr(name), stringOr(message)].filter(Boolean).join(': '));
+    const hasCode = typeof code === 'string' || typeof code === 'number';
+    if (text !== '') texts.push(hasCode ? `${text}\n    code: ${code}` : text);
+    if (cause !== undefined) pending.push(cause);
+    if (Array.isArray(errors)) pending.push(...errors.slice(0, MAX_ERRORS_SHOWN));
+  }
+  return texts.join('\nCaused by: ').slice(0, MAX_STACK_LENGTH) || null;
+}

@@ -1,0 +1,44 @@
+import { idOf } from '@smalti/keyspace/wire';
+import type { Context } from 'hono';
+import { HttpError } from '../http/http-error.ts';
+import { bytesOf } from '../http/query.ts';
+import type { HttpEnv } from '../http/raw-path.ts';
+
+const MAX_JOB_IDS = 100;
+
+export function badRequest(message: string): HttpError {
+  return new HttpError(400, 'BAD_REQUEST', message, 'not-applied');
+}
+
+/** Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a path. */
+export function nameOf(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {
+  const name = bytesOf(context, parameter);
+  if (name === null) throw badRequest(`the parameter ${parameter} is missing: add ?${parameter}=NAME`);
+  return name;
+}
+
+/** Returns the stored form of the comma-separated job ids in `id`; null if the parameter is absent. */
+export function idsOf(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | null {
+  const given = context.req.query('id')?.split(',');
+  if (given === undefined) return null;
+  if (given.length > max) throw badRequest(`id lists ${given.length} jobs, but the limit is ${max}`);
+  return given.map((shown) => {
+    const id = idOf(shown);
+    if (id !== null) return id;
+    throw badRequest(
+      `invalid job id ${JSON.stringify(shown.slice(0, 40))}: expected one such as 1798140000000000-0`,
+    );
+  });
+}
+
+/** Returns the parameter `state`; null if it is absent. */
+export function stateOf<State extends string>(
+  context: Context<HttpEnv>,
+  states: readonly State[],
+): State | null {
+  const given = context.req.query('state');
+  if (given === undefined) return null;
+  const state = states.find((each) => each === given);
+  if (state !== undefined) return state;
+  throw badRequest(`state=${JSON.stringify(given.slice(0, 40))}: must be one of ${states.join(', ')}`);
+}

@@ -1,0 +1,81 @@
+import { silentLogger } from '@smalti/core';
+import { type KvCommand, takenIn } from '@smalti/keyspace';
+import { Access, type AuditOrder } from '@smalti/node/internal';
+import { HttpServer } from '../../src/http/index.ts';
+import { FakeGroup, fakeService } from './fake-group.ts';
+
+export const ADMIN_TOKEN = 'the-token-of-the-operator';
+const TERMS = { attempts: 1, leaseMs: 30_000, maxLostLeases: 1 };
+
+/** Returns the stored form of a text. */
+export function stored(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}
+
+/** An HTTP server on a real keyspace, with helpers that create jobs, schedules and locks. */
+export class WorkFixture {
+  readonly group = new FakeGroup();
+  readonly service = fakeService(this.group);
+  readonly audit: AuditOrder[] = [];
+  address = '';
+  #server: HttpServer | null = null;
+
+  constructor(version = 4) {
+    this.group.machineVersion = { inForce: version, newest: 4 };
+    this.group.time = Date.UTC(2027, 0, 1);
+    this.service.recordOrder = (order) => this.audit.push(order);
+  }
+
+  async listen(access = new Access()): Promise<this> {
+    this.#server = new HttpServer(this.service, silentLogger, { adminToken: ADMIN_TOKEN }, access);
+    this.address = `127.0.0.1:${await this.#server.listen('127.0.0.1:0')}`;
+    return this;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#server?.close(10);
+  }
+
+  apply(command: KvCommand) {
+    return this.group.machine.apply(command, { time: this.group.time });
+  }
+
+  put(name: string, payloads: readonly string[], delay = 0): void {
+    this.apply({ op: 'put', name, delay, payloads });
+  }
+
+  /** Takes the next job, and returns its lease. */
+  take(name: string) {
+    const result = this.apply(
+      this.group.machineVersion.inForce < 4
+        ? { op: 'take', name, lease: TERMS.leaseMs, attempts: 1, count: 1 }
+        : { op: 'takejobs', name, terms: TERMS, count: 1, suspect: false },
+    );
+    const [job] = takenIn(result).jobs;
+    if (job === undefined) throw new Error(`queue ${name} has no job to take`);
+    return { name, id: job.id, token: job.token };
+  }
+
+  /** Adds a job to an otherwise idle queue, and moves it to the dead-letter queue. */
+  putDead(name: string, payload: string, reason: string, error?: unknown): void {
+    this.put(name, [payload]);
+    const lease = this.take(name);
+    if (error === undefined) this.apply({ op: 'settle', ...lease, how: 'dead', delay: 0, reason });
+    else this.apply({ op: 'bury', ...lease, reason, error: stored(JSON.stringify(error)) });
+  }
+
+  complete(name: string): void {
+    this.apply({ op: 'settle', ...this.take(name), how: 'done', delay: 0, reason: '' });
+  }
+
+  schedule(name: string, expression: string, inMs: number): void {
+    const [spec, at] = [JSON.stringify({ expression, timeZone: 'UTC' }), this.group.time + inMs];
+    this.apply({ op: 'declare', name: `schedule:${name}`, spec, skipAfterMs: null, next: [at, at] });
+  }
+
+  /** Takes the lock, or else waits for it. */
+  lock(name: string, process: string, note = ''): void {
+    const holder = `secret id of ${process}`;
+    this.apply({ op: 'lock', name, holder, ttl: 10_000, permits: 1, note, process, since: null, next: null });
+  }
+}

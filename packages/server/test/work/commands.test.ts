@@ -1,0 +1,115 @@
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { type Actions, runClient, runProgram } from '@smalti/cli/internal';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
+
+let work: WorkFixture;
+
+beforeEach(async () => {
+  work = await new WorkFixture().listen();
+});
+afterEach(() => work[Symbol.asyncDispose]());
+
+async function smalti(...args: string[]) {
+  let [out, error] = ['', ''];
+  const output = { out: (text: string) => (out += text), error: (text: string) => (error += text) };
+  const actions: Pick<Actions, 'client'> = { client: (settings) => runClient(settings, output) };
+  const code = await runProgram(
+    [...args, '--http', work.address, '--token', ADMIN_TOKEN],
+    actions as Actions,
+    output,
+  );
+  return { code, out, error };
+}
+
+describe('the commands on queues, schedules and locks', () => {
+  it('list queues, with the throughput between two samples', async () => {
+    work.put('mails', ['a', 'b', 'c', 'd']);
+    const query = work.group.query.bind(work.group);
+    // Each request finds that one more job has completed, two seconds later.
+    work.group.query = (...args) => {
+      work.group.time += 2_000;
+      work.complete('mails');
+      return query(...args);
+    };
+    expect((await smalti('queues', '--sample', '1')).out.split('\n')).toEqual([
+      'QUEUE  STATE   WAITING  RUNNING  DELAYED  DEAD  OLDEST  COMPLETED/S  FAILED/S  MEMORY',
+      expect.stringMatching(/^mails {2}active {2}2 +0 +0 +0 +4 s +0\.5 +0\.0 +[\d.]+ (B|KiB)$/),
+      '',
+    ]);
+  });
+
+  it.each(['queues', 'jobs'])('follow the pages of %s up to --limit', async (kind) => {
+    for (let at = 0; at < 250; at++) work.put(kind === 'jobs' ? 'mails' : `q${1_000 + at}`, ['x']);
+    const args = kind === 'jobs' ? ['jobs', 'mails'] : ['queues', '--sample', '0'];
+    const some = await smalti(...args, '--limit', '120');
+    expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
+    expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
+    const all = JSON.parse((await smalti(...args, '--limit', '250', '--json')).out);
+    expect(all).toMatchObject({ [kind]: { length: 250 }, next: null });
+  });
+
+  it("escape the control characters of users' texts, also in JSON, and keep other Unicode", async () => {
+    const text = 'ü \x1b[2J\x9b\r\u202e';
+    work.putDead(stored(text), stored(text), stored(text), { stack: `${text}\n    at f` });
+    work.schedule(stored(text), '\x1b', 1_000);
+    work.lock(stored(text), 'p', stored(text));
+    const [job] = JSON.parse((await smalti('jobs', text, '--state', 'dead', '--json')).out).jobs;
+    expect(job).toMatchObject({ data: { text }, reason: text });
+    const commands = [
+      ['queues', '--sample', '0'],
+      ['jobs', text, '--state', 'dead'],
+      ['jobs', text, job.id],
+      ['schedules'],
+      ['locks'],
+    ];
+    for (const args of [...commands, ...commands.map((each) => [...each, '--json']), ['pause-queue', text]]) {
+      const { code, out } = await smalti(...args);
+      expect([code, out.match(/[^\P{C}\n]/gu)], args[0]).toEqual([0, null]);
+      expect(out).toContain('ü \\u001b[2J\\u009b');
+    }
+    expect((await smalti('jobs', text, job.id)).out).toMatch(/\n {4}at f\n$/);
+  });
+
+  it('change queues, jobs and schedules', async () => {
+    work.putDead('mails', 'x', 'refused');
+    work.schedule('nightly', '0 3 * * *', 1_000);
+    for (const [args, code, line] of [
+      ['pause-queue mails', 0, 'queue mails is now paused'],
+      ['pause-queue mails', 0, 'queue mails was already paused'],
+      ['resume-queue mails', 0, 'queue mails is now active'],
+      ['retry-jobs mails --state dead', 0, 'retried 1 job of queue mails'],
+      [
+        'retry-jobs mails 1-0',
+        1,
+        'retried 0 jobs of queue mails; 1 not found among the dead or delayed jobs',
+      ],
+      ['delete-jobs mails --state waiting', 0, 'deleted 1 job of queue mails'],
+      ['delete-schedule nightly', 0, 'deleted schedule nightly'],
+    ] as const)
+      expect(await smalti(...args.split(' '))).toEqual({ code, out: `${line}\n`, error: '' });
+  });
+
+  it.each([
+    ['delete-jobs mails', 2, 'give either it or job ids'],
+    ['jobs mails --state failed', 2, 'must be one of'],
+    ['jobs mails 1-0', 1, 'job 1-0 not found in queue mails'],
+    ['pause-queue typo', 1, 'queue typo not found'],
+  ])('refuse smalti %s', async (args, code, message) => {
+    expect(await smalti(...args.split(' '))).toEqual({
+      code,
+      out: '',
+      error: expect.stringContaining(message),
+    });
+  });
+
+  it('skip a node of an older release, or name it as the problem', async () => {
+    await using old = createServer((_, response) => response.writeHead(404).end('{"code":"NOT_FOUND"}'));
+    await new Promise<void>((resolve) => old.listen(0, '127.0.0.1', resolve));
+    const address = `127.0.0.1:${(old.address() as AddressInfo).port}`;
+    expect(await smalti('locks', '--http', address)).toMatchObject({ code: 0, out: 'there are no locks\n' });
+    work.address = address;
+    expect((await smalti('locks')).error).toContain('runs a release without this command');
+  });
+});

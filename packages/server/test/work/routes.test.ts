@@ -1,0 +1,284 @@
+import { request } from 'node:http';
+import { SmaltiError } from '@smalti/core';
+import { Access } from '@smalti/node/internal';
+import type { JobListing, LockListing, QueueListing, ScheduleListing } from '@smalti/node/view';
+import { describe, expect, it } from 'vitest';
+import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
+
+const LISTINGS = ['/queues', '/jobs?queue=mails', '/schedules', '/locks'];
+const CHANGES = [
+  '/admin/queues/pause?queue=mails',
+  '/admin/queues/resume?queue=mails',
+  '/admin/jobs/retry?queue=mails&state=dead',
+  '/admin/jobs/delete?queue=mails&state=dead',
+  '/admin/schedules/delete?schedule=nightly',
+];
+const ADMIN = { authorization: `Bearer ${ADMIN_TOKEN}` };
+
+/** Avoids `fetch`, which cannot send another `host` header. */
+function call({ address }: WorkFixture, path: string, headers: Record<string, string> = {}) {
+  const method = path.startsWith('/admin/') ? 'POST' : 'GET';
+  return new Promise<{ status: number | undefined; body: Record<string, unknown> }>((resolve, reject) => {
+    request(`http://${address}${path}`, { method, headers, agent: false }, async (response) => {
+      const body = JSON.parse(Buffer.concat(await response.toArray()).toString());
+      resolve({ status: response.statusCode, body });
+    })
+      .on('error', reject)
+      .end();
+  });
+}
+
+async function get<Body>(work: WorkFixture, path: string): Promise<Body> {
+  const { status, body } = await call(work, path);
+  expect(status, JSON.stringify(body)).toBe(200);
+  return body as Body;
+}
+
+const jobsOf = (work: WorkFixture, query: string) => get<JobListing>(work, `/jobs?queue=mails&${query}`);
+const numbered = (count: number) => Array.from({ length: count }, (_, at) => String(at).padStart(4, '0'));
+
+describe('the listings', () => {
+  it('count the jobs of each queue, with their totals and memory', async () => {
+    await using work = await new WorkFixture().listen();
+    const { time } = work.group;
+    work.putDead('mails', 'x', 'refused');
+    work.put('mails', ['a', 'b', 'c', 'd'.repeat(10_000)]);
+    work.put('mails', ['later'], 60_000);
+    work.complete('mails');
+    work.take('mails');
+    const { queues, ...rest } = await get<QueueListing>(work, '/queues');
+    expect(rest).toEqual({ node: 'n1', time, notices: [], next: null });
+    expect(queues).toMatchObject([
+      { name: 'mails', waiting: 2, running: 1, delayed: 1, dead: 1, oldestWaitingAt: time, paused: false },
+    ]);
+    expect(queues[0]?.totals).toEqual({ completed: 1, failed: 1, dead: 1 });
+    expect(queues[0]?.bytes).toBeGreaterThan(10_000);
+  });
+
+  it.each(['queues', 'locks'] as const)('page through %s with any names', async (kind) => {
+    await using work = await new WorkFixture().listen();
+    const names = ['', '..', ...numbered(197), stored('a &?%+ü'), '\xff'];
+    for (const name of names) kind === 'queues' ? work.put(name, ['x']) : work.lock(name, 'p');
+    const pages: string[][] = [];
+    for (let query: string | null = ''; query !== null; ) {
+      const page: QueueListing & LockListing = await get(work, `/${kind}${query}`);
+      pages.push(page[kind].map(({ encodedName }) => encodedName));
+      query = page.next === null ? null : `?after=${page.next}`;
+    }
+    expect(pages.map(({ length }) => length)).toEqual([100, 100, 1]);
+    expect(pages.flat()).toEqual(['', '..', ...numbered(197), 'a%20%26%3f%25%2b%c3%bc', '%ff']);
+  });
+
+  it('page through jobs, and end with the last full page', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', numbered(40));
+    const first = await jobsOf(work, '');
+    const second = await jobsOf(work, `after=${first.next}`);
+    expect([...first.jobs, ...second.jobs].map(({ data }) => data?.text)).toEqual(numbered(40));
+    expect(second.next).toBeNull();
+  });
+
+  it('truncate data between characters, encode binary data, and show more of a single job', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', [stored('€'.repeat(1_000)), '\xff\0']);
+    const [long, binary] = (await jobsOf(work, '')).jobs;
+    expect(long?.data).toEqual({ text: '€'.repeat(682), encoding: 'utf8', bytes: 3_000, truncated: true });
+    expect(binary?.data).toEqual({ text: '/wA=', encoding: 'base64', bytes: 2, truncated: false });
+    expect((await jobsOf(work, `id=${long?.id}`)).jobs).toMatchObject([
+      { data: { text: '€'.repeat(1_000) } },
+    ]);
+    expect((await jobsOf(work, 'id=1-0')).jobs).toEqual([]);
+  });
+
+  it.each([
+    [
+      {
+        name: 'Error',
+        message: 'a',
+        stack: 'Error: a\n    at f',
+        code: 7,
+        cause: { name: 'TypeError', message: 'ü' },
+      },
+      'Error: a\n    at f\n    code: 7\nCaused by: TypeError: ü',
+    ],
+    [{ name: { toString: 1 }, stack: [], errors: [null, { message: 'inner' }] }, 'inner'],
+    [null, null],
+  ])('show the stack of the error %j', async (error, stack) => {
+    await using work = await new WorkFixture().listen();
+    work.putDead('mails', 'x', 'refused', error);
+    expect((await jobsOf(work, 'state=dead')).jobs).toMatchObject([
+      { reason: 'refused', stack, attempts: 1 },
+    ]);
+  });
+
+  it('mark a schedule that no process runs as overdue', async () => {
+    await using work = await new WorkFixture().listen();
+    work.schedule('nightly', '0 3 * * *', 1_000);
+    const expected = {
+      name: 'nightly',
+      expression: '0 3 * * *',
+      timeZone: 'UTC',
+      nextAt: work.group.time + 1_000,
+    };
+    expect((await get<ScheduleListing>(work, '/schedules')).schedules).toMatchObject([
+      { ...expected, overdue: false },
+    ]);
+    work.group.time += 120_000;
+    expect((await get<ScheduleListing>(work, '/schedules')).schedules).toMatchObject([{ overdue: true }]);
+  });
+
+  it('show the holders and waiters of a lock, but not the ids that could release it', async () => {
+    await using work = await new WorkFixture().listen();
+    const { time } = work.group;
+    work.lock('report', 'a', 'web-1');
+    for (const process of ['b', 'c']) {
+      work.group.time += 100;
+      work.lock('report', process);
+    }
+    const lock = { name: 'report', encodedName: 'report', waiterCount: 2, waitingSince: time + 100 };
+    expect((await get<LockListing>(work, '/locks')).locks).toEqual([
+      {
+        ...lock,
+        holderCount: 1,
+        holders: [{ token: time * 1_000, note: 'web-1', expiresAt: time + 10_000 }],
+      },
+    ]);
+    work.apply({ op: 'release', name: 'report', holder: 'secret id of a' });
+    expect((await get<LockListing>(work, '/locks')).locks).toEqual([
+      { ...lock, holderCount: 0, holders: [] },
+    ]);
+  });
+
+  it('warn on a node that is offline', async () => {
+    await using work = await new WorkFixture().listen();
+    work.service.online = false;
+    expect((await get<QueueListing>(work, '/queues')).notices).toEqual([
+      'n1 is offline, so its state may be out of date.',
+    ]);
+  });
+});
+
+describe('the changes', () => {
+  it('retry and delete jobs by id, skip running ones, and are audited', async () => {
+    await using work = await new WorkFixture().listen();
+    work.putDead('mails', 'dead', 'refused');
+    work.put('mails', ['running']);
+    work.take('mails');
+    work.put('mails', ['delayed'], 60_000);
+    const listed = await Promise.all(
+      ['dead', 'running', 'delayed'].map((state) => jobsOf(work, `state=${state}`)),
+    );
+    const ids = listed.map(({ jobs }) => jobs[0]?.id);
+    const change = async (action: string) =>
+      (await call(work, `/admin/jobs/${action}?queue=mails&id=${ids}`, ADMIN)).body;
+    expect(await change('retry')).toEqual({ changed: 2, done: true });
+    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 2, running: 1, delayed: 0, dead: 0 });
+    expect(await change('delete')).toEqual({ changed: 2, done: true });
+    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, running: 1 });
+    expect(work.audit[0]).toEqual({
+      order: 'jobs',
+      detail: `retry 2 jobs of queue mails (${ids.join(', ')})`,
+      by: '127.0.0.1, with the admin token',
+      outcome: 'done',
+    });
+  });
+
+  it('delete a backlog in bounded entries, stop at the timeout, and write one audit entry for each request', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', numbered(1_700));
+    work.put('mails', ['delayed'], 60_000);
+    const path = '/admin/jobs/delete?queue=mails&state=waiting';
+    expect((await call(work, `${path}&timeout=0`, ADMIN)).body).toEqual({ changed: 500, done: false });
+    expect((await call(work, path, ADMIN)).body).toEqual({ changed: 1_200, done: true });
+    expect(work.group.applied).toBe(4);
+    expect(work.audit.map(({ outcome }) => outcome)).toEqual([expect.stringMatching(/^TIMEOUT/), 'done']);
+    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, delayed: 1 });
+  });
+
+  it('pause and resume a queue, and delete a schedule', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', ['a']);
+    work.schedule('nightly', '0 3 * * *', 1_000);
+    for (const [action, changed, paused] of [
+      ['pause', 1, true],
+      ['pause', 0, true],
+      ['resume', 1, false],
+    ] as const) {
+      expect((await call(work, `/admin/queues/${action}?queue=mails`, ADMIN)).body).toMatchObject({
+        changed,
+      });
+      expect((await jobsOf(work, '')).queue.paused).toBe(paused);
+    }
+    expect((await call(work, '/admin/schedules/delete?schedule=nightly', ADMIN)).status).toBe(200);
+    expect((await get<ScheduleListing>(work, '/schedules')).schedules).toEqual([]);
+  });
+
+  it('audit a failure', async () => {
+    await using work = await new WorkFixture().listen();
+    work.group.failures.push(new SmaltiError('OFFLINE', 'no leader'));
+    expect((await call(work, '/admin/queues/pause?queue=mails', ADMIN)).status).toBe(503);
+    expect(work.audit).toMatchObject([{ detail: 'pause queue mails', outcome: 'OFFLINE no leader' }]);
+  });
+
+  it.each([
+    ['/jobs', 400, 'add ?queue=NAME'],
+    ['/jobs?queue=mails&state=failed', 400, 'must be one of waiting'],
+    ['/jobs?queue=mails&limit=101', 400, 'at most 100'],
+    ['/admin/jobs/delete?queue=mails', 400, 'either id=ID,ID or state=STATE'],
+    ['/admin/jobs/delete?queue=mails&id=', 400, 'invalid job id'],
+    ['/admin/jobs/delete?queue=mails&id=1-0&state=dead', 400, 'either'],
+    ['/admin/jobs/delete?queue=mails&state=running', 400, 'dead, delayed, waiting'],
+    ['/admin/queues/pause?queue=typo', 404, 'queue typo not found'],
+    ['/admin/schedules/delete?schedule=typo', 404, 'schedule typo not found'],
+  ])('refuse %s', async (path, status, message) => {
+    await using work = await new WorkFixture().listen();
+    expect(await call(work, path, ADMIN)).toMatchObject({
+      status,
+      body: { message: expect.stringContaining(message) },
+    });
+  });
+});
+
+it('at machine version 3, the listings state their limits, and only dead jobs can be changed', async () => {
+  await using work = await new WorkFixture(3).listen();
+  work.putDead('mails', 'x', 'refused');
+  for (const path of LISTINGS)
+    expect((await get<QueueListing>(work, path)).notices).toEqual([
+      expect.stringContaining('machine version 3'),
+    ]);
+  expect((await call(work, '/admin/jobs/retry?queue=mails&state=dead', ADMIN)).body).toMatchObject({
+    changed: 1,
+  });
+  for (const path of ['/admin/queues/pause?queue=mails', '/admin/jobs/delete?queue=mails&state=waiting']) {
+    expect(await call(work, path, ADMIN)).toMatchObject({
+      status: 409,
+      body: { code: 'REJECTED', message: expect.stringContaining('upgrade all members') },
+    });
+  }
+  expect(work.group.applied).toBe(1);
+});
+
+describe('access', () => {
+  const statuses = async (work: WorkFixture, paths: readonly string[], headers: Record<string, string>) => [
+    ...new Set(await Promise.all(paths.map(async (path) => (await call(work, path, headers)).status))),
+  ];
+
+  it('to the listings needs the password, and to the changes the admin token', async () => {
+    await using work = await new WorkFixture().listen(new Access(['the-password']));
+    const reader = { authorization: 'Bearer the-password' };
+    expect(await statuses(work, [...LISTINGS, ...CHANGES], {})).toEqual([401]);
+    expect(await statuses(work, LISTINGS, reader)).toEqual([200]);
+    expect(await statuses(work, CHANGES, reader)).toEqual([401]);
+    expect([work.group.applied, work.audit]).toEqual([0, []]);
+  });
+
+  it('is refused to other sites, and under a host name that could be rebound', async () => {
+    await using work = await new WorkFixture().listen();
+    const host = work.address.replace('127.0.0.1', 'other.invalid');
+    expect(await statuses(work, LISTINGS, { 'sec-fetch-site': 'cross-site' })).toEqual([403]);
+    expect(await statuses(work, [...LISTINGS, ...CHANGES], { host, origin: `http://${host}` })).toEqual([
+      403,
+    ]);
+    expect(await statuses(work, LISTINGS, { host, ...ADMIN })).toEqual([200]);
+  });
+});
