@@ -1,5 +1,10 @@
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
 import { until } from './until.ts';
+
+/** The directory for screenshots of the dashboard. */
+const pictures = process.env.SMALTI_PICTURES;
 
 /** Drives and reads a node's dashboard as a user does. */
 export class DashboardDriver {
@@ -54,4 +59,16 @@ export class DashboardDriver {
 
 export async function textOf(place: Locator): Promise<string> {
   return (await place.textContent()) ?? '';
+}
+
+/** Saves a screenshot if `SMALTI_PICTURES` names a directory. */
+export async function picture(page: Page, name: string, { fullPage = false } = {}): Promise<void> {
+  if (pictures === undefined) return;
+  mkdirSync(pictures, { recursive: true });
+  await page.screenshot({ path: join(pictures, `${name}.png`), fullPage });
+}
+
+/** Lets data accumulate for a screenshot. */
+export async function forPictures(page: Page, ms: number): Promise<void> {
+  if (pictures !== undefined) await page.waitForTimeout(ms);
 }

@@ -1,9 +1,8 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Page } from 'playwright-core';
 import { afterAll, describe, expect, it } from 'vitest';
 import { barriersIn, CHROMIUM, TestBrowser } from '../../processes/browser.ts';
-import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
+import { DashboardDriver, forPictures, picture, textOf } from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
 import { RespClient } from '../../processes/resp-client.ts';
 import { StartPlace } from '../../processes/start-process.ts';
@@ -13,8 +12,6 @@ const MIB = 1024 * 1024;
 /** More than a leader keeps in memory for returning followers. */
 const MISSED_BYTES = 40 * MIB;
 const isThorough = process.env.SMALTI_THOROUGH !== undefined;
-/** The directory for screenshots of the dashboard. */
-const pictures = process.env.SMALTI_PICTURES;
 
 /** Presses a node's button, and confirms the action. */
 async function strike(hand: DashboardDriver, action: string, id: string): Promise<void> {
@@ -27,17 +24,6 @@ async function write(address: string, bytes: number): Promise<void> {
   const value = 'x'.repeat(MIB);
   for (let at = 0; at < bytes / MIB; at++) await client.call('SET', `large:${at}`, value);
   client.close();
-}
-
-async function picture(page: Page, name: string): Promise<void> {
-  if (pictures === undefined) return;
-  mkdirSync(pictures, { recursive: true });
-  await page.screenshot({ path: join(pictures, `${name}.png`) });
-}
-
-/** Lets data accumulate for a screenshot. */
-async function forPictures(page: Page, ms: number): Promise<void> {
-  if (pictures !== undefined) await page.waitForTimeout(ms);
 }
 
 describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
@@ -55,6 +41,14 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
     expect(page.url()).not.toContain(token);
     const leader = await textOf(page.locator('[data-condition="leader"] h3'));
     const struck = leader === 'n1' ? 'n3' : leader;
+    await hand
+      .node('n1')
+      .getByText(/^Memory[\d.]+ MB of [\d.]+ [MG]B$/)
+      .waitFor();
+    await hand
+      .node('n1')
+      .getByText(/^Disk.+, .+ free$/)
+      .waitFor();
     expect(await barriersIn(page)).toEqual([]);
     await editValues(hand, place.http(1));
     if (isThorough) await underLoad(hand);

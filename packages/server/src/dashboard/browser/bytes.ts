@@ -28,6 +28,13 @@ export function nameOf(latin1: string): string {
   return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escaped);
 }
 
+/** Applies {@link nameOf} to the name of a queue, a schedule or a lock. */
+export function shownName({ encodedName }: { readonly encodedName: string }): string {
+  return nameOf(
+    encodedName.replaceAll(/%(..)/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
+  );
+}
+
 function escaped(character: string): string {
   const code = character.codePointAt(0) ?? 0;
   return ESCAPES[character] ?? (code < 0x80 ? `\\x${hex(character)}` : `\\u{${code.toString(16)}}`);

@@ -32,3 +32,24 @@ export function milliseconds(ms: number): string {
 export function list(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
+
+/** `1 job`, `2 jobs`. */
+export function counted(number: number, noun: string): string {
+  return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
+}
+
+/** Formats a rate, with a decimal below 10. Null stands for a rate that is not known yet. */
+export function perSecond(rate: number | null): string {
+  if (rate === null) return '…';
+  return rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate);
+}
+
+/** `in 5 min`, `5 min ago`. */
+export function relative(time: number, now: number): string {
+  return time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
+}
+
+/** Formats a time in the browser's time zone. */
+export function dateTime(time: number): string {
+  return new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
+}

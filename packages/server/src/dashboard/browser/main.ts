@@ -2,12 +2,12 @@ import type { ClusterView } from '@smalti/node/view';
 import { clusterActions } from './actions.ts';
 import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
 import { summaryOf } from './condition.ts';
-import { showKeys } from './data-view.ts';
 import { arrange, byId, make, say } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
 import { NodeRow, showActions } from './node-row.ts';
 import { showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
 import { question } from './question.ts';
+import { type Route, route } from './router.ts';
 import { showTraffic } from './traffic.ts';
 
 const EVERY_MS = 1_000;
@@ -20,6 +20,8 @@ const READ_MS = 8_000;
 const rows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
 let rate = 0;
+/** The first cluster view shows whether the other pages exist, so it is polled whatever the address is. */
+let page: Route = { name: 'cluster' };
 
 function show(seen: ClusterView): void {
   const isFirst = view === null;
@@ -36,9 +38,9 @@ function show(seen: ClusterView): void {
   showCheckpoints(seen);
   showPlugins(seen);
   showOrigin(seen);
-  // Only the keyspace has keys to browse.
+  // Only the keyspace has keys, queues and locks.
   byId('views').hidden = seen.machine !== undefined;
-  if (isFirst) route();
+  if (isFirst) navigate();
 }
 
 function showNodes(seen: ClusterView): void {
@@ -91,9 +93,9 @@ function leave(seen: ClusterView): void {
   if (place !== undefined) location.assign(addressOf(seen, place));
 }
 
-/** Waits until the cluster view is visible, so that a hidden page does not poll. */
-async function untilSeen(): Promise<void> {
-  while (document.hidden || byId('cluster-view').hidden) {
+/** Waits until a polled page is visible, so that a hidden tab does not poll. */
+async function untilVisible(): Promise<void> {
+  while (document.hidden || (page.name !== 'cluster' && page.poll === undefined)) {
     const heard = new AbortController();
     await new Promise((resolve) => {
       document.addEventListener('visibilitychange', resolve, { signal: heard.signal });
@@ -103,21 +105,22 @@ async function untilSeen(): Promise<void> {
   }
 }
 
+async function pollCluster(): Promise<void> {
+  show(await ask<ClusterView>('page/cluster', { token: false }));
+}
+
 async function watch(): Promise<never> {
   for (let failures = 0; ; ) {
-    // The first view tells whether the cluster has a data view at all.
-    if (view !== null) await untilSeen();
+    if (view !== null) await untilVisible();
     const next = new Promise((resolve) => setTimeout(resolve, EVERY_MS));
-    const answer = await ask<ClusterView>('page/cluster', { token: false }).catch((error: Error) => error);
-    if (answer instanceof Error) {
-      failures++;
-      const links = view === null ? [] : linksTo(view, elsewhere(view, location));
-      if (failures >= MAX_FAILED_POLLS)
-        notice(`${answer.message} The data shown may be out of date. `, ...links);
-    } else {
+    try {
+      await (page.poll ?? pollCluster)();
       if (failures >= MAX_FAILED_POLLS) notice();
       failures = 0;
-      show(answer);
+    } catch (error) {
+      const links = view === null ? [] : linksTo(view, elsewhere(view, location));
+      if (++failures >= MAX_FAILED_POLLS)
+        notice(`${(error as Error).message} The data shown may be out of date. `, ...links);
     }
     await next;
   }
@@ -133,16 +136,19 @@ function notice(...words: readonly (Node | string)[]): void {
   }
 }
 
-function route(): void {
-  const isData = location.hash === '#data' && view?.machine === undefined;
-  byId('cluster-view').hidden = isData;
-  byId('data-view').hidden = !isData;
-  for (const link of document.querySelectorAll('nav a')) {
-    const isHere = (link.getAttribute('href') === '#data') === isData;
-    if (isHere) link.setAttribute('aria-current', 'page');
-    else link.removeAttribute('aria-current');
-  }
-  if (isData && view !== null) void showKeys();
+function navigate(): void {
+  if (view === null) return;
+  page = route(view.machine === undefined);
+  // The title of the cluster page is its health, which the other pages do not poll.
+  if (page.name !== 'cluster')
+    document.title = `${byId('views').querySelector('[aria-current]')?.textContent} – Smalti`;
+  refresh();
+}
+
+/** Updates the page without waiting for the next poll, which reports a failure. */
+function refresh(): void {
+  if (view !== null) showNodes(view);
+  page.poll?.().catch(() => {});
 }
 
 function unlock(): void {
@@ -159,7 +165,7 @@ function unlock(): void {
         keepToken(null);
         throw error;
       }
-      if (view !== null) showNodes(view);
+      refresh();
     },
   });
 }
@@ -167,14 +173,13 @@ function unlock(): void {
 byId('lock').addEventListener('click', () => {
   if (knownToken() === null) return unlock();
   keepToken(null);
-  if (view !== null) showNodes(view);
+  refresh();
 });
-addEventListener('hashchange', route);
+addEventListener('hashchange', navigate);
 // Shows the errors of buttons that have no dialog.
 addEventListener('unhandledrejection', ({ reason }) => {
   notice((reason as Error).message);
   setTimeout(() => notice(), READ_MS);
 });
 takeTokenFromAddress();
-route();
 void watch();

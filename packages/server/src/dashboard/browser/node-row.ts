@@ -7,10 +7,30 @@ import { bytes, count, duration, list, milliseconds } from './figures.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const EVEN = 50;
-/** The number of facts that fit beside the buttons. */
-const MAX_FACTS = 3;
+/** A gauge turns red from this share on. */
+const ALARM_SHARE = 0.9;
 /** The maximum speed of the log strip, in pixels per second. */
 const FASTEST = 90;
+
+/** A line with the use of a resource, and a bar for the share that is taken. */
+class Gauge {
+  readonly #filled = make('span');
+  readonly #text = make('span');
+  readonly element: HTMLElement;
+
+  constructor(title: string) {
+    const bar = make('span', { class: 'bar', 'aria-hidden': 'true' }, this.#filled);
+    this.element = make('p', { class: 'gauge' }, make('span', {}, title), bar, this.#text);
+  }
+
+  show(use: readonly [share: number, text: string] | null | undefined): void {
+    this.element.hidden = use == null;
+    const [share, text] = use ?? [0, ''];
+    this.element.classList.toggle('problem', share >= ALARM_SHARE);
+    this.#filled.style.width = `${Math.min(100, Math.ceil(share * 100))}%`;
+    say(this.#text, text);
+  }
+}
 
 /** The row of one node, with its name, log position and actions. */
 export class NodeRow {
@@ -25,15 +45,23 @@ export class NodeRow {
   readonly #catchUp = make('div', { class: 'catch-up', hidden: '' }, this.#bar, this.#progress);
   readonly #trouble = make('p', { class: 'problem', hidden: '' });
   readonly #actions = make('p', { class: 'actions' });
+  readonly #memory = new Gauge('Memory');
+  readonly #disk = new Gauge('Disk');
   readonly element = make(
     'li',
     {},
     make(
       'div',
-      { class: 'who' },
-      make('span', { class: 'tile', 'aria-hidden': 'true' }),
-      this.#name,
-      this.#does,
+      {},
+      make(
+        'div',
+        { class: 'who' },
+        make('span', { class: 'tile', 'aria-hidden': 'true' }),
+        this.#name,
+        this.#does,
+      ),
+      this.#memory.element,
+      this.#disk.element,
     ),
     make(
       'div',
@@ -64,8 +92,13 @@ export class NodeRow {
     const lacks = end === null || newest - end <= Math.max(EVEN, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    say(this.#facts, [...behind, ...factsOf(view, member, condition)].slice(0, MAX_FACTS).join(' · '));
+    say(this.#facts, [...behind, ...factsOf(view, member, condition)].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
+    const { memory, disk } = report ?? {};
+    this.#memory.show(
+      memory && [memory.used / memory.limit, `${bytes(memory.used)} of ${bytes(memory.limit)}`],
+    );
+    this.#disk.show(disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`]);
     this.#trouble.hidden = report?.trouble == null;
     say(this.#trouble, report?.trouble ?? '');
     showActions(this.#actions, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
@@ -124,7 +157,7 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
     const heardMs = known.find((each) => each.id === id && each.incarnation === incarnation)?.heardMs ?? null;
     return heardMs === null ? [] : [`no contact for ${duration(heardMs)}`];
   }
-  const { ledMs, memory, keys } = report;
+  const { ledMs, keys } = report;
   const leader = view.members.find((member) => member.report?.role === 'leader')?.report;
   const away = leader?.roundTrips[id];
   const first =
@@ -133,8 +166,7 @@ function factsOf(view: ClusterView, { id, incarnation, report }: MemberView, con
       : away === undefined
         ? []
         : [`${milliseconds(away)} ms from the leader`];
-  const used = memory === null ? [] : [`${bytes(memory.used)} of memory`];
-  return [...first, ...(view.machine === undefined ? [`${count(keys)} keys`] : []), ...used];
+  return [...first, ...(view.machine === undefined ? [`${count(keys)} keys`] : [])];
 }
 
 function progressOf(session: CatchUpReport): string {

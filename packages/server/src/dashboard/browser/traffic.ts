@@ -1,5 +1,5 @@
 import type { ClusterView } from '@smalti/node/view';
-import { arrange, byId, make, say } from './dom.ts';
+import { byId, make, say } from './dom.ts';
 import { count, milliseconds } from './figures.ts';
 import { Rates } from './history.ts';
 
@@ -9,26 +9,30 @@ const TILES = 8;
 const TILE_PX = 7;
 
 const rates = new Rates(SECONDS);
-const bars = Array.from({ length: SECONDS }, () => make('span'));
 
-/** Draws the cluster's write rate as one column of tiles per second, and returns the current rate. */
+/** Draws the cluster's write rate, and returns the current rate. */
 export function showTraffic(view: ClusterView): number {
   rates.see(view);
   const { all, newest } = rates;
-  const place = byId('bars');
-  arrange(place, bars);
-  const most = Math.max(10, ...all);
-  for (const [at, bar] of bars.entries()) {
-    const rate = all[at - (SECONDS - all.length)] ?? 0;
-    bar.style.height = `${Math.ceil((rate / most) * TILES) * TILE_PX}px`;
-  }
+  drawBars(byId('bars'), all, SECONDS, 'Writes');
   say(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
-  place.setAttribute(
-    'aria-label',
-    `Writes per second over the last ${SECONDS} seconds, peaking at ${count(most)}`,
-  );
   say(byId('latency'), latencyOf(view));
   return newest ?? 0;
+}
+
+/** Draws the rates of the last `seconds` as one column of tiles each, with the newest on the right. */
+export function drawBars(place: HTMLElement, all: readonly number[], seconds: number, subject: string): void {
+  while (place.children.length < seconds) place.append(make('span'));
+  const scale = Math.max(10, ...all);
+  for (const [at, bar] of [...place.querySelectorAll('span')].entries()) {
+    const rate = all[at - (seconds - all.length)] ?? 0;
+    bar.style.height = `${Math.ceil((rate / scale) * TILES) * TILE_PX}px`;
+  }
+  const peak = count(Math.max(0, ...all));
+  place.setAttribute(
+    'aria-label',
+    `${subject} per second over the last ${seconds} seconds, peaking at ${peak}`,
+  );
 }
 
 /** Describes the write latency of the node with the most samples. */

@@ -1,0 +1,88 @@
+import type { Excerpt, JobSummary } from '@smalti/node/view';
+import type { Action } from './actions.ts';
+import { jsonOf } from './bytes.ts';
+import { make, say } from './dom.ts';
+import { bytes, counted, dateTime, relative } from './figures.ts';
+import { showActions } from './node-row.ts';
+
+/** One job in a list: a summary line that opens to its data, its error and its actions. */
+export class JobItem {
+  readonly #id = make('span', { class: 'key' });
+  readonly #time = make('span', { class: 'quiet' });
+  readonly #gist = make('span', { class: 'gist' });
+  readonly #facts = make('p', { class: 'quiet' });
+  readonly #texts = make('div');
+  readonly #actions = make('p', { class: 'actions' });
+  readonly #details = make(
+    'details',
+    {},
+    make('summary', {}, this.#id, this.#time, this.#gist),
+    make('div', { class: 'job' }, make('div', { class: 'heading' }, this.#facts, this.#actions), this.#texts),
+  );
+  readonly element = make('li', {}, this.#details);
+  readonly #link: string | null;
+  #shownTexts = '';
+
+  /** @param link the address of the job's own page, which has more of its data; null on that page, where the item starts open. */
+  constructor(link: string | null) {
+    this.#link = link;
+    this.#details.open = link === null;
+  }
+
+  show(job: JobSummary, now: number, actions: readonly Action[]): void {
+    say(this.#id, job.id);
+    say(this.#time, timeOf(job, now));
+    say(this.#gist, job.reason ?? (job.data ?? job.result)?.text ?? '');
+    this.#gist.classList.toggle('problem', job.reason !== null);
+    say(this.#facts, factsOf(job).join(' · '));
+    showActions(this.#actions, actions, `job ${job.id}`);
+    const texts = JSON.stringify([job.reason, job.stack, job.data, job.progress, job.result]);
+    if (texts === this.#shownTexts) return;
+    this.#shownTexts = texts;
+    this.#texts.replaceChildren(
+      ...block('Error', errorOf(job)),
+      ...this.#excerpt('Data', job.data),
+      ...this.#excerpt('Progress', job.progress),
+      ...this.#excerpt('Result', job.result),
+    );
+  }
+
+  #excerpt(title: string, excerpt: Excerpt | null): Element[] {
+    if (excerpt === null) return [];
+    const { text, encoding, truncated, bytes: size } = excerpt;
+    const heading = encoding === 'base64' ? `${title}, in Base64` : title;
+    if (!truncated) return block(heading, (encoding === 'utf8' ? jsonOf(text) : null) ?? text);
+    const more = this.#link === null ? '' : make('a', { href: this.#link }, 'Show more');
+    return [
+      ...block(heading, `${text}…`),
+      make('p', { class: 'quiet' }, `This is the start of ${bytes(size)}. `, more),
+    ];
+  }
+}
+
+function block(title: string, text: string | null): Element[] {
+  return text === null ? [] : [make('h3', {}, title), make('pre', { tabindex: '0' }, text)];
+}
+
+/** A stack starts with the message, unless that was truncated in it. */
+function errorOf({ reason, stack }: JobSummary): string | null {
+  if (reason === null || stack === null) return stack ?? reason;
+  return stack.includes(reason) ? stack : `${reason}\n\n${stack}`;
+}
+
+function timeOf({ state, createdAt, dueAt, endedAt }: JobSummary, now: number): string {
+  if (dueAt !== null) return `due ${relative(dueAt, now)}`;
+  if (endedAt !== null) return `${state === 'dead' ? 'failed' : state} ${relative(endedAt, now)}`;
+  return `added ${relative(Math.min(createdAt, now), now)}`;
+}
+
+function factsOf({ state, createdAt, attempts, lostLeases, priority, key }: JobSummary): string[] {
+  return [
+    state,
+    `added ${dateTime(createdAt)}`,
+    counted(attempts, 'attempt'),
+    ...(lostLeases === 0 ? [] : [counted(lostLeases, 'lost lease')]),
+    ...(priority === 0 ? [] : [`priority ${priority}`]),
+    ...(key === null ? [] : [`key ${key}`]),
+  ];
+}

@@ -1,0 +1,149 @@
+/** The tables of queues, schedules and locks. */
+import type {
+  LockListing,
+  LockSummary,
+  QueueListing,
+  QueueSummary,
+  ScheduleListing,
+  ScheduleSummary,
+} from '@smalti/node/view';
+import { shownName } from './bytes.ts';
+import { byId, say } from './dom.ts';
+import { bytes, count, counted, dateTime, duration, perSecond, relative } from './figures.ts';
+import { type Cell, type Column, LiveTable } from './live-table.ts';
+import { Pager } from './pager.ts';
+import { queueLink } from './queue-view.ts';
+import { currentRate, sampleThroughput } from './throughput.ts';
+
+const NOTHING: Cell = { text: '–', tone: 'quiet' };
+
+/** The group time of the listing that is being shown. */
+let now = 0;
+
+function jobCount(title: string, state: 'waiting' | 'running' | 'delayed' | 'dead'): Column<QueueSummary> {
+  return { title, isNumeric: true, cell: (queue) => jobCountCell(queue, state) };
+}
+
+function jobCountCell(queue: QueueSummary, state: 'waiting' | 'running' | 'delayed' | 'dead'): Cell {
+  if (queue[state] === 0) return { text: '0', tone: 'quiet' };
+  return {
+    text: count(queue[state]),
+    href: queueLink(queue, state),
+    tone: state === 'dead' ? 'bad' : undefined,
+  };
+}
+
+function throughput(title: string, outcome: 'completed' | 'failed'): Column<QueueSummary> {
+  const cell = (queue: QueueSummary): Cell => {
+    const rate = currentRate(queue, outcome);
+    return { text: perSecond(rate), tone: !rate ? 'quiet' : outcome === 'failed' ? 'bad' : undefined };
+  };
+  return { title, isNumeric: true, cell };
+}
+
+function waitSince(since: number | null): Cell {
+  return since === null ? NOTHING : { text: duration(Math.max(0, now - since)) };
+}
+
+function occurrence(at: number | null): Cell {
+  return at === null ? NOTHING : { text: relative(at, now), detail: dateTime(at) };
+}
+
+const queues = new LiveTable<QueueSummary>(byId('queues-view'), [
+  {
+    title: 'Queue',
+    cell: (queue) => ({
+      text: shownName(queue),
+      href: queueLink(queue),
+      detail: queue.paused ? 'paused' : '',
+    }),
+  },
+  jobCount('Waiting', 'waiting'),
+  jobCount('Running', 'running'),
+  jobCount('Delayed', 'delayed'),
+  jobCount('Dead', 'dead'),
+  { title: 'Longest wait', isNumeric: true, cell: ({ oldestWaitingAt }) => waitSince(oldestWaitingAt) },
+  throughput('Completed/s', 'completed'),
+  throughput('Failed/s', 'failed'),
+  { title: 'Memory', isNumeric: true, cell: (queue) => ({ text: bytes(queue.bytes) }) },
+]);
+
+const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
+  {
+    title: 'Schedule',
+    cell: (each) => ({
+      text: shownName(each),
+      href: queueLink(each.queue),
+      detail: each.queue.paused ? 'paused' : '',
+    }),
+  },
+  { title: 'Expression', cell: ({ expression, timeZone }) => ({ text: expression, detail: timeZone }) },
+  {
+    title: 'Next',
+    cell: ({ nextAt, overdue }) =>
+      overdue
+        ? { ...occurrence(nextAt), detail: 'overdue: no process runs it', tone: 'bad' }
+        : occurrence(nextAt),
+  },
+  { title: 'Last', cell: ({ lastAt }) => occurrence(lastAt) },
+  { title: 'Running', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'running') },
+  { title: 'Dead', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'dead') },
+]);
+
+const locks = new LiveTable<LockSummary>(byId('locks-view'), [
+  { title: 'Lock', cell: (lock) => ({ text: shownName(lock) }) },
+  { title: 'Holders', cell: holdersCell },
+  {
+    title: 'Waiting processes',
+    isNumeric: true,
+    cell: ({ waiterCount }) => ({ text: count(waiterCount), tone: waiterCount === 0 ? 'quiet' : undefined }),
+  },
+  { title: 'Longest wait', isNumeric: true, cell: ({ waitingSince }) => waitSince(waitingSince) },
+]);
+
+function holdersCell({ holders, holderCount }: LockSummary): Cell {
+  if (holderCount === 0) return NOTHING;
+  const lines = holders.map(({ note, token, expiresAt }) => {
+    const lease = `token ${token}, expires ${relative(expiresAt, now)}`;
+    return holderCount === 1 || note === '' ? lease : `${note}: ${lease}`;
+  });
+  if (holderCount > holders.length) lines.push(`and ${count(holderCount - holders.length)} more`);
+  const note = holderCount === 1 ? holders[0]?.note : '';
+  return { text: note || counted(holderCount, 'holder'), detail: lines.join('\n') };
+}
+
+export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) => {
+  now = page.time;
+  sampleThroughput(page.queues, now);
+  queues.show(page.queues);
+  const sum = (state: 'waiting' | 'running' | 'dead'): string =>
+    `${count(page.queues.reduce((total, queue) => total + queue[state], 0))} ${state}`;
+  say(
+    byId('queues-state'),
+    page.queues.length === 0
+      ? 'There are no queues. A queue appears here when a program puts a job into it.'
+      : `${counted(page.queues.length, 'queue')}${queuePager.isPaged ? ' on this page' : ''}. Jobs: ${sum('waiting')}, ${sum('running')}, ${sum('dead')}.`,
+  );
+});
+
+export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
+  now = page.time;
+  schedules.show(page.schedules);
+  say(
+    byId('schedules-state'),
+    page.schedules.length === 0
+      ? 'There are no schedules. A schedule appears here when a program calls schedule().'
+      : "Each occurrence becomes a job in the schedule's queue. Times are in this browser's time zone.",
+  );
+});
+
+export const lockPager = new Pager<LockListing>('locks-view', (page) => {
+  now = page.time;
+  locks.show(page.locks);
+  say(
+    byId('locks-state'),
+    page.locks.length === 0
+      ? 'No lock is held or awaited.'
+      : 'The locks, semaphores and elections that are held or awaited. A holder is named by its note option.',
+  );
+});

@@ -1,0 +1,128 @@
+/** The page of one queue, at `#queues/NAME/STATE`, and of one job, at `#queues/NAME/ID`. */
+import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
+import { shownName } from './bytes.ts';
+import { arrange, byId, make, say } from './dom.ts';
+import { bytes, count, duration, perSecond } from './figures.ts';
+import { JobItem } from './job-item.ts';
+import { showActions } from './node-row.ts';
+import { Pager } from './pager.ts';
+import { QueueActions } from './queue-actions.ts';
+import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './throughput.ts';
+import { drawBars } from './traffic.ts';
+
+const STATES = [
+  'waiting',
+  'running',
+  'delayed',
+  'dead',
+  'completed',
+  'cancelled',
+] as const satisfies JobState[];
+const JOB_ID = /^\d{1,16}-\d{1,9}$/;
+
+const tabs = new Map(STATES.map((state) => [state, make('a')]));
+byId('job-states').append(...tabs.values());
+const pager = new Pager<JobListing>('queue-view', show);
+/** The encoded name of the queue, and the state that is listed or the id of the one job that is shown. */
+let place = { name: '', selection: '' };
+let items = new Map<string, JobItem>();
+
+byId<HTMLFormElement>('find-job').addEventListener('submit', (event) => {
+  event.preventDefault();
+  const id = byId<HTMLInputElement>('job-id').value.trim();
+  location.hash = queueLink({ encodedName: place.name }, id);
+});
+
+/** Returns the address of a queue's page. @param selection a state, or the id of a job. */
+export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
+  return `#queues/${encodedName}/${selection}`;
+}
+
+/** Loads the page for the parts of its address. */
+export async function loadQueue(name: string, given: string): Promise<void> {
+  const isJob = JOB_ID.test(given);
+  const selection = isJob ? given : (STATES.find((state) => state === given) ?? 'waiting');
+  if (name !== place.name || selection !== place.selection) {
+    // The buttons of the previous page must not act while this one loads.
+    items.clear();
+    byId('jobs').replaceChildren();
+    for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');
+  }
+  place = { name, selection };
+  await pager.load(`jobs?queue=${name}&${isJob ? 'id' : 'state'}=${selection}&`);
+}
+
+function show({ queue, jobs, time, next }: JobListing): void {
+  const state = STATES.find((each) => each === place.selection);
+  const actions = new QueueActions(queue, () => pager.load());
+  say(byId('queue-title'), shownName(queue));
+  byId('queue-paused').hidden = !queue.paused;
+  say(byId('queue-facts'), factsOf(queue, time).join(' · '));
+  showActions(byId('queue-actions'), actions.ofQueue(), 'queue');
+  showThroughput(queue, time);
+  for (const [each, tab] of tabs) {
+    const size = sizeOf(queue, each);
+    say(tab, `${each.charAt(0).toUpperCase()}${each.slice(1)}${size === null ? '' : ` ${count(size)}`}`);
+    tab.href = queueLink(queue, each);
+    tab.ariaCurrent = each === state ? 'page' : null;
+    tab.classList.toggle('problem', each === 'dead' && queue.dead > 0);
+  }
+  showActions(
+    byId('jobs-actions'),
+    state === undefined ? [] : actions.ofAll(state, sizeOf(queue, state) ?? 0),
+    '',
+  );
+  items = new Map(
+    jobs.map((job) => {
+      const item = items.get(job.id) ?? new JobItem(state === undefined ? null : queueLink(queue, job.id));
+      item.show(job, time, actions.ofJob(job));
+      return [job.id, item];
+    }),
+  );
+  arrange(
+    byId('jobs'),
+    [...items.values()].map(({ element }) => element),
+  );
+  say(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(state, next));
+}
+
+/** Returns null for the states whose jobs are not counted. */
+function sizeOf(queue: QueueSummary, state: JobState): number | null {
+  return state === 'completed' || state === 'cancelled' ? null : queue[state];
+}
+
+function factsOf(
+  { oldestWaitingAt, rateLimit, keyConcurrency, bytes: size }: QueueSummary,
+  now: number,
+): string[] {
+  return [
+    oldestWaitingAt === null
+      ? 'No job is waiting'
+      : `The oldest job has waited ${duration(Math.max(0, now - oldestWaitingAt))}`,
+    `${bytes(size)} of memory`,
+    ...(rateLimit === null
+      ? []
+      : [`at most ${count(rateLimit.limit)} jobs in ${duration(rateLimit.windowMs)}`]),
+    ...(keyConcurrency === 1 ? [] : [`${count(keyConcurrency)} jobs at a time for each key`]),
+  ];
+}
+
+function showThroughput(queue: QueueSummary, time: number): void {
+  sampleThroughput([queue], time);
+  const rates = ratesOf(queue).map(({ completed }) => completed);
+  drawBars(byId('queue-bars'), rates, MAX_SAMPLES, 'Completed jobs');
+  say(byId('queue-rate'), `${perSecond(currentRate(queue, 'completed'))} per second`);
+  const { completed, failed } = queue.totals;
+  say(
+    byId('queue-totals'),
+    `Failed attempts: ${perSecond(currentRate(queue, 'failed'))} per second. In all, ${count(completed)} completed and ${count(failed)} failed.`,
+  );
+}
+
+function whyEmpty(state: JobState | undefined, next: string | null): string {
+  if (state === undefined) return `Job ${place.selection} was not found. It may have completed.`;
+  if (next !== null) return `This page has no ${state} jobs. The next one may have some.`;
+  const kept =
+    state === 'completed' || state === 'cancelled' ? ' Only jobs with the option keepResultMs are kept.' : '';
+  return `There are no ${pager.isPaged ? 'more ' : ''}${state} jobs.${kept}`;
+}
