@@ -5,6 +5,8 @@ import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.t
 
 /** The number of keys that one SCAN examines. They are copied concurrently. */
 const BATCH_KEYS = 256;
+/** Keys above this size are copied one at a time, because a string or a page of elements is held in memory whole. */
+const LARGE_KEY_BYTES = 1024 * 1024;
 /** The number of databases that a node has. */
 const DATABASES = 16;
 
@@ -14,6 +16,8 @@ export interface ServerInfo {
   /** The same for all connections to one Redis server or one Smalti cluster. */
   readonly identity: string;
   readonly majorVersion: number;
+  /** True for a node of a Redis Cluster, which has only some of the keys. */
+  readonly isShard: boolean;
   /** The selected databases that have keys, in ascending order. */
   readonly databases: readonly {
     readonly db: number;
@@ -41,6 +45,8 @@ export interface Copy {
 
 /** @param only the number of the only database to include, or null for all. */
 export async function serverInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
+  // A node answers INFO from its own state, which a linearizable read brings up to date.
+  await connection.call('DBSIZE');
   const text = await connection.call<string>('INFO');
   const databases = [...text.matchAll(/^db(\d+):keys=(\d+)(.*)/gm)].map(([, db, keys, rest = '']) => ({
     db: Number(db),
@@ -52,6 +58,7 @@ export async function serverInfo(connection: RedisConnection, only: number | nul
     runId,
     identity: /^smalti_cluster:(\w+)/m.exec(text)?.[1] ?? runId,
     majorVersion: Number(/^redis_version:(\d+)/m.exec(text)?.[1] ?? 0),
+    isShard: /^cluster_enabled:1/m.test(text),
     databases: databases.filter(({ db }) => only === null || db === only),
   };
 }
@@ -102,8 +109,16 @@ async function copyDatabase(
     const [cursor, found] = await source.call<[string, string[]]>('SCAN', state.cursor, ...options);
     // Two concurrent copies of one key would mix their elements.
     const keys = [...new Set(found)];
+    const sizes = await Promise.all(keys.map((key) => sizeOf(source, key)));
+    let lastLarge: Promise<unknown> = Promise.resolve();
     const outcomes = await allFinished(
-      keys.map((key) => copyKey({ source, target, key, hasStreamCounters, signal })),
+      keys.map((key, at) => {
+        const start = (): Promise<KeyOutcome> => copyKey({ source, target, key, hasStreamCounters, signal });
+        if ((sizes[at] ?? 0) <= LARGE_KEY_BYTES) return start();
+        const outcome = lastLarge.then(start);
+        lastLarge = outcome;
+        return outcome;
+      }),
     );
     for (const [at, { copied, problem }] of outcomes.entries()) {
       if (copied) state.copied++;
@@ -114,6 +129,16 @@ async function copyDatabase(
     [state.db, state.cursor] = [cursor === '0' ? db + 1 : db, cursor];
     advanced();
   } while (state.db === db);
+}
+
+/** Returns the approximate bytes of a key, or 0 if the server does not report them. */
+async function sizeOf(source: RedisConnection, key: string): Promise<number> {
+  try {
+    return (await source.call<number | null>('MEMORY', 'USAGE', key)) ?? 0;
+  } catch (error) {
+    if (error instanceof ReplyError) return 0;
+    throw error;
+  }
 }
 
 /** Like `Promise.all`, but after a failure it waits until the other keys are complete or deleted. */

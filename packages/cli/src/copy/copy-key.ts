@@ -16,6 +16,8 @@ export interface KeyOutcome {
 /** A key waits for the target's replies after this many commands or bytes. */
 const MAX_UNANSWERED_COMMANDS = 256;
 const MAX_UNANSWERED_BYTES = 1024 * 1024;
+/** A key with a TTL gets this much more while it is incomplete, so that an interrupted copy does not leave it without one. */
+const INCOMPLETE_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
 /** The errors of a failover, and of a key that was replaced while it was read. Copying the key again is always safe. */
 const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
@@ -33,7 +35,10 @@ export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
   };
   for (let attempt = 1; ; attempt++) {
     try {
-      return await attemptCopy(copy, write);
+      const outcome = await attemptCopy(copy, write);
+      // The key has left the source since an earlier attempt.
+      if (!outcome.copied && isTouched) await write(['DEL', copy.key]);
+      return outcome;
     } catch (error) {
       const reply = error instanceof ReplyError ? error.message : '';
       if (TRANSIENT.test(reply) && attempt < MAX_ATTEMPTS) continue;
@@ -72,10 +77,13 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
     for (const word of words) bytes += word.length;
   };
   if (type !== 'string') send(['DEL', key]);
+  let needsTtl = ttlMs >= 0;
   for await (const words of read(copy)) {
     if (words[0] === 'SET' && words[2]?.startsWith(HYPERLOGLOG_MAGIC))
       problem = 'a HyperLogLog was copied as a string; Smalti has no commands for it';
     send(words);
+    if (needsTtl) send(['PEXPIRE', key, String(ttlMs + INCOMPLETE_GRACE_MS)]);
+    needsTtl = false;
     if (unanswered.length < MAX_UNANSWERED_COMMANDS && bytes < MAX_UNANSWERED_BYTES) continue;
     await Promise.all(unanswered);
     [unanswered, bytes] = [[], 0];

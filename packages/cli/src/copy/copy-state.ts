@@ -12,6 +12,8 @@ export interface Omission {
 export interface CopyState {
   /** Names the direction, the Redis server and the selection of keys, so that another copy does not resume this one. */
   readonly copy: string;
+  /** The identity of the target. Another cluster, or a Redis that has restarted, may lack the keys that were copied. */
+  readonly target: string;
   db: number;
   cursor: string;
   /** The `run_id` of the source. Redis's cursors are not valid after a restart. */

@@ -12,6 +12,9 @@ import { RedisConnection, type RedisEndpoint, type Reply, ReplyError } from './r
 /** The state file is written this often, in milliseconds. */
 const SAVE_EVERY_MS = 1_000;
 
+const ONE_SHARD =
+  'the source is one node of a Redis Cluster: import each of its other masters with --replace';
+
 /**
  * Runs `smalti import` or `smalti export`, and returns the exit code.
  * @param signal stops the copy, which the same command then resumes.
@@ -29,27 +32,31 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     tls = null,
   } = settings;
   const copy = `${direction} ${redis.address}/${database ?? '*'} ${match ?? '*'}`;
-  const resumed = loadState(stateFile, copy);
+  const saved = loadState(stateFile, copy);
   const { resp, failures } =
     settings.resp === null
       ? await findNodes({ ...settings, resp: null })
       : { resp: [settings.resp], failures: [] };
   if (resp[0] === undefined && failures[0] !== undefined) return printFailure(failures[0], json, output);
-  const state = resumed ?? { copy, db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0, omissions: [] };
   const connections: RedisConnection[] = [];
   const open = async (endpoint: RedisEndpoint): Promise<Side> => {
     const connection = await RedisConnection.open(endpoint);
     connections.push(connection);
     return { connection, info: await serverInfo(connection, database) };
   };
-  let hasBegun = false;
+  let begun: CopyState | null = null;
   try {
     const node = await open({ address: resp[0] ?? '', user: null, password, tls, timeoutMs });
     const other = await open({ ...redis, timeoutMs });
     const [source, target] = direction === 'import' ? [other, node] : [node, other];
+    const resumed = saved?.target === target.info.identity ? saved : null;
+    if (saved !== resumed && !json)
+      output.error(`starting over: the target has restarted or changed since ${stateFile} was written\n`);
     checkTarget(source, target, settings.replace || resumed !== null);
+    const start = { db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0, omissions: [] };
+    const state: CopyState = resumed ?? { copy, target: target.info.identity, ...start };
     saveState(stateFile, state);
-    hasBegun = true;
+    begun = state;
     if (resumed !== null && !json) output.error(`resuming after ${state.copied} keys, from ${stateFile}\n`);
     const total = match === null ? keysIn(source) : 0;
     await withProgress(`${direction}ing keys`, json ? null : output, (onProgress) => {
@@ -63,6 +70,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
       return copyDatabases({ settings, source, target, state, signal, advanced });
     });
     if (direction === 'import') state.omissions.push(...(await functionLibraries(source.connection)));
+    if (source.info.isShard) state.omissions.push({ db: null, key: null, reason: ONE_SHARD });
     removeState(stateFile);
     return report(state, target.connection.address, json, output);
   } catch (error) {
@@ -70,9 +78,9 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     const failure = redisFailure(
       signal.aborted ? new Error('ABORTED the copy was interrupted') : (error as Error),
     );
-    if (!hasBegun) return printFailure(failure, json, output);
-    saveState(stateFile, state);
-    const message = `${failure.message}; ${state.copied} keys are copied: run the same command again to resume`;
+    if (begun === null) return printFailure(failure, json, output);
+    saveState(stateFile, begun);
+    const message = `${failure.message}; ${begun.copied} keys are copied: run the same command again to resume`;
     return printFailure({ ...failure, message }, json, output);
   } finally {
     for (const connection of connections) connection.close();

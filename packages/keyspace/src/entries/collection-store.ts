@@ -41,6 +41,11 @@ export class CollectionStore {
     return this.#length;
   }
 
+  /** The number of hashes that have expiring fields. */
+  get expiringHashes(): number {
+    return this.#expiring.size;
+  }
+
   /** The hash whose field expires first, and the time of that expiry. */
   get firstExpiring(): ReturnType<DeadlineSet['minKey']> {
     return this.#expiring.minKey();

@@ -119,9 +119,14 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#databases.total('expiring');
   }
 
-  /** The databases that hold keys, in ascending order, each with its number of keys and of keys that have an expiry. */
-  get keyCounts(): readonly { readonly db: number; readonly size: number; readonly expiring: number }[] {
-    const all = this.#databases.numbered.map(([db, { size, expiring }]) => ({ db, size, expiring }));
+  /** The databases that hold keys, in ascending order, with their numbers of keys, of keys that expire, and of hashes whose fields do. */
+  get keyCounts(): readonly Readonly<Record<'db' | 'size' | 'expiring' | 'expiringHashes', number>>[] {
+    const all = this.#databases.numbered.map(([db, { size, expiring, expiringHashes }]) => ({
+      db,
+      size,
+      expiring,
+      expiringHashes,
+    }));
     return all.filter(({ size }) => size > 0);
   }
 

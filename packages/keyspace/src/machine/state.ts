@@ -100,6 +100,11 @@ export class KvState {
     return this.#deadlines.size - this.#expired;
   }
 
+  /** The number of hashes that have expiring fields. */
+  get expiringHashes(): number {
+    return this.#collections.expiringHashes;
+  }
+
   /** The number of keys that have expired and are not removed yet. */
   get #expired(): number {
     return this.#deadlines.rankOf({ at: this.#time + 1, key: '' });

@@ -29,7 +29,7 @@ describe('databases', () => {
     const copy = restored(machine, machineAfter(set(7, 'stale')));
     expect(hexItems(machine)).toEqual(hexItems(machine).sort());
     expect(hexItems(copy)).toEqual(hexItems(machine));
-    expect(copy.keyCounts).toEqual([0, 2, 15].map((db) => ({ db, size: 3, expiring: 1 })));
+    expect(copy.keyCounts).toEqual([0, 2, 15].map((db) => ({ db, size: 3, expiring: 1, expiringHashes: 0 })));
     expect(copy.query({ op: 'get', key: 'a', db: 15 })).toEqual({ kind: 'value', value: 'in 15' });
     expect(copy.memory).toBe(machine.memory);
     expect(await copy.capture().digest()).toBe(await machine.capture().digest());

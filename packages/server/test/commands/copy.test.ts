@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { copySettings, runCopy } from '@smalti/cli/internal';
@@ -11,6 +11,7 @@ import { type RedisServer, startRedis } from '../support/redis-server.ts';
 
 const PASSWORD = 'p@ss/wörd';
 const BINARY = Buffer.from([0, 255, 13, 10, 128]);
+const LOST = new SmaltiError('UNKNOWN_OUTCOME', 'the leader was lost', { outcome: 'unknown' });
 const folder = mkdtempSync(join(tmpdir(), 'smalti-copy-'));
 const stateFile = join(folder, 'state.json');
 
@@ -181,9 +182,50 @@ it('resumes after an interruption, without starting over or duplicating elements
   expect(new Set(await Promise.all(keys.map((key) => node.llen(key))))).toEqual(new Set([2]));
 });
 
+it('starts over instead of resuming if the target is another one', async () => {
+  await redis.mset('a', 1, 'b', 2);
+  expect(await copy('import', { signal: AbortSignal.abort() })).toMatchObject({ code: 1 });
+  const state = JSON.parse(readFileSync(stateFile, 'utf8')) as object;
+  writeFileSync(stateFile, JSON.stringify({ ...state, target: 'another', db: 1 }));
+  await node.set('a', 'own');
+  await expect(copy('import')).rejects.toThrow(/add --replace/);
+  expect(await copy('import', { replace: true })).toEqual({
+    code: 0,
+    text: expect.stringMatching(/^starting over.*copied 2 keys/s),
+  });
+});
+
+it('leaves no key behind that has left the source between two attempts', async () => {
+  await redis.set('lock', 'mine', 'EX', 600);
+  const submit = group.submit.bind(group);
+  vi.spyOn(group, 'submit').mockImplementationOnce((command, done) =>
+    submit(command, () => {
+      void redis.del('lock').then(() => done(LOST, null));
+    }),
+  );
+  expect(await copy('import')).toMatchObject({ code: 0 });
+  expect(await node.exists('lock')).toBe(0);
+});
+
+it('reports that an export drops the TTLs of map entries', async () => {
+  await node.hset('sessions', 'ada', 1);
+  await group.execute({ op: 'hexpire', key: 'sessions', field: 'ada', in: 60_000 });
+  expect(await copy('export')).toEqual({ code: 1, text: expect.stringContaining('TTLs of hash fields') });
+});
+
+it('exports from a node that lags, once it has caught up', async () => {
+  const ask = group.ask.bind(group);
+  vi.spyOn(group, 'ask').mockImplementationOnce((...args) => {
+    const late = { op: 'set', key: 'late', value: '1', when: 'always', expiry: 'never', get: false } as const;
+    group.submit(late, () => ask(...args));
+  });
+  expect(await copy('export')).toMatchObject({ code: 0 });
+  expect(await redis.get('late')).toBe('1');
+});
+
 it('copies a key again when a failover has failed one of its commands', async () => {
   await redis.rpush('list', ...numbered(600));
-  group.failures.push(new SmaltiError('UNKNOWN_OUTCOME', 'the leader was lost', { outcome: 'unknown' }));
+  vi.spyOn(group, 'submit').mockImplementationOnce((_, done) => done(LOST, null));
   expect(await copy('import')).toMatchObject({ code: 0 });
   expect(await node.lrange('list', 0, -1)).toEqual(numbered(600));
 });

@@ -105,9 +105,9 @@ const SECTIONS: Readonly<Record<string, Section>> = {
   Cluster: () => ({ cluster_enabled: 0 }),
   Keyspace: ({ service }) =>
     Object.fromEntries(
-      service.machine.keyCounts.map(({ db, size, expiring }) => [
+      service.machine.keyCounts.map(({ db, size, expiring, expiringHashes }) => [
         `db${db}`,
-        `keys=${size},expires=${expiring},avg_ttl=0`,
+        `keys=${size},expires=${expiring},avg_ttl=0${expiringHashes > 0 ? `,subexpiry=${expiringHashes}` : ''}`,
       ]),
     ),
 };
