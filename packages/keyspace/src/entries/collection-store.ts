@@ -1,4 +1,5 @@
 import { type DeadlineSet, deadlineSet, type MapOf, mapOf } from '../machine/ordered-map.ts';
+import { leavesOf } from '../tree/index.ts';
 import { type Collection, collectionMemory } from './collection.ts';
 import { OpenCollection } from './open-collection.ts';
 import type { Type } from './types.ts';
@@ -67,7 +68,7 @@ export class CollectionStore {
 
   /** Iterates over the leaves of the key tree. The store must not be written meanwhile. */
   leaves(): IterableIterator<CollectionLeaf, undefined> {
-    return this.#records.leaves();
+    return leavesOf(this.#records);
   }
 
   /** Opens a collection for reading, or for building its next version. */

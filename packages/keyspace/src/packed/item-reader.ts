@@ -3,15 +3,15 @@ import type { Block } from './block.ts';
 
 /** Reads the entries of blocks as snapshot items, in order. The blocks must not be written meanwhile. */
 export class ItemReader {
-  readonly #blocks: Iterator<readonly [key: string, block: Block], undefined>;
+  readonly #blocks: Iterator<Block, undefined>;
   #block: Block | undefined;
   /** The number of items already read from the current block. */
   #done = 0;
   #at = 0;
 
-  constructor(blocks: Iterator<readonly [key: string, block: Block], undefined>, skipped: number) {
+  constructor(blocks: Iterator<Block, undefined>, skipped: number) {
     this.#blocks = blocks;
-    this.#block = blocks.next().value?.[1];
+    this.#block = blocks.next().value;
     this.skip(skipped);
   }
 
@@ -26,7 +26,7 @@ export class ItemReader {
     this.#done += count;
     while (this.#block !== undefined && this.#done >= this.#block.size) {
       this.#done -= this.#block.size;
-      this.#block = this.#blocks.next().value?.[1];
+      this.#block = this.#blocks.next().value;
     }
   }
 
@@ -40,7 +40,7 @@ export class ItemReader {
       this.#at += end - this.#done;
       this.#done = end;
       if (end < this.#block.size) return;
-      this.#block = this.#blocks.next().value?.[1];
+      this.#block = this.#blocks.next().value;
       this.#done = 0;
     }
   }

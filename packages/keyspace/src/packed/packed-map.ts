@@ -3,7 +3,7 @@ import { decodeText, LASTS } from '../items/value.ts';
 import type { KvInteger } from '../machine/integer.ts';
 import { expiryOf, type KvItem, LONG_TEXT, memoryOf, textOf } from '../machine/item.ts';
 import { latin1Of } from '../machine/latin1-bytes.ts';
-import { Generation, OrderedTree, textOrder } from '../tree/index.ts';
+import { Generation, leavesOf, OrderedTree, textOrder } from '../tree/index.ts';
 import { Block } from './block.ts';
 import { ItemReader } from './item-reader.ts';
 
@@ -150,12 +150,18 @@ export class PackedMap {
 
   /** Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the reader is in use. */
   reader(skipped = 0): ItemReader {
-    return new ItemReader(this.#blocks.entries(), skipped);
+    return new ItemReader(this.#allBlocks(), skipped);
   }
 
   /** Yields one snapshot span per block, for the items of that section. The map must not be written meanwhile. */
   *spans(section: number): Generator<SnapshotSpan, void> {
-    for (const [, block] of this.#blocks.entries()) if (block.size > 0) yield block.span(section);
+    for (const block of this.#allBlocks()) if (block.size > 0) yield block.span(section);
+  }
+
+  *#allBlocks(): Generator<Block, undefined> {
+    for (const { size, items } of leavesOf(this.#blocks)) {
+      for (let i = 0; i < size; i++) yield items[i] as Block;
+    }
   }
 
   get #blocks(): OrderedTree<string, Block> {

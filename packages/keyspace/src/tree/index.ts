@@ -1,4 +1,4 @@
 export { Generation } from './generation.ts';
-export { leafSpans } from './leaf-spans.ts';
+export { leafSpans, leavesOf } from './leaf-spans.ts';
 export { type Order, orderBy, textOrder } from './order.ts';
 export { OrderedTree } from './ordered-tree.ts';

@@ -170,11 +170,6 @@ export class OrderedTree<K, V> {
     return new Walk(this, from, backwards);
   }
 
-  /** Iterates over the leaves that hold keys, in order. The tree must not be written meanwhile, and callers must not modify a leaf. */
-  leaves(): Generator<TreeNode<K, V>, undefined> {
-    return leavesOf(this.#root, this.#height);
-  }
-
   *keys(from?: K): IterableIterator<K> {
     for (const [key] of this.entries(from)) yield key;
   }
@@ -304,15 +299,6 @@ export interface Place<K, V> {
   readonly at: number;
   /** The lower bound of the next leaf or, backwards, of this leaf; undefined at the end of the tree. */
   readonly edge: K | undefined;
-}
-
-function* leavesOf<K, V>(node: Node<K, V>, level: number): Generator<Leaf<K, V>, undefined> {
-  if (level === 0) {
-    if (node.size > 0) yield node as Leaf<K, V>;
-    return;
-  }
-  for (let i = 0; i < node.size; i++)
-    yield* leavesOf((node as Inner<K, V>).items[i] as Node<K, V>, level - 1);
 }
 
 function countOf<K, V>({ items, size }: Inner<K, V>): number {
