@@ -164,13 +164,11 @@ export class Collector {
           if (timeSlice.did(step.value.names.length)) yield* this.#pause(timeSlice);
           step = search.next();
         } else {
+          env.scheduler.pacer?.worked(timeSlice.elapsedMs);
           const answers = yield* files.read(step.value.get);
           all &&= !answers.includes(null);
-          // Reading and verifying the parts has used up this slice.
-          yield* this.#pause(
-            timeSlice,
-            answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0),
-          );
+          yield* this.#pauseAfterIo(answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0));
+          timeSlice.begin();
           step = search.next(answers);
         }
       }
@@ -214,7 +212,6 @@ export class Collector {
     const { index, env } = this.#deps;
     const { needed } = content;
     const bytes = pack.end;
-    const timeSlice = this.#timeSlice();
     for (let at = 0; at < needed.length; ) {
       const some: Row[] = [];
       for (let size = 0; at < needed.length && size < COPY_BYTES; at++) {
@@ -223,7 +220,7 @@ export class Collector {
         size += index.lengthOf(row);
       }
       if (!(yield* this.#inJournal(() => this.#copy(pack, some), isStale))) return;
-      yield* this.#pause(timeSlice, COPY_BYTES);
+      yield* this.#pauseAfterIo(COPY_BYTES);
     }
     // The live parts have been copied, unless they were damaged. A part that was put again meanwhile is live, and keeps the pack.
     yield* this.#forget(pack, [...needed, ...content.unneeded], since, isStale);
@@ -288,12 +285,18 @@ export class Collector {
     });
   }
 
-  /** Ends a time slice that read or copied `bytes`, and waits as long as the pacer and `collectBytesPerSecond` require. */
-  *#pause(timeSlice: Stint, bytes = 0): Steps<void> {
-    const { clock, scheduler, options } = this.#deps.env;
+  /** Ends a time slice, waits as long as the pacer requires, and starts the next slice. */
+  *#pause(timeSlice: Stint): Steps<void> {
+    const { clock, scheduler } = this.#deps.env;
     yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
+    timeSlice.begin();
+  }
+
+  /** Waits as long as the pacer and `collectBytesPerSecond` require after a read or copy, which reports its own time to the pacer. */
+  *#pauseAfterIo(bytes: number): Steps<void> {
+    const { clock, scheduler, options } = this.#deps.env;
+    yield* yieldToForeground(clock, scheduler, 0);
     const cappedMs = (bytes * 1000) / options.collectBytesPerSecond;
     if (cappedMs >= 1) yield (resume) => clock.setTimer(cappedMs, () => resume(null, undefined));
-    timeSlice.begin();
   }
 }

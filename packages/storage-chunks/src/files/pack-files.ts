@@ -123,13 +123,15 @@ export class PackFiles {
   }
 
   *#writeBatch(parts: readonly NamedPart[]): Steps<void> {
-    const { hasher, meter } = this.#env;
+    const { clock, scheduler, hasher, meter } = this.#env;
     const pack = yield* this.#packToWrite();
+    const began = clock.now();
     // Never reuse a number, even that of a failed batch: it may be on disk.
     this.#sequence += 1;
     const head = { sequence: this.#sequence, pack: pack.number };
     const writer = takeWriter();
     const { bytes, placed } = encodeBatch(parts, head, hasher, writer);
+    scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
     if (bytes.length < ALLOCATION) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));

@@ -88,7 +88,10 @@ export class PartReads {
     });
   }
 
-  /** Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. */
+  /**
+   * Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. It counts as background
+   * work but never pauses: the callers pause before they request more.
+   */
   *#deliver(run: readonly PartRequest[], found: Found | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
     const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: MAX_RUN });
@@ -97,8 +100,11 @@ export class PartReads {
       const part = found?.kept(found.bytes.subarray(from, from + one.length)) ?? null;
       if (part === null || !this.#isGood(one, part)) this.#damaged(one, error);
       else one.done(part);
-      if (timeSlice.did(one.length)) yield* timeSlice.rest();
+      if (!timeSlice.did(one.length)) continue;
+      scheduler.pacer?.worked(timeSlice.elapsedMs);
+      yield* timeSlice.rest();
     }
+    scheduler.pacer?.worked(timeSlice.elapsedMs);
   }
 
   #isGood({ name, length }: PartRequest, bytes: Uint8Array): boolean {
