@@ -27,6 +27,12 @@ describe('an estimate', () => {
     expect(cost).toEqual({ bytes: 1_000 * 10_000, impossible: null });
   });
 
+  it('prefers the size that a peer reports', () => {
+    const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 400) });
+    bench.add('a').entryBytes = 50_000;
+    expect(bench.joiner.estimate(100)).toEqual({ bytes: 600 * 50_000, impossible: null });
+  });
+
   it('assumes small entries if none can be read', () => {
     const bench = new Bench({ source: SOURCE, held: SOURCE.slice(0, 500) });
     bench.add('a');

@@ -31,6 +31,14 @@ function guest(source: readonly Entry[], options = {}, lane: number | null = nul
 }
 
 describe('a provider', () => {
+  it('starts no response while its node’s pacer pauses background work', () => {
+    const { bench, provider, fetch, ask, answers } = guest(makeLog(100));
+    provider.pacedUntil = bench.sim.now + 1_500;
+    ask(fetch(1, 1, 20));
+    expect(answers().map(({ type }) => type)).toEqual(['available']);
+    expect(answers().map(({ type }) => type)).toEqual(['run']);
+  });
+
   it('reports its readable committed range, and sends frames unchanged', () => {
     const source = makeLog(100, { 1: 1, 50: 2 });
     const { provider, fetch, ask, answers } = guest(source);

@@ -23,6 +23,12 @@ describe('an estimate', () => {
     expect(bench.fetches('a')).toBe(0);
   });
 
+  it('includes the entries after the checkpoint', () => {
+    const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
+    bench.add('a').entryBytes = 1_000;
+    expect(bench.joiner.estimate(100)?.bytes).toBe(CHECKPOINT.manifest.bytes + 500 * 1_000);
+  });
+
   it('is capped by what can have changed since a local checkpoint', () => {
     const own = checkpointAt(SOURCE[490], 5_000);
     expect(estimate({ own: [own] }).cost?.bytes).toBe(9 * 8 * 1024);
@@ -34,4 +40,21 @@ describe('an estimate', () => {
     expect(estimate({ held, mustInstall: false }).cost?.impossible).toContain('already has everything');
     expect(estimate({ held, mustInstall: true }).cost?.impossible).toBeNull();
   });
+});
+
+it('the reported time left is within a factor of two from its first value on', () => {
+  const bench = new Bench({ source: SOURCE.slice(0, 500), checkpoints: [CHECKPOINT] });
+  const peer = bench.add('a');
+  peer.bytesPerMs = CHECKPOINT.manifest.bytes / 10_000;
+  peer.extraMs = 100;
+  bench.joiner.start();
+  const predictedEnds: number[] = [];
+  while (bench.joiner.end === null) {
+    bench.pass(50);
+    const remainingMs = bench.joiner.reports.at(-1)?.remainingMs ?? null;
+    if (remainingMs !== null) predictedEnds.push(bench.sim.now + remainingMs);
+  }
+  expect(predictedEnds.length).toBeGreaterThan(100);
+  expect(Math.min(...predictedEnds)).toBeGreaterThan(bench.sim.now / 2);
+  expect(Math.max(...predictedEnds)).toBeLessThan(bench.sim.now * 2);
 });

@@ -169,6 +169,13 @@ describe('a checkpoint', () => {
     expect(bench.warnings.length).toBeGreaterThan(1);
   });
 
+  it('keeps the lease of a superseded checkpoint of 5 GiB by default', () => {
+    const large = [OLD, NEW].map((each) => ({ ...each, manifest: { ...each.manifest, bytes: 5 * 2 ** 30 } }));
+    const { word, lease } = setup({}, large);
+    lease(OLD);
+    expect(word()).toBe(300);
+  });
+
   it('H27: cannot be leased from a node that lacks it', () => {
     const { word, lease } = setup();
     lease(checkpointAt(SOURCE[99], 3));

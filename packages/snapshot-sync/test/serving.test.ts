@@ -33,6 +33,14 @@ function lengths(message: SnapshotSyncMessage | undefined): readonly number[] {
 }
 
 describe('a provider', () => {
+  it('starts no response while its node’s pacer pauses background work', () => {
+    const { bench, provider, fetch, ask, answers } = guest();
+    provider.pacedUntil = bench.sim.now + 1_500;
+    ask(fetch(1, NAMES.slice(0, 2)));
+    expect(answers().map(({ type }) => type)).toEqual(['offer']);
+    expect(answers().map(({ type }) => type)).toEqual(['parts']);
+  });
+
   it('offers its complete checkpoints, newest first', () => {
     const { answers } = guest();
     expect(answers()).toEqual([

@@ -48,6 +48,10 @@ export class BenchProvider<M extends TypedMessage> {
   lie: ((message: M) => M) | null = null;
   /** If true, the provider's messages cannot be decoded. */
   garbled = false;
+  /** The node's pacer lets the provider start no response before this time. */
+  pacedUntil = 0;
+  /** The size that the runtime reports for each entry, or null if it reports no sizes. */
+  entryBytes: number | null = null;
   /** How often the log was read. */
   reads = 0;
   /** The number of chunks that the provider has requested from its store. */
@@ -90,6 +94,9 @@ export class BenchProvider<M extends TypedMessage> {
       },
       leader: () => this.#bench.leader,
       isLeader: () => this.#bench.leader === this.id,
+      pauseMs: () => Math.max(0, this.pacedUntil - this.#bench.sim.now),
+      logBytesAfter: (index) =>
+        this.entryBytes === null ? null : (this.committed.index - index) * this.entryBytes,
       sendTo: (peer, message) => this.#bench.send(this.id, peer, message),
       broadcast: () => [],
       start: () => {},

@@ -43,7 +43,7 @@ export interface CheckpointerDeps {
     'self' | 'platform' | 'consensus' | 'applied' | 'propose' | 'note' | 'fail' | 'wake'
   >;
   readonly options: CheckedCheckpoints;
-  readonly log: Pick<GroupLog, 'base'>;
+  readonly log: Pick<GroupLog, 'base' | 'bytes'>;
   readonly driver: Pick<Driver, 'announce' | 'prune' | 'repair'>;
   readonly skipsInLog: Pick<SkipsInLog, 'skipsAcross' | 'newestAgreed'>;
   readonly reports: Reports;
@@ -234,7 +234,7 @@ export class Checkpointer {
     return taken;
   }
 
-  /** Estimates the bytes of the applied entries after `index`. Returns null if this process has applied too few entries. */
+  /** Estimates the bytes of the applied entries after `index`. Returns null if that is unknown. */
   logBytesAfter(index: Index): number | null {
     return this.#pruner.bytesAfter(index);
   }

@@ -7,7 +7,7 @@ import type { KeptCheckpoints } from './kept-checkpoints.ts';
 export interface PrunerDeps {
   readonly context: Pick<GroupContext, 'applied' | 'fail' | 'wake'>;
   readonly driver: Pick<Driver, 'prune'>;
-  readonly log: Pick<GroupLog, 'base'>;
+  readonly log: Pick<GroupLog, 'base' | 'bytes'>;
   readonly kept: Pick<KeptCheckpoints, 'newest' | 'before'>;
   /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
   safeToPrune(): Index | null;
@@ -43,8 +43,9 @@ export class Pruner {
     this.#lengths.add(index, bytes);
   }
 
+  /** Estimates the bytes of the applied entries after `index`. Returns null if that is unknown. */
   bytesAfter(index: Index): number | null {
-    return this.#lengths.after(index);
+    return this.#lengths.after(index, this.#parts.log);
   }
 
   /** Resets the size estimates after applying has jumped to another index. */
@@ -125,16 +126,18 @@ export class LogLengths {
     return this.#marks.findLast((mark) => mark.total <= end.total - bytes)?.index ?? (0 as Index);
   }
 
-  /** Returns the bytes after `index`, or null without samples. Entries before the first sample are assumed to have the average size. */
-  after(index: Index): number | null {
-    const [first] = this.#marks;
-    if (first === undefined) return null;
+  /**
+   * Returns the bytes after `index`, or null if there are no samples or the log starts later. Entries from before this process started
+   * have no samples, and share the rest of the log's size evenly.
+   */
+  after(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
+    if (this.#last === 0 || index < log.base.index) return null;
     if (index >= this.#last) return 0;
-    const end = { index: this.#last, total: this.#total };
-    const from = this.#marks.findLast((mark) => mark.index <= index) ?? first;
-    const to = index < first.index ? end : (this.#marks.find((mark) => mark.index > index) ?? end);
+    const start = { index: log.base.index, total: this.#total - log.bytes };
+    const from = this.#marks.findLast((mark) => mark.index <= index) ?? start;
+    const to = this.#marks.find((mark) => mark.index > index) ?? { index: this.#last, total: this.#total };
     const entryBytes = (to.total - from.total) / (to.index - from.index);
-    return Math.round(this.#total - from.total - (index - from.index) * entryBytes);
+    return Math.max(0, Math.round(this.#total - from.total - (index - from.index) * entryBytes));
   }
 
   /** Drops the samples before `index`. */

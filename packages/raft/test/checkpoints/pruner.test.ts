@@ -28,7 +28,7 @@ function bench(keepBytes = 0) {
         done(answer.error);
       },
     },
-    log: { base: ORIGIN },
+    log: { base: ORIGIN, bytes: 0 },
     kept: {
       get newest() {
         return now.anchor;
@@ -142,6 +142,22 @@ describe('log size estimates', () => {
     expect(
       [0, 1, 3 * size, 3 * size + 1, 99 * size].map((bytes) => lengths.before(10 as Index, bytes)),
     ).toEqual([10, 9, 7, 6, 0]);
+  });
+
+  it('give the size of the entries after an index, including those from before a restart', () => {
+    // Entries 11 to 110 have 10,000 bytes each and were applied by an earlier process. Entries 111 to 120 have 100 bytes each.
+    const log = { base: cursor(1, 10), bytes: 100 * 10_000 + 10 * 100 };
+    const lengths = new LogLengths();
+    expect(lengths.after(10 as Index, log)).toBeNull();
+    for (let index = 111; index <= 120; index++) lengths.add(index as Index, 100);
+    expect([9, 10, 100, 110, 115, 120].map((index) => lengths.after(index as Index, log))).toEqual([
+      null,
+      1_001_000,
+      101_000,
+      1_000,
+      500,
+      0,
+    ]);
   });
 
   it('take bounded memory, and stay useful however long the log becomes', () => {

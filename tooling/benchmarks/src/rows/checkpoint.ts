@@ -18,7 +18,8 @@ async function measure(root: string, nodes: number, keys: number): Promise<Map<s
   const timed = async (): Promise<Measured> => {
     await sleep(SETTLE_MS);
     const [began, cpuBefore] = [performance.now(), processorTime(members.pids)];
-    await members.requestCheckpoint();
+    // Older builds count the timeout from the request, not from the last progress.
+    await members.requestCheckpoint('?timeout=600000');
     const value = performance.now() - began;
     await members.rest();
     return {

@@ -150,10 +150,10 @@ export class SmaltiMembers implements Members {
     if (!touched.ok) throw new Error(`a write is refused: ${await touched.text()}`);
   }
 
-  /** Resolves when the leader has an agreed checkpoint of its current state. */
-  async requestCheckpoint(): Promise<void> {
+  /** Resolves when the leader has an agreed checkpoint of its current state. Without a `query`, the default timeout applies. */
+  async requestCheckpoint(query = ''): Promise<void> {
     const { http } = this.#nodes[this.#leader] as Node;
-    const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint?timeout=600000`, {
+    const taken = await fetch(`http://127.0.0.1:${http}/admin/checkpoint${query}`, {
       method: 'POST',
       headers: { authorization: `Bearer ${TOKEN}` },
     });

@@ -117,6 +117,7 @@ export class CheckpointerNode {
       context,
       options: checkpointsOf({ ...options, store: this.store }, { durable: this.logLasts }),
       log: {
+        bytes: 0,
         base: ORIGIN,
       },
       driver: {
