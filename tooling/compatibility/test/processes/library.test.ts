@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort, until } from '@smalti/integration-tests/processes';
+import { connectSmalti } from 'smalti';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Journal, lockViolations } from '../../src/journal.ts';
 import { LibraryProcess, MEMBER, releasedMember } from '../../src/library-process.ts';
@@ -22,10 +23,21 @@ afterEach(async () => {
 });
 
 /** Starts the member at one of the addresses of a group. Its data directory belongs to the address. */
-async function open(program: string, listen: string, peers: readonly string[]): Promise<LibraryProcess> {
+async function open(
+  program: string,
+  listen: string,
+  peers: readonly string[],
+  more: { readonly http?: string },
+): Promise<LibraryProcess> {
   const member = new LibraryProcess(program);
   started.push(member);
-  await member.call('open', { data: join(scratch, listen.replace(':', '-')), listen, peers, key: KEY });
+  await member.call('open', {
+    data: join(scratch, listen.replace(':', '-')),
+    listen,
+    peers,
+    key: KEY,
+    ...more,
+  });
   return member;
 }
 
@@ -35,6 +47,31 @@ async function newestVersion(members: readonly LibraryProcess[]): Promise<void> 
     const statuses = await Promise.all(members.map((member) => member.call('status')));
     return statuses.every(({ machineVersion: { inForce, newest } }) => inForce === newest);
   });
+}
+
+/** Reads the jobs that the old release has stored with today's calls. */
+async function expectOldJobs(http: string, deadId: string): Promise<void> {
+  const smalti = await connectSmalti(http);
+  try {
+    const queue = smalti.queue<string>('stored:jobs');
+    const listed = [];
+    for (const state of ['waiting', 'delayed', 'dead'] as const)
+      for await (const job of queue.list(state)) listed.push(job);
+    expect(listed.map(({ state, value, attempts }) => [state, value, attempts])).toEqual([
+      ['waiting', 'retried', 1],
+      ['waiting', 'waiting 1', 0],
+      ['waiting', 'waiting 2', 0],
+      ['delayed', 'delayed', 0],
+      ['dead', 'dead', 2],
+    ]);
+    expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
+    // The taken job was put together with the retried one, right before it.
+    const takenId = listed[0]?.id.replace(/1$/, '0') ?? null;
+    expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
+    expect(await queue.cancel(takenId)).toMatchObject({ changed: false });
+  } finally {
+    await smalti.close();
+  }
 }
 
 const freeAddress = async (): Promise<string> => `127.0.0.1:${await freePort()}`;
@@ -58,15 +95,19 @@ it("a program written against the library of 0.2.0 runs on today's", async () =>
 });
 
 it.each(RELEASES.filter(hasLibrary))(
-  'three library processes upgrade from $version under load, with locks held and jobs in flight',
+  'three library processes upgrade from $version under load, with locks held and jobs in every state',
   async (release) => {
     const released = releasedMember(release, scratch);
     const journal = new Journal(join(scratch, 'journal'));
     const addresses = { a: await freeAddress(), b: await freeAddress(), c: await freeAddress() };
     const running = new Map<string, string>();
 
-    const start = async (name: keyof typeof addresses, program: string): Promise<LibraryProcess> => {
-      const member = await open(program, addresses[name], Object.values(addresses));
+    const start = async (
+      name: keyof typeof addresses,
+      program: string,
+      more = {},
+    ): Promise<LibraryProcess> => {
+      const member = await open(program, addresses[name], Object.values(addresses), more);
       const process = `${name} (${program === MEMBER ? 'today' : release.version})`;
       running.set(name, process);
       await member.call('startLoad', process, journal.file);
@@ -107,6 +148,7 @@ it.each(RELEASES.filter(hasLibrary))(
     const { machineVersion: old } = await a.call('status');
     await c.call('put', 'old', 'taken by the old release');
     await c.call('hold', 'old');
+    const stored = await c.call('store', 'stored');
     await lead(a);
     await progress();
 
@@ -134,8 +176,9 @@ it.each(RELEASES.filter(hasLibrary))(
     await progress();
     await c.kill();
     journal.append({ type: 'killed', process: running.get('c') ?? '' });
+    const http = await freeAddress();
     [c] = await Promise.all([
-      start('c', MEMBER),
+      start('c', MEMBER, { http }),
       expect(inherited).resolves.toBe('taken by the old release'),
     ]);
     await newestVersion([a, b, c]);
@@ -146,6 +189,8 @@ it.each(RELEASES.filter(hasLibrary))(
     ]);
     await Promise.all([a.call('finish', 'old'), b.call('finish', 'new')]);
     await c.call('tour', 'upgraded');
+    await expectOldJobs(http, stored.deadId);
+    await a.call('check', stored);
 
     await Promise.all([a, b, c].map((member) => member.call('stopProducing')));
     await until('all jobs are done', async () => (await c.call('queueSizes', 'jobs')).jobs === 0);
