@@ -1,36 +1,57 @@
-import { MAX_JOBS_PER_ENTRY, type TakenJob } from '@smalti/keyspace/wire';
+import type { Timer } from '@smalti/core';
+import { type JobTerms, type KvResult, MAX_JOBS_PER_ENTRY, type TakenJob } from '@smalti/keyspace/wire';
 import { valuesOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 
+/** A request for the next jobs. */
+type Take = readonly [terms: JobTerms, count: number];
+
 interface Batch {
   readonly leases: [id: string, token: number][];
+  readonly timer: Timer;
   /** Resolves with the ids of the jobs whose leases were lost. */
   readonly lost: Promise<ReadonlySet<string | null>>;
+  readonly sent: (result: Promise<KvResult>) => void;
 }
 
-/** Acknowledges the jobs whose handlers return at the same moment with one command. No job waits for another. */
+/**
+ * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next take. If no take follows at once, they are
+ * sent by themselves. This needs machine version 4.
+ */
 export class Completions {
   readonly #at: StoredKey;
-  #open: Batch | null = null;
+  #batch: Batch | null = null;
 
   constructor(at: StoredKey) {
     this.#at = at;
   }
 
-  /** Resolves with false if the job's lease was lost. The command is sent in the next microtask, and needs machine version 4. */
+  /** Resolves with false if the job's lease was lost. */
   add({ id, token }: TakenJob): Promise<boolean> {
-    const batch = this.#open ?? this.#begin();
-    this.#open = batch.leases.push([id, token]) < MAX_JOBS_PER_ENTRY ? batch : null;
-    return batch.lost.then((lost) => !lost.has(id));
+    if (this.#batch?.leases.length === MAX_JOBS_PER_ENTRY) void this.send(null);
+    this.#batch ??= this.#begin();
+    this.#batch.leases.push([id, token]);
+    return this.#batch.lost.then((lost) => !lost.has(id));
+  }
+
+  /** Sends the collected acknowledgements with a take, and returns the result; null if none are collected. */
+  send(next: Take | null): Promise<KvResult> | null {
+    if (this.#batch === null) return null;
+    const { leases, timer, sent } = this.#batch;
+    this.#batch = null;
+    timer.cancel();
+    const result = this.#at
+      .execute({ op: 'finishjobs', name: this.#at.key, leases, next }, {})
+      .then((answer) => answer.result);
+    sent(result);
+    return result;
   }
 
   #begin(): Batch {
-    const leases: Batch['leases'] = [];
-    const lost = Promise.resolve().then(async () => {
-      if (this.#open?.leases === leases) this.#open = null;
-      const { result } = await this.#at.execute({ op: 'finishjobs', name: this.#at.key, leases }, {});
-      return new Set(valuesOf(result));
-    });
-    return { leases, lost };
+    let sent: Batch['sent'] = () => {};
+    const lost = new Promise<KvResult>((resolve) => {
+      sent = resolve;
+    }).then((result) => new Set(valuesOf((result.kind === 'results' && result.results[2]) || result)));
+    return { leases: [], timer: this.#at.client.clock.setTimer(0, () => void this.send(null)), lost, sent };
   }
 }

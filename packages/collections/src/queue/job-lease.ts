@@ -130,7 +130,7 @@ export class JobLease {
     return this.#settle(() => this.#send(this.completion(result), options));
   }
 
-  /** Like {@link done}, but the command may be shared with other jobs. Only machine version 4 hands out tracked jobs. */
+  /** Like {@link done}, but the command may be shared with other jobs and a take. Only machine version 4 hands out tracked jobs. */
   doneAmong(completions: Completions, result: unknown): Promise<void> {
     if (!this.job.isTracked || this.job.extras.keepResultMs > 0) return this.done({}, result);
     return this.#settle(async () => {

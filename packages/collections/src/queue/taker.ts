@@ -18,6 +18,7 @@ import { onAbort } from '../waiting/abort.ts';
 import { abortedError, aborting, Deadline, type Listen, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { WaitQueues } from '../waiting/wait-queues.ts';
+import { Completions } from './completions.ts';
 import { JobLease } from './job-lease.ts';
 import { type QueueState, stateOf } from './state.ts';
 
@@ -38,6 +39,7 @@ export class Taker {
   readonly at: StoredKey;
   /** The worker's options. */
   readonly terms: JobTerms;
+  readonly completions: Completions;
   readonly #shutdown: Shutdown;
   readonly #lines = new WaitQueues<null, null>(() => null);
   readonly #expected = new Notifier();
@@ -48,6 +50,7 @@ export class Taker {
   constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
     this.at = at;
     this.terms = terms;
+    this.completions = new Completions(at);
     this.#shutdown = shutdown;
   }
 
@@ -76,7 +79,7 @@ export class Taker {
     return suspectDue !== null && suspectDue <= (this.at.client.time() ?? time);
   }
 
-  /** Makes the next request go out at once, because a command in flight may make a job ready. The two then share a commit. */
+  /** Makes the next request go out at once, because a command in flight may make a job ready. The two then share an entry or a commit. */
   expectJob(): void {
     this.#isJobExpected = true;
     this.#expected.notify();
@@ -208,7 +211,10 @@ export class Taker {
   async #send(count: number, suspect: boolean): Promise<readonly JobLease[]> {
     const { at, terms } = this;
     const sentAt = at.client.clock.now();
-    const { result } = await at.execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {});
+    const result = await ((suspect ? null : this.completions.send([terms, count])) ??
+      at
+        .execute({ op: 'takejobs', name: at.key, terms, count, suspect }, {})
+        .then((answer) => answer.result));
     const { jobs, expired } = takenIn(result);
     for (const each of expired) this.#logExpired(each);
     const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));

@@ -6,7 +6,6 @@ import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { aborting, firstOf, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
-import { Completions } from './completions.ts';
 import { Job } from './job.ts';
 import { failureOf, isInterruption } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
@@ -66,7 +65,6 @@ export class Worker<V> {
   readonly #defaults: JobExtras;
   readonly #limits: ReturnType<typeof configureCommand>;
   readonly #stop: AbortSignal;
-  readonly #completions: Completions;
   readonly #jobEnded = new Notifier();
   /** The jobs whose handlers are running. */
   #running = 0;
@@ -90,7 +88,6 @@ export class Worker<V> {
     this.#defaults = options.defaults;
     this.#limits = configureCommand(taker.at, options);
     this.#stop = options.signal;
-    this.#completions = new Completions(taker.at);
   }
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
@@ -170,8 +167,8 @@ export class Worker<V> {
   }
 
   /**
-   * Runs a job and records its outcome. The job's place is free as soon as the outcome is sent. The next take then follows it in call order and
-   * shares its commit, so a job costs one commit rather than two.
+   * Runs a job and records its outcome. The job's place is free before the group has confirmed that, so the next take shares the log entry
+   * of an acknowledgement, and the commit of any other outcome.
    */
   async #handle(lease: JobLease): Promise<void> {
     let end: () => Promise<void>;
@@ -203,7 +200,9 @@ export class Worker<V> {
     try {
       const result = await (limitMs === 0 ? run() : lease.withinTimeLimit(limitMs, run));
       // A handler that returns after the close timeout may have returned early because of its signal.
-      return timedOut.aborted ? () => lease.giveBack() : () => lease.doneAmong(this.#completions, result);
+      return timedOut.aborted
+        ? () => lease.giveBack()
+        : () => lease.doneAmong(this.#taker.completions, result);
     } catch (thrown) {
       const isShutdown =
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));

@@ -356,12 +356,13 @@ describe('a busy worker', () => {
     expect(Math.round(((starts[5] ?? 0) - (starts[0] ?? 0)) / 100)).toBe(5);
   });
 
-  it('acknowledges the jobs that end together with one command', async () => {
+  it.each([1, 50])('finishes %i at a time and takes the next in one log entry', async (concurrency) => {
     const { bench, sim, a } = three();
-    await sim.complete(queueOf(a).putAll('x'.repeat(150)));
-    void queueOf(a).work(() => {}, { concurrency: 50 });
+    await sim.complete(queueOf(a).putAll('x'.repeat(3 * concurrency)));
+    void queueOf(a).work(() => {}, { concurrency });
     await sim.runFor(500);
-    expect(bench.log.filter((op) => op === 'finishjobs' || op === 'settle')).toHaveLength(3);
-    expect(await sim.complete(queueOf(a).stats())).toMatchObject({ running: 0, totals: { completed: 150 } });
+    expect(bench.log).toEqual(['putjobs', 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);
+    const stats = await sim.complete(queueOf(a).stats());
+    expect(stats).toMatchObject({ running: 0, totals: { completed: 3 * concurrency } });
   });
 });

@@ -194,7 +194,7 @@ export interface TakenJobs {
   readonly expired: readonly ExpiredLease[];
 }
 
-/** Reads the result of `takejobs`, or of its fallback `take`. */
+/** Reads the result of `takejobs`, of its fallback `take`, or of `finishjobs`. */
 export function takenIn(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
     return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };

@@ -21,18 +21,14 @@ export class KeySlots {
     return isFree;
   }
 
-  /** Gives a free slot to the key's oldest waiting job, and returns that job's id. */
-  admitNext(key: string, maxSlots: number): string | null {
+  /** Frees `freed` slots, gives a free slot to the key's oldest waiting job, and returns that job's id. */
+  admitNext(key: string, maxSlots: number, freed: 0 | 1): string | null {
     const used = this.#used(key);
-    const id = used < maxSlots ? this.#firstWaiting(key) : null;
-    if (id === null) return null;
-    this.leaveLine(key, id);
-    this.#setUsed(key, used + 1);
+    const id = used - freed < maxSlots ? this.#firstWaiting(key) : null;
+    const taken = id === null ? 0 : 1;
+    if (id !== null) this.leaveLine(key, id);
+    if (taken !== freed) this.#setUsed(key, used - freed + taken);
     return id;
-  }
-
-  release(key: string): void {
-    this.#setUsed(key, this.#used(key) - 1);
   }
 
   leaveLine(key: string, id: string): void {

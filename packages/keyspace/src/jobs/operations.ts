@@ -18,11 +18,10 @@ import { error, type KvResult, type KvScored, NO, YES } from '../machine/result.
 import { needs } from '../machine/touches.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { newToken } from '../system/token.ts';
-import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, TOO_MANY_IDS } from './fields.ts';
+import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
 import {
   type JobTerms,
   MAX_JOB_KEY_BYTES,
-  MAX_JOBS_PER_ENTRY,
   MAX_PRIORITY,
   MAX_PROGRESS_BYTES,
   MAX_RESULT_BYTES,
@@ -196,30 +195,6 @@ const finish = operation({
     ),
 });
 
-/** Like `settle` with `done`, for many jobs. The result has the ids of those whose token is not the job's any more. */
-const finishjobs = operation({
-  op: 'finishjobs',
-  number: 226,
-  since: 4,
-  touches: needs('work'),
-  priority: () => 'completion',
-  step: false,
-  fields: { name: text, leases: list(tuple(lease.id, lease.token)) },
-  run({ system }, { name, leases }) {
-    if (leases.length > MAX_JOBS_PER_ENTRY) return TOO_MANY_IDS;
-    const queue = new StoredQueue(system, name);
-    const lost: string[] = [];
-    queue.batch(() => {
-      for (const [id, token] of leases) {
-        const job = queue.held(id, token);
-        if (job === null) lost.push(id);
-        else queue.complete(job, null);
-      }
-    });
-    return { kind: 'values', values: lost };
-  },
-});
-
 /** Like `settle` with `dead`, and stores the error of the last attempt too. While memory is full, the gateway sends the fallback. */
 const bury = operation({
   op: 'bury',
@@ -330,7 +305,6 @@ export const jobCommands = [
   addjobs,
   settle,
   finish,
-  finishjobs,
   bury,
   progress,
   deadjobs,

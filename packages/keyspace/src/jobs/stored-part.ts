@@ -79,6 +79,8 @@ export class StoredPart {
     }
     this.#system.change(this.#key, this.#type, (draft) => {
       this.#draft = draft;
+      // Observers of a queue read its state again, so the change feed need not hold each member.
+      draft.changeWhole();
       work(draft);
       this.#draft = null;
       return OK;

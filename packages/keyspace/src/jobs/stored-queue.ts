@@ -158,7 +158,7 @@ export class StoredQueue {
       this.enqueue(withHeader(job, { hasSlot: true }), due);
     } else {
       this.#store(job, PARKED);
-      this.#admitWaiting(key);
+      this.#admitWaiting(key, 0);
     }
   }
 
@@ -272,15 +272,16 @@ export class StoredQueue {
 
   #releaseSlot(job: JobRecord): JobRecord {
     if (!job.header.hasSlot) return job;
-    this.#slots.release(job.header.key);
-    this.#admitWaiting(job.header.key);
+    this.#admitWaiting(job.header.key, 1);
     return withHeader(job, { hasSlot: false });
   }
 
   /** Fills the key's free slots. After the limit was raised there may be many, so all admissions but the first share a bound. */
-  #admitWaiting(key: string): void {
+  #admitWaiting(key: string, freed: 0 | 1): void {
+    let toFree = freed;
     do {
-      const id = this.#slots.admitNext(key, this.settings.keyConcurrency);
+      const id = this.#slots.admitNext(key, this.settings.keyConcurrency, toFree);
+      toFree = 0;
       if (id === null) return;
       this.enqueue(withHeader(this.find(id) as JobRecord, { hasSlot: true }), this.time);
     } while (this.#admissionsLeft-- > 0);

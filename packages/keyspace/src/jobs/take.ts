@@ -1,12 +1,12 @@
 import type { Database } from '../machine/database.ts';
 import { FALLBACKS } from '../machine/fallbacks.ts';
-import { atLeast, boolean, natural, text } from '../machine/fields.ts';
+import { atLeast, boolean, list, natural, optional, position, text, tuple } from '../machine/fields.ts';
 import { operation } from '../machine/operation.ts';
-import type { KvJob, KvResult, KvScored } from '../machine/result.ts';
+import { type KvJob, type KvResult, type KvScored, NONE } from '../machine/result.ts';
 import { needs } from '../machine/touches.ts';
 import { keysWithPrefix } from '../system/keys-with-prefix.ts';
 import { newToken } from '../system/token.ts';
-import { jobTerms, milliseconds } from './fields.ts';
+import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
 import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { headerText, type JobRecord } from './job-record.ts';
 import { queueKey } from './queue-keys.ts';
@@ -116,39 +116,82 @@ const takejobs = operation({
   shortens: true,
   fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
   fallback: FALLBACKS.takejobs,
-  run({ system }, { name, terms, count, suspect }) {
+  run: ({ system }, { name, terms, count, suspect }) => ({
+    kind: 'results',
+    results: takeJobs(system, new StoredQueue(system, name), terms, count, suspect),
+  }),
+});
+
+/**
+ * Completes many jobs as `settle` does, and then takes the `next` ones as `takejobs` does. The result is that of `takejobs`, followed by the
+ * ids whose token is not the job's any more.
+ */
+const finishjobs = operation({
+  op: 'finishjobs',
+  number: 226,
+  since: 4,
+  touches: needs('work'),
+  priority: () => 'completion',
+  step: false,
+  shortens: true,
+  fields: {
+    name: text,
+    leases: list(tuple(text, atLeast(1, position))),
+    next: optional(tuple(jobTerms, natural)),
+  },
+  run({ system }, { name, leases, next }) {
+    if (leases.length > MAX_JOBS_PER_ENTRY) return TOO_MANY_IDS;
     const queue = new StoredQueue(system, name);
-    const expired: KvScored[] = [];
-    const divert = (found: JobRecord): boolean => {
-      const isExpired = found.token !== 0;
-      const job = isExpired
-        ? withHeader(found, { isTracked: true, lostLeases: found.header.lostLeases + 1 })
-        : found;
-      const applying = effectiveTerms(job.header.terms, terms);
-      const reason = reasonToGiveUp(job, applying);
-      if (isExpired) expired.push({ member: job.id, score: job.header.lostLeases, value: reason });
-      if (reason !== null) {
-        queue.bury(job, reason, '');
-        return true;
+    const lost: string[] = [];
+    queue.batch(() => {
+      for (const [id, token] of leases) {
+        const job = queue.held(id, token);
+        if (job === null) lost.push(id);
+        else queue.complete(job, null);
       }
-      if (isExpired) queue.recover(job);
-      if (!isSuspect(job, applying)) return isExpired;
-      queue.setAside({ ...job, token: 0 });
-      return true;
-    };
-    const leased = leaseJobs(system, queue, count, suspect, {
-      reap: divert,
-      divert,
-      leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
-      prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
     });
-    const results: KvResult[] = [
-      { kind: 'jobs', jobs: leased.map((job) => takenJob(job, headerText(job.header))) },
-      { kind: 'scored', key: null, members: expired },
-    ];
-    return { kind: 'results', results };
+    const taken = next === null ? [NONE, NONE] : takeJobs(system, queue, ...next, false);
+    return { kind: 'results', results: [...taken, { kind: 'values', values: lost }] };
   },
 });
+
+/** Returns the leased jobs, and the leases that were found expired. */
+function takeJobs(
+  system: Database,
+  queue: StoredQueue,
+  terms: JobTerms,
+  count: number,
+  suspect: boolean,
+): KvResult[] {
+  const expired: KvScored[] = [];
+  const divert = (found: JobRecord): boolean => {
+    const isExpired = found.token !== 0;
+    const job = isExpired
+      ? withHeader(found, { isTracked: true, lostLeases: found.header.lostLeases + 1 })
+      : found;
+    const applying = effectiveTerms(job.header.terms, terms);
+    const reason = reasonToGiveUp(job, applying);
+    if (isExpired) expired.push({ member: job.id, score: job.header.lostLeases, value: reason });
+    if (reason !== null) {
+      queue.bury(job, reason, '');
+      return true;
+    }
+    if (isExpired) queue.recover(job);
+    if (!isSuspect(job, applying)) return isExpired;
+    queue.setAside({ ...job, token: 0 });
+    return true;
+  };
+  const leased = leaseJobs(system, queue, count, suspect, {
+    reap: divert,
+    divert,
+    leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
+    prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
+  });
+  return [
+    { kind: 'jobs', jobs: leased.map((job) => takenJob(job, headerText(job.header))) },
+    { kind: 'scored', key: null, members: expired },
+  ];
+}
 
 function takenJob({ id, token, attempt, payload }: JobRecord, header: string): KvJob {
   return { id, token, attempt, value: header + payload };
@@ -181,4 +224,4 @@ export function extendJobLeases(system: Database, ms: number): void {
   }
 }
 
-export const takeCommands = [take, takejobs] as const;
+export const takeCommands = [take, takejobs, finishjobs] as const;

@@ -45,7 +45,7 @@ const LOG: readonly KvCommand[] = [
   { op: 'fire', name: 's', revision: 2_400_001, at: 2_500, next: [7_000, 7_000] },
   { op: 'unschedule', name: 'absent' },
   { op: 'limit', name: 'api', key: 'ada', how: 'consume', cost: 2, limit: 3, windowMs: 1_500 },
-  { op: 'finishjobs', name, leases: [[idOf(1), 1]] },
+  { op: 'finishjobs', name, leases: [[idOf(1), 1]], next: [NO_TERMS, 0] },
 ];
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');

@@ -255,7 +255,7 @@ export function expensiveArguments(
         payloads: fresh(),
       })),
     finish: () => [{ ...job, result: long() }],
-    finishjobs: () => [{ name, leases: fresh().map((id) => [id, 1]) }],
+    finishjobs: () => [{ name, leases: fresh().map((id) => [id, 1]), next: null }],
     progress: () => [{ ...job, value: long() }],
     changejob: () => [{ name, id: 'id', how: 'cancel' }],
     configure: () => [{ name, paused: false, events: true, keyConcurrency: MAX, rate: [MAX, 1] }],

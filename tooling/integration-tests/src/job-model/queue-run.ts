@@ -188,7 +188,10 @@ export class QueueRun {
         ? { op: 'take', name, lease: leaseMs, attempts, count }
         : { op: 'takejobs', name, terms: WORKER, count, suspect },
     );
-    const expected = this.#model.take(count, leaseMs, isOld, suspect);
+    return this.#compareTaken(result, this.#model.take(count, leaseMs, isOld, suspect));
+  }
+
+  #compareTaken(result: KvResult, expected: ModelJob[]): ModelJob[] {
     const { jobs } = takenIn(result);
     const summary = (each: { id: string; attempt: number }) => [each.id, each.attempt];
     deepStrictEqual(jobs.map(summary), expected.map(summary), 'the jobs of a take differ');
@@ -226,18 +229,18 @@ export class QueueRun {
   }
 
   #finishMany(): void {
-    const leases = this.#leases.slice(-6).filter(() => this.#random.chance(0.4));
-    const result = this.#apply({
-      op: 'finishjobs',
-      name,
-      leases: leases.map(({ job, token }) => [job.id, token]),
-    });
+    const held = this.#leases.slice(-6).filter(() => this.#random.chance(0.4));
+    const leases = held.map(({ job, token }) => [job.id, token] as const);
+    const count = this.#random.below(3);
+    const result = this.#apply({ op: 'finishjobs', name, leases, next: count > 0 ? [WORKER, count] : null });
     const lost: string[] = [];
-    for (const { job, token } of leases) {
+    for (const { job, token } of held) {
       if (job.state === 'running' && job.token === token) this.#model.end(job, 'completed');
       else lost.push(job.id);
     }
-    deepStrictEqual(result, { kind: 'values', values: lost }, 'the check of a token differs');
+    const found = result.kind === 'results' && result.results[2];
+    deepStrictEqual(found, { kind: 'values', values: lost }, 'the check of a token differs');
+    if (count > 0) this.#compareTaken(result, this.#model.take(count, WORKER.leaseMs, false, false));
   }
 
   #change(): void {

@@ -64,6 +64,9 @@ export class JobWorkload implements Workload {
   observe({ command, result }: Entry): void {
     if (command === undefined || result === undefined) return;
     const results = result.kind === 'results' ? result.results : [result];
+    const lost = results[2];
+    if (command.op === 'finishjobs' && lost?.kind === 'values')
+      for (const [id] of command.leases) if (!lost.values.includes(id)) this.#settled(id, 'done');
     const steps = command.op === 'transaction' ? command.steps : [command];
     for (const [i, step] of steps.entries()) this.#observeStep(step, results[i]);
   }
@@ -181,8 +184,6 @@ export class JobWorkload implements Workload {
     if (result?.kind === 'jobs') {
       const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
       for (const { id, value } of jobs) this.#leased(id, Number(value));
-    } else if (step.op === 'finishjobs' && result?.kind === 'values') {
-      for (const [id] of step.leases) if (!result.values.includes(id)) this.#settled(id, 'done');
     } else if (
       (step.op === 'settle' || step.op === 'bury') &&
       result?.kind === 'integer' &&
