@@ -213,6 +213,19 @@ describe('a request', () => {
     expect(attempts).toBe(expected);
   });
 
+  it('is repeated from the start if a listing fails halfway', async () => {
+    const bench = new Bench();
+    let attempts = 0;
+    const client = bench.clientOf({
+      async *list() {
+        yield { key: 'a', bytes: 1 };
+        if (attempts++ === 0) throw new Error('connection reset');
+        yield { key: 'b', bytes: 1 };
+      },
+    });
+    expect(await bench.sim.complete(client.list('', signal))).toMatchObject([{ key: 'a' }, { key: 'b' }]);
+  });
+
   it('is repeated after a timeout, even if the archive ignores the signal', async () => {
     const bench = new Bench();
     const responses = [new Promise<null>(() => {}), Promise.resolve(null)];

@@ -27,8 +27,9 @@ export class FaultyArchive implements CheckpointArchive {
     this.#changed = changed;
   }
 
-  put(key: string, bytes: Uint8Array): Promise<void> {
-    return this.#request(() => {
+  async put(key: string, bytes: Uint8Array): Promise<void> {
+    await this.#stallAtManifest(key);
+    await this.#request(() => {
       this.#shared.objects.set(key, bytes);
       this.#changed(key);
     });
@@ -54,11 +55,19 @@ export class FaultyArchive implements CheckpointArchive {
     }
   }
 
-  delete(key: string): Promise<void> {
-    return this.#request(() => {
+  async delete(key: string): Promise<void> {
+    await this.#stallAtManifest(key);
+    await this.#request(() => {
       this.#shared.objects.delete(key);
       this.#changed(key);
     });
+  }
+
+  /** Widens the windows between a node's listing and its writing or deleting of a manifest, in which nodes race. */
+  async #stallAtManifest(key: string): Promise<void> {
+    const sim = this.#sim;
+    if (this.faults === 0 || !key.includes('/manifests/') || sim.random.next() < 0.5) return;
+    await new Promise<void>((resolve) => sim.schedule(sim.random.next() * 5_000, 'stall', resolve));
   }
 
   async #request<T>(apply: () => T | Promise<T>): Promise<T> {

@@ -105,13 +105,12 @@ export const MUTANTS: readonly (Mutant & { readonly symptom: RegExp })[] = [
     symptom: /a manifest lacks a pack/,
   },
   {
-    id: 'partial-listing',
+    id: 'first-page-only',
     of: 'listing',
-    what: 'A listing that fails halfway counts as complete.',
+    what: 'A listing ends after its first page.',
     file: `${FOLDER}/archive-client.ts`,
-    find: 'for await (const object of this.#archive.list(prefix, attempt)) {',
-    replace: `const pages = this.#archive.list(prefix, attempt);
-      for await (const object of (async function* () { try { yield* pages; } catch {} })()) {`,
-    symptom: /a reported backup is lost|a manifest lacks a pack/,
+    find: 'if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;',
+    replace: 'if (objects.push(object) < 12) continue;\nbreak;',
+    symptom: /does not keep what is written/,
   },
 ];

@@ -141,9 +141,9 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
     const archive = new FaultyArchive(sim, shared, (key) => oracle.changed(key));
     const uploader = new ArchiveUploader(new ArchiveClient(archive, ports), OPTIONS);
     while (sim.now < RUN_MS) {
-      const checkpoint = CHECKPOINTS[
-        Math.floor(sim.now / CHECKPOINT_EVERY_MS)
-      ] as (typeof CHECKPOINTS)[number];
+      // A deposed leader lacks the newest checkpoint.
+      const at = Math.max(0, Math.floor(sim.now / CHECKPOINT_EVERY_MS) - (random.next() < 0.4 ? 1 : 0));
+      const checkpoint = CHECKPOINTS[at] as (typeof CHECKPOINTS)[number];
       const crash = new AbortController();
       const fault = random.next();
       sim.schedule(random.next() ** 2 * 800, 'fault', () => {

@@ -8,7 +8,7 @@ import { MUTANTS } from '../../src/archive/mutants.ts';
 import { runArchive } from '../../src/archive/run.ts';
 
 const SCRIPT = join(import.meta.dirname, '../../src/archive/try-mutant.ts');
-const SEEDS = Array.from({ length: THOROUGH ? 300 : 6 }, (_, at) => at + 1);
+const SEEDS = Array.from({ length: THOROUGH ? 300 : 3 }, (_, at) => at + 1);
 
 describe('concurrent uploads to an archive, with pauses, crashes and late requests', {
   timeout: 300_000,

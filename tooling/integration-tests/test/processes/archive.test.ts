@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { archiveSuite, registerCases } from '@smalti/compliance';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { Cluster } from '../../processes/cluster.ts';
+import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { fill } from '../../processes/fill.ts';
 import { http } from '../../processes/http.ts';
@@ -53,6 +53,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
   beforeAll(async () => {
     cluster = await Cluster.plan({
       joining: true,
+      timing: QUICK,
       // The leader would otherwise send a log this short from its memory.
       limits: { windowBytes: 64 * 1024 },
       flags: ['--archive', server.urlOf('orders'), '--archive-every', '1s', '--sync', 'snapshot'],
