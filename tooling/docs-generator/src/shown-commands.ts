@@ -2,7 +2,7 @@
 import type { CommandWords } from '@smalti/server/reference';
 
 const BLOCK = /^( *)```sh\n([\s\S]*?)^\1```/gm;
-const COMMAND = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+)\b(.*)$/;
+const COMMAND = /^(?:npx )?(?:pnpm@10 -s )?smalti ([a-z]+(?:-[a-z]+)*)\b(.*)$/;
 
 /** Lists the commands and flags in a text that do not exist. */
 export function wrongCommands(text: string, known: readonly CommandWords[]): readonly string[] {
