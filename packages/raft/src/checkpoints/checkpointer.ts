@@ -169,7 +169,7 @@ export class Checkpointer {
       this.#note(`entry ${entry.index} has an invalid checkpoint record: ${(error as Error).message}`);
       return;
     }
-    const closed = this.#checkpointsInLog.outcome(outcome);
+    const closed = this.#checkpointsInLog.outcome(outcome, (at) => this.#works(at));
     if (closed === null) return;
     const { at } = closed;
     const { verdict } = outcome;

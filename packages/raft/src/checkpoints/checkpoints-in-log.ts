@@ -31,7 +31,7 @@ export interface CheckpointStart {
   readonly configuration: Entry;
 }
 
-/** The number of agreed roots to remember. A slow replica may finish one checkpoint after later ones have been agreed. */
+/** The number of agreed roots to remember, besides those of the checkpoints that this replica is still computing. */
 const MAX_AGREED_ROOTS = 16;
 
 /** Entry kinds that do not justify a new checkpoint by themselves. */
@@ -51,7 +51,7 @@ export class CheckpointsInLog {
   #open: OpenMarker | null = null;
   #marker: { readonly index: Index; readonly time: number };
   /** Oldest first. */
-  readonly #agreed: Anchor[];
+  #agreed: readonly Anchor[];
   #bytes = 0;
   #entries = 0;
   #time: number;
@@ -136,14 +136,19 @@ export class CheckpointsInLog {
     this.#open = configuration === null ? null : { at, marker, configuration };
   }
 
-  /** Records an applied outcome. @returns the marker that it closes, or null if that marker is not open. */
-  outcome(outcome: CheckpointOutcome): OpenMarker | null {
+  /**
+   * Records an applied outcome.
+   * @param isNeeded returns true for the markers whose agreed roots must be remembered however old they are. A full pass can outlast any
+   * number of the majority's incremental checkpoints, and its root must still be compared.
+   * @returns the marker that the outcome closes, or null if that marker is not open.
+   */
+  outcome(outcome: CheckpointOutcome, isNeeded: (at: Cursor) => boolean = () => false): OpenMarker | null {
     const open = this.#open;
     if (open === null || open.at.index !== outcome.marker) return null;
     this.#open = null;
     if (outcome.verdict === 'agreed') {
-      this.#agreed.push({ at: open.at, root: outcome.root });
-      if (this.#agreed.length > MAX_AGREED_ROOTS) this.#agreed.shift();
+      const all = [...this.#agreed, { at: open.at, root: outcome.root }];
+      this.#agreed = all.filter(({ at }, i) => i >= all.length - MAX_AGREED_ROOTS || isNeeded(at));
     }
     return open;
   }

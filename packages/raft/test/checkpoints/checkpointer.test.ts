@@ -131,19 +131,19 @@ describe('the checkpoints of a group', () => {
     expect(world.nodes.map(({ repairs }) => repairs.length > 0)).toEqual([false, true, false]);
   });
 
-  it('are kept by a node so slow that later ones were agreed meanwhile, and reveal its divergence', async () => {
+  it('are kept by a node so slow that dozens were agreed meanwhile, and reveal its divergence', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 4 });
     const slow = world.at(2);
     slow.begin({ everyEntries: 4, cutBytesPerSecond: 64 * 1024 });
-    for (const node of world.nodes) node.ballast = 512 * 1024;
+    for (const node of world.nodes) node.ballast = 96 * 1024;
     const grow = async (): Promise<void> => {
-      for (let i = 0; i < 60; i++) {
+      for (let i = 0; i < 250; i++) {
         world.command();
-        await world.sim.runFor(1_000);
+        await world.sim.runFor(20);
       }
     };
     await grow();
-    expect(world.outcomes().length).toBeGreaterThan(10);
+    expect(world.outcomes().length).toBeGreaterThan(70);
     expect(slow.announced.length).toBeGreaterThan(1);
     const newest = slow.store.manifests().findLast(({ agreed }) => agreed);
     expect(newest?.anchor).toEqual(slow.announced.at(-1)?.at);
