@@ -31,11 +31,12 @@ function guest(source: readonly Entry[], options = {}, lane: number | null = nul
 }
 
 describe('a provider', () => {
-  it('starts no response while its node’s pacer pauses background work', () => {
+  it('waits out one pause of its node’s pacer before a response, even if other work renews the pause', () => {
     const { bench, provider, fetch, ask, answers } = guest(makeLog(100));
     provider.pacedUntil = bench.sim.now + 1_500;
     ask(fetch(1, 1, 20));
     expect(answers().map(({ type }) => type)).toEqual(['available']);
+    provider.pacedUntil += 10_000;
     expect(answers().map(({ type }) => type)).toEqual(['run']);
   });
 

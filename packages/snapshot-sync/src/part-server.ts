@@ -1,5 +1,5 @@
 import type { AnyStateMachine, PartName, PeerId, SnapshotView, SyncProviderContext } from '@smalti/core';
-import { Pace } from '@smalti/sync-kit';
+import { Pace, ResponsePacing } from '@smalti/sync-kit';
 import {
   type Fetch,
   PART_OVERHEAD_BYTES,
@@ -46,6 +46,7 @@ export class PartServer {
   readonly #peers = new Map<PeerId, PeerState>();
   readonly #jobs = new Set<Job>();
   readonly #pace = new Pace();
+  readonly #pacing = new ResponsePacing();
   #bytes = 0;
   #reads = 0;
 
@@ -111,10 +112,11 @@ export class PartServer {
         const [fetch] = state.queue;
         if (fetch === undefined || state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const bound = Math.min(fetch.maxBytes, this.#settings.batchBytes);
-        const pauseMs = Math.max(this.#pace.waitMs(cx.clock.now()), cx.pauseMs?.() ?? 0);
+        const pauseMs = this.#pace.waitMs(cx.clock.now());
         if (pauseMs > 0) cx.wakeAfter(Math.max(1, pauseMs));
         if (pauseMs > 0 || this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bound > this.#settings.servedBytes) return;
+        if (!this.#pacing.admit(cx)) return;
         state.queue.shift();
         state.reading += 1;
         this.#bytes += bound;

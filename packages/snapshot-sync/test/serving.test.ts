@@ -33,11 +33,12 @@ function lengths(message: SnapshotSyncMessage | undefined): readonly number[] {
 }
 
 describe('a provider', () => {
-  it('starts no response while its node’s pacer pauses background work', () => {
+  it('waits out one pause of its node’s pacer before a response, even if other work renews the pause', () => {
     const { bench, provider, fetch, ask, answers } = guest();
     provider.pacedUntil = bench.sim.now + 1_500;
     ask(fetch(1, NAMES.slice(0, 2)));
     expect(answers().map(({ type }) => type)).toEqual(['offer']);
+    provider.pacedUntil += 10_000;
     expect(answers().map(({ type }) => type)).toEqual(['parts']);
   });
 

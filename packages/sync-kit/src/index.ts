@@ -24,7 +24,7 @@ export {
   type Standing,
 } from './known-peers.ts';
 export { Latencies } from './latencies.ts';
-export { Pace } from './pace.ts';
+export { Pace, ResponsePacing } from './pace.ts';
 export { RateMeter } from './rate-meter.ts';
 export { type Request, type RequestPatience, RequestTable } from './request-table.ts';
 export { type Run, RunAssembler } from './run-assembler.ts';

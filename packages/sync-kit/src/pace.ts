@@ -1,3 +1,5 @@
+import type { AnyStateMachine, SyncProviderContext } from '@smalti/core';
+
 /** A rate limiter. Spending creates a debt that is paid off at the given rate, and the caller waits until it is paid. */
 export class Pace {
   readonly #burstMs: number;
@@ -16,5 +18,26 @@ export class Pace {
   /** Returns the milliseconds until the debt is paid, or 0 if there is none. */
   waitMs(now: number): number {
     return Math.max(0, this.#paidAt - now);
+  }
+}
+
+/**
+ * Makes a provider follow its node's pacer. The provider waits out each pause once, and may then start one response. If it asked again
+ * instead, a checkpoint that renews the pause with each of its time slices would starve it.
+ */
+export class ResponsePacing {
+  /** The end of the pause that the provider is waiting out, or null. */
+  #resumeAt: number | null = null;
+
+  /** Returns true if a response may start now. Otherwise it schedules a poll for the end of the pause. */
+  admit(cx: Pick<SyncProviderContext<AnyStateMachine, unknown>, 'clock' | 'pauseMs' | 'wakeAfter'>): boolean {
+    const now = cx.clock.now();
+    this.#resumeAt ??= now + (cx.pauseMs?.() ?? 0);
+    if (now < this.#resumeAt) {
+      cx.wakeAfter(Math.max(1, this.#resumeAt - now));
+      return false;
+    }
+    this.#resumeAt = null;
+    return true;
   }
 }

@@ -80,8 +80,8 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   /** True if this node leads now. */
   isLeader(): boolean;
   /**
-   * Returns the milliseconds for which the provider should start no new response, or 0. The runtime measures the time that providers take,
-   * and limits it while this node is busy with its clients. Call `wakeAfter` with the result.
+   * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures the time that providers
+   * take, and limits it while this node is busy with its clients. Ask once per response: other background work can renew the pause.
    */
   pauseMs?(): number;
   /** Returns the approximate size of the applied entries after `index`, in bytes, or null if it is unknown. */

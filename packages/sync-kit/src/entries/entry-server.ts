@@ -11,6 +11,7 @@ import {
   type SyncProviderContext,
   type Term,
 } from '@smalti/core';
+import { ResponsePacing } from '../pace.ts';
 import type { Span } from '../span.ts';
 import { type EntryAsk, type EntryFetch, type EntryMessage, RUN_OVERHEAD_BYTES } from './entry-messages.ts';
 import type { EntrySettings } from './entry-settings.ts';
@@ -47,6 +48,7 @@ interface PeerState {
  */
 export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> {
   readonly #settings: EntrySettings;
+  readonly #pacing = new ResponsePacing();
   /** The peers, in round-robin order. */
   readonly #peers = new Map<PeerId, PeerState>();
   /** The bytes of buffered responses. A read in flight counts with its maximum size. */
@@ -131,14 +133,10 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
         if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const fetch = state.queue[0];
         if (fetch === undefined) continue;
-        const pauseMs = cx.pauseMs?.() ?? 0;
-        if (pauseMs > 0) {
-          cx.wakeAfter(pauseMs);
-          return;
-        }
         const bytes = this.#boundOf(fetch, cx);
         if (this.#reads >= MAX_READS) return;
         if (this.#bytes > 0 && this.#bytes + bytes > this.#settings.servedBytes) return;
+        if (!this.#pacing.admit(cx)) return;
         state.queue.shift();
         this.#read(peer, state, fetch, bytes, cx);
         this.#peers.delete(peer);
