@@ -1,6 +1,6 @@
 import { type Codec, DecodeError } from '@smalti/core';
 import { natural, position, tuple } from './fields.ts';
-import { Latin1Reader, Latin1Writer } from './latin1-bytes.ts';
+import { Latin1Reader, Latin1Writer, passingBytes } from './latin1-bytes.ts';
 import { decodeOperation, encodeOperation, isQueryNumber, opcodeOf, operationOf } from './operations.ts';
 import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
@@ -44,7 +44,7 @@ function isScript({ op }: KvStep): boolean {
 }
 
 function joined(head: ArrayLike<number>, bytes: Uint8Array): Uint8Array {
-  const whole = new Uint8Array(head.length + bytes.length);
+  const whole = passingBytes(head.length + bytes.length);
   whole.set(head);
   whole.set(bytes, head.length);
   return whole;

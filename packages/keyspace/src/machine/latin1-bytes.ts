@@ -102,7 +102,8 @@ export class Latin1Writer {
 
   /** Writes a string without a length prefix. */
   raw(text: string): this {
-    this.#at += this.#bytes.write(text, this.#at, 'latin1');
+    writeText(this.#bytes, text, this.#at);
+    this.#at += text.length;
     return this;
   }
 

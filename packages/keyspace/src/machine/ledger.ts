@@ -32,7 +32,7 @@ export function isPaidFor(database: Database, key: string): boolean {
 export function spend(database: Database, { retainedBytes = 0, paysFor }: Cost): void {
   if (retainedBytes === 0) return;
   const spent = (spentBytes(database) + retainedBytes) % SPENT_MODULUS;
-  const paid = fieldOf(database, PAID_FIELD).split(' ');
+  const paid = paysFor === undefined ? [] : fieldOf(database, PAID_FIELD).split(' ');
   database.system.change(LEDGER_KEY, 'hash', (ledger) => {
     ledger.set(SPENT_FIELD, String(spent));
     if (paysFor !== undefined)

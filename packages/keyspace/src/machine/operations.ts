@@ -30,7 +30,7 @@ import type { AnyOperation, Sent } from './operation.ts';
 /** A write of a script, which its length precedes. */
 const scriptStep: Field<{ readonly op: string }> = {
   bytes(step) {
-    const { length } = encodeOperation(step);
+    const length = operationBytes(step);
     if (!isScriptStep(operationOf(step.op)))
       throw new RangeError(`${step.op} cannot be an effect of a script`);
     return varintBytes(length) + length;
@@ -137,6 +137,20 @@ export function opcodeOf(bytes: Uint8Array): number {
   return bytes[bytes[0] === IN_DATABASE ? 2 : 0] ?? 0;
 }
 
+/** Returns the length of the encoded operation. @throws RangeError if a value cannot be encoded. */
+export function operationBytes(sent: { readonly op: string } & InDatabase): number {
+  const row = rowOf(sent.op);
+  if (row.operation.codec !== undefined) return encodeOperation(sent).length;
+  const prefix = sent.db === undefined || sent.db === 0 ? 0 : 1 + otherDatabase.bytes(sent.db);
+  return prefix + rowBytes(row, sent as { readonly op: string });
+}
+
+function rowBytes({ fields }: Row, values: Readonly<Record<string, unknown>>): number {
+  let length = 1;
+  for (const [name, field] of fields) length += field.bytes(values[name]);
+  return length;
+}
+
 /** Encodes the opcode, and then the fields in order. @throws RangeError if a value cannot be encoded. */
 export function encodeOperation(sent: { readonly op: string } & InDatabase): Uint8Array {
   const bytes = encodeFields(sent);
@@ -148,12 +162,11 @@ export function encodeOperation(sent: { readonly op: string } & InDatabase): Uin
 }
 
 function encodeFields(sent: { readonly op: string }): Uint8Array {
-  const { operation, fields } = rowOf(sent.op);
+  const row = rowOf(sent.op);
+  const { operation, fields } = row;
   const values = sent as Readonly<Record<string, unknown>>;
   if (operation.codec !== undefined) return operation.codec.encode(operation.number, values);
-  let length = 1;
-  for (const [name, field] of fields) length += field.bytes(values[name]);
-  const writer = new Latin1Writer(length).u8(operation.number);
+  const writer = new Latin1Writer(rowBytes(row, values)).u8(operation.number);
   for (const [name, field] of fields) field.write(writer, values[name]);
   return writer.finish();
 }

@@ -4,7 +4,7 @@ import type { Database } from '../machine/database.ts';
 import { demandsOf } from '../machine/demands.ts';
 import { spentBytes, spentSince } from '../machine/ledger.ts';
 import type { KvMachine } from '../machine/machine.ts';
-import { encodeOperation, isQueryNumber, operationOf } from '../machine/operations.ts';
+import { isQueryNumber, operationBytes, operationOf } from '../machine/operations.ts';
 import type { KvError, KvResult } from '../machine/result.ts';
 import type { KvStep } from '../machine/types.ts';
 import { cachedScript, scriptBytes } from './cache.ts';
@@ -109,8 +109,8 @@ export class ScriptRun implements ScriptHost {
     this.#limits.work -= elements;
     if (dependsOnState) this.#charge(step, room);
     if (this.#limits.work < 0) throw new ScriptAborted(TOO_MUCH_WORK.message);
-    // Encoding comes first, so that the fork never holds a write that cannot be logged.
-    const encoded = isWrite ? encodeOperation(step).length + LENGTH_BYTES : 0;
+    // Measuring validates the step first, so that the fork never holds a write that cannot be logged.
+    const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
     const result = this.#target.run(step);
     if (isWrite && result.kind !== 'error') {
       this.#reserveEntry(encoded);
