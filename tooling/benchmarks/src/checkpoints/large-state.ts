@@ -19,7 +19,8 @@ const members = await SmaltiMembers.start({ nodes: 1 });
 try {
   await step(`write ${keys} keys`, () => fill(members.endpoint, keys, bytes, { together: true }));
   await step('checkpoint', () => members.requestCheckpoint());
-  await step('two more checkpoints, and compaction', () => members.forgetLogs());
+  // By default the log keeps its last 16 MiB, so it is never compacted completely.
+  await step('two more checkpoints, and compaction', () => members.forgetLogs(1 / 2));
   await members.expect();
   await step('join', async () => {
     const target = await members.reached();

@@ -11,6 +11,7 @@ const RUNS: readonly (readonly string[])[] = [
   ['delta', '20000'],
   ['interrupted', '10'],
   ['join-under-load', '5', '300', '4'],
+  ['large-state', '0.05'],
 ];
 
 const failed = RUNS.filter(([name, ...sizes]) => {

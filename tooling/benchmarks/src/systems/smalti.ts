@@ -172,9 +172,9 @@ export class SmaltiMembers implements Members {
     await taken.body?.cancel();
   }
 
-  /** Logs are kept back to the second-newest checkpoint. */
-  async forgetLogs(): Promise<void> {
-    const before = await this.reached();
+  /** Compacts at least `share` of the entries so far. That takes two checkpoints, because logs are kept back to the second-newest. */
+  async forgetLogs(share = 1): Promise<void> {
+    const before = share * (await this.reached());
     for (let i = 0; i < 2; i++) await this.checkpoint();
     for (const i of this.#nodes.keys()) {
       const cut = async (): Promise<boolean> => (await this.#status(i)).log.first > before;
