@@ -39,7 +39,11 @@ export class Calendar {
       const local = this.#cron.nextRun(new Date(afterLocal))?.getTime();
       if (local === undefined) return null;
       const change = this.#changeBetween(since, local - offset, offset);
-      if (change === null) return [local - offset, local];
+      if (change === null) {
+        // Two changes may lie between, and the search has then found the second pass of a repeated time.
+        const isRepeat = this.#hasFixedHours && this.#latestLocal(local - offset) > local;
+        return [local - (isRepeat ? this.#offsetAt(local - offset - DAY_MS) : offset), local];
+      }
       [since, offset] = [change, this.#offsetAt(change)];
       if (!this.#hasFixedHours) afterLocal = change + offset - 1;
       else if (local < change + offset) return [change, local];

@@ -330,6 +330,29 @@ describe('the limits of a queue', () => {
     expect(runs.filter((value) => value !== 'other')).toEqual(['k1', 'k2']);
   });
 
+  it.each([
+    [1, 4],
+    [4, 1],
+  ])('follow a change of keyConcurrency from %i to %i for jobs that already wait', async (before, after) => {
+    const { sim, a } = three();
+    await sim.complete(queueOf(a).configure({ keyConcurrency: before }));
+    await sim.complete(queueOf(a).putAll('abcdef', { key: 'k' }));
+    void queueOf(a).work(() => pause(a, 500), { concurrency: 10, keyConcurrency: after });
+    await sim.runFor(200);
+    expect(await sim.complete(queueOf(a).stats())).toMatchObject({ running: after, waiting: 6 - after });
+  });
+
+  it('give a key its turn when more delayed jobs of another become due than one take moves', async () => {
+    const { sim, a } = three();
+    await sim.complete(queueOf(a).putAll('a'.repeat(2_100), { key: 'a', delayMs: 100 }));
+    await sim.complete(queueOf(a).put('b', { key: 'b', delayMs: 100 }));
+    await sim.runFor(200);
+    const runs: string[] = [];
+    void queueOf(a).work(({ value }) => runs.push(value) && pause(a, 200));
+    await sim.runFor(400);
+    expect(runs).toEqual(['a', 'b']);
+  });
+
   it('are awaited by a worker during a rolling upgrade, while plain jobs have no id', async () => {
     const { bench, sim, a } = three();
     bench.version = 3;

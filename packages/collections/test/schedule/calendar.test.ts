@@ -79,6 +79,13 @@ describe('a calendar', () => {
       '2027-01-01T00:00Z',
       ['07-01T10:00', '07-01T10:00'],
     ],
+    [
+      'finds the first pass from months before',
+      '30 2 31 10 *',
+      'Europe/Berlin',
+      '2027-01-01T00:00Z',
+      ['10-31T00:30'],
+    ],
     ['finds no 30 February', '0 0 30 2 *', 'UTC', '2027-01-01T00:00Z', []],
   ])('%s', (_, expression, timeZone, after, expected) => {
     expect(occurrences(expression, timeZone, after, Math.max(1, expected.length))).toEqual(expected);

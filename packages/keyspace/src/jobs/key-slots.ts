@@ -14,7 +14,7 @@ export class KeySlots {
 
   /** Gives the job a slot and returns true, or else puts it into its key's line. */
   enter(key: string, id: string, maxSlots: number): boolean {
-    const used = this.#used(key);
+    const used = this.used(key);
     const isFree = used < maxSlots && this.#firstWaiting(key) === null;
     if (isFree) this.#setUsed(key, used + 1);
     else this.#part.set(packedText(key) + id, '');
@@ -23,7 +23,7 @@ export class KeySlots {
 
   /** Frees `freed` slots, gives a free slot to the key's oldest waiting job, and returns that job's id. */
   admitNext(key: string, maxSlots: number, freed: 0 | 1): string | null {
-    const used = this.#used(key);
+    const used = this.used(key);
     const id = used - freed < maxSlots ? this.#firstWaiting(key) : null;
     const taken = id === null ? 0 : 1;
     if (id !== null) this.leaveLine(key, id);
@@ -41,7 +41,7 @@ export class KeySlots {
     return field?.startsWith(prefix) ? field.slice(prefix.length) : null;
   }
 
-  #used(key: string): number {
+  used(key: string): number {
     return new PackedReader(this.#part.text(packedText(key)) ?? '').number();
   }
 

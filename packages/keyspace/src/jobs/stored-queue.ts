@@ -175,7 +175,17 @@ export class StoredQueue {
     const leased = { ...job, token, attempt: job.attempt + 1 };
     if (job.header.dedupEndsAtStart) this.#releaseDedupKey(job);
     this.renew(leased, this.time + leaseMs);
+    // The limit may have been raised since the key's jobs were put.
+    if (job.header.hasSlot && this.settings.keyConcurrency > 1) this.#admitWaiting(job.header.key, 0);
     return leased;
+  }
+
+  /** Sends a ready job back to its key's line and returns true, if the key holds more slots than a lowered limit allows. */
+  revokeExcessSlot(job: JobRecord): boolean {
+    if (job.token !== 0 || !job.header.hasSlot) return false;
+    const isExcess = this.#slots.used(job.header.key) > this.settings.keyConcurrency;
+    if (isExcess) this.enqueue(this.#releaseSlot(job), this.time);
+    return isExcess;
   }
 
   renew(job: JobRecord, leaseEnd: number): void {

@@ -18,6 +18,9 @@ import { StoredQueue, withHeader } from './stored-queue.ts';
  */
 const SUSPECT_LOST_LEASES = 2;
 
+/** A take stops moving the jobs of an index when it has copied this many bytes of payloads. */
+const MAX_MOVED_BYTES = 16 * 1024 * 1024;
+
 /** The rules in which the two take operations differ. */
 interface TakeRules {
   /** Ends the expired lease of a job. */
@@ -39,7 +42,8 @@ function leaseJobs(
 ): JobRecord[] {
   if (queue.settings.isPaused) return [];
   forEachDue(queue, 'running', rules.reap);
-  forEachDue(queue, 'delayed', (job) => queue.promote(job));
+  // A due job that is not promoted yet may come first, by its priority or its key. The worker asks again at once.
+  if (!forEachDue(queue, 'delayed', (job) => queue.promote(job))) return [];
   const { rate } = queue;
   const maxJobs = Math.min(count, rate.allowance, MAX_JOBS_PER_ENTRY);
   const leased: JobRecord[] = [];
@@ -55,7 +59,7 @@ function leaseJobs(
     for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
       const job = queue.firstDue();
       if (job === null) break;
-      if (rules.divert(job)) diverted++;
+      if (queue.revokeExcessSlot(job) || rules.divert(job)) diverted++;
       else if (system.mayAnswer(1, job.payload.length)) lease(job);
       else break;
     }
@@ -64,11 +68,17 @@ function leaseJobs(
   return leased;
 }
 
-/** `move` must remove the job from the index. */
-function forEachDue(queue: StoredQueue, index: 'running' | 'delayed', move: (job: JobRecord) => void): void {
-  for (let left = MAX_JOBS_PER_ENTRY; left > 0; left--) {
+/** `move` must remove the job from the index. Returns false if due jobs are left for the next take. */
+function forEachDue(
+  queue: StoredQueue,
+  index: 'running' | 'delayed',
+  move: (job: JobRecord) => void,
+): boolean {
+  for (let [moved, bytes] = [0, 0]; ; moved++) {
     const job = queue.firstDueIn(index);
-    if (job === null) return;
+    if (job === null) return true;
+    if (moved === MAX_JOBS_PER_ENTRY || bytes >= MAX_MOVED_BYTES) return false;
+    bytes += job.payload.length;
     move(job);
   }
 }

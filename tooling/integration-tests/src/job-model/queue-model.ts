@@ -90,7 +90,9 @@ export class QueueModel {
     while (taken.length < maxJobs) {
       const job = isolated ?? due('ready', 'running').sort((a, b) => b.priority - a.priority)[0];
       if (job === undefined) break;
-      if (!isOld && job.state === 'running') this.#recover(job, false);
+      if (job !== isolated && job.hasSlot && this.#slotsOf(job.key) > this.keyConcurrency)
+        Object.assign(job, { state: 'line', hasSlot: false });
+      else if (!isOld && job.state === 'running') this.#recover(job, false);
       else if (!isOld && job.state === 'ready' && job.lostLeases >= 2)
         Object.assign(job, { state: 'suspect', at: this.time });
       else taken.push(this.#start(job, leaseMs, isOld));
@@ -115,6 +117,7 @@ export class QueueModel {
     if (job.dedupEndsAtStart) this.#releaseDedupKey(job);
     if (this.rateLimit > 0) this.starts.push(this.time);
     job.isTracked ||= !isOld;
+    this.#admit(job.key);
     return Object.assign(job, { state: 'running', at: this.time + leaseMs, attempt: job.attempt + 1 });
   }
 
@@ -131,8 +134,12 @@ export class QueueModel {
       .sort(byId);
   }
 
+  #slotsOf(key: string): number {
+    return this.jobs.filter((job) => job.key === key && job.hasSlot).length;
+  }
+
   #hasFreeSlot(key: string): boolean {
-    return this.jobs.filter((job) => job.key === key && job.hasSlot).length < this.keyConcurrency;
+    return this.#slotsOf(key) < this.keyConcurrency;
   }
 
   #admit(key: string): void {
