@@ -62,6 +62,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
     await hand.press(`Heal ${struck}`);
     const bar = hand.node(struck).getByRole('progressbar');
     await bar.waitFor();
+    await forPictures(page, 3_000);
     await picture(page, 'catches-up');
     // Concurrent writes keep their speed, at the expense of the node that catches up.
     if (isThorough) await hand.press('Stop writing');

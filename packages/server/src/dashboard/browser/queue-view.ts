@@ -27,10 +27,11 @@ const pager = new Pager<JobListing>('queue-view', show);
 let place = { name: '', selection: '' };
 let items = new Map<string, JobItem>();
 
-byId<HTMLFormElement>('find-job').addEventListener('submit', (event) => {
+byId('find-job').addEventListener('submit', (event) => {
   event.preventDefault();
-  const id = byId<HTMLInputElement>('job-id').value.trim();
-  location.hash = queueLink({ encodedName: place.name }, id);
+  const input = byId<HTMLInputElement>('job-id');
+  location.hash = queueLink({ encodedName: place.name }, input.value.trim());
+  input.value = '';
 });
 
 /** Returns the address of a queue's page. @param selection a state, or the id of a job. */
