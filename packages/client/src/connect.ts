@@ -79,7 +79,8 @@ export async function connectSmalti(
   const custom = machine === undefined || isDefinition(machine) ? machine : machine();
   const connection = new Connection(hostPlatform(logger), {
     urls,
-    password,
+    // A node ignores the whitespace around a password, such as the newline at the end of a file.
+    password: password?.trim(),
     ticket,
     machine: custom?.signature,
   });

@@ -59,7 +59,7 @@ export class Connection {
     await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
         const advice =
-          'check that the addresses are HTTP ports of nodes, and in a browser that the nodes allow the origin of the page';
+          'check that the addresses are HTTP ports of nodes, with wss:// only for nodes that use TLS, and in a browser that the nodes allow the origin of the page';
         const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble}): ${advice}`;
         link.close(error.code === 'TIMEOUT' ? new SmaltiError('OFFLINE', text, { retryable: true }) : error);
         link.ended.throwIfAborted();

@@ -189,7 +189,7 @@ export class Link {
         ),
         received: current((bytes) => this.#receive(bytes)),
         closed: current(() =>
-          this.drop(this.isUp ? 'the connection was lost' : 'the connection was refused'),
+          this.drop(this.isUp ? 'the connection was lost' : 'no WebSocket connection could be opened'),
         ),
       });
     } catch (error) {
@@ -264,7 +264,8 @@ export class Link {
   #dropSilent(): void {
     // One silent node says nothing about the network.
     this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness * 2 ** (1 / this.#options.urls.length));
-    this.drop('the node does not answer');
+    const waitsForTicket = !this.isUp && this.tickets.isFetching;
+    this.drop(waitsForTicket ? 'the ticket function has not returned' : 'the node does not answer');
   }
 
   #scheduleTick(): void {

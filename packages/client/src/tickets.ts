@@ -4,7 +4,7 @@ import type { ClientPlatform } from './platform.ts';
 /** A ticket, or a function that fetches a new one. */
 export type TicketSource = string | (() => string | Promise<string>);
 
-/** A ticket from a function is replaced when this share of its remaining life has passed. A failed attempt is repeated by the same rule. */
+/** A ticket from a function is replaced when this share of its remaining life has passed. An attempt that fails or hangs is repeated by the same rule. */
 const RENEW_SHARE = 2 / 3;
 const MIN_RENEW_MS = 100;
 /** Timers cannot wait much longer than this. */
@@ -17,11 +17,19 @@ export class Tickets {
   /** The ticket for the next connection; null if one must be fetched. */
   #current: string | null;
   #timer: Timer | null = null;
+  /** Counts the renewal plans, so that the failure of an obsolete attempt is ignored. */
+  #plans = 0;
+  /** The last call of the ticket function, until it settles. */
+  #pending: object | null = null;
 
   constructor(platform: ClientPlatform, source: TicketSource = '') {
     this.#platform = platform;
     this.#fetch = typeof source === 'function' ? source : null;
-    this.#current = typeof source === 'function' ? null : source;
+    this.#current = typeof source === 'function' ? null : source.trim();
+  }
+
+  get isFetching(): boolean {
+    return this.#pending !== null;
   }
 
   /** Passes the ticket for a hello to `use`, at once unless it must be fetched. It is empty if the client has none. */
@@ -47,26 +55,35 @@ export class Tickets {
     const delayMs = Math.min(lifeMs * RENEW_SHARE, MAX_RENEW_MS);
     this.cancelRenewal();
     if (this.#fetch === null || delayMs < MIN_RENEW_MS) return;
-    const timer = clock.setTimer(delayMs, () => {
+    this.#timer = clock.setTimer(delayMs, () => {
+      if (this.isFetching) logger.warn('the ticket function has not returned, so it is called again', {});
+      // The next attempt is planned first, because this one may never settle. A successful renewal replaces the plan.
+      this.planRenewal(lifeMs - delayMs, renew);
+      const plan = this.#plans;
       this.#fetched()
         .then(renew)
         .catch((error: unknown) => {
-          if (timer !== this.#timer) return;
-          logger.warn(`the ticket could not be renewed: ${error}`, {});
-          this.planRenewal(lifeMs - delayMs, renew);
+          if (plan === this.#plans) logger.warn(`the ticket could not be renewed: ${error}`, {});
         });
     });
-    this.#timer = timer;
   }
 
   cancelRenewal(): void {
+    this.#plans++;
     this.#timer?.cancel();
     this.#timer = null;
   }
 
   async #fetched(): Promise<string> {
-    const ticket: unknown = await this.#fetch?.();
-    if (typeof ticket === 'string' && ticket !== '') return ticket;
-    throw new TypeError(`the ticket function returned ${ticket === '' ? 'an empty string' : typeof ticket}`);
+    const call = {};
+    this.#pending = call;
+    try {
+      const ticket: unknown = await this.#fetch?.();
+      if (typeof ticket !== 'string') throw new TypeError(`the ticket function returned ${typeof ticket}`);
+      if (ticket.trim() === '') throw new TypeError('the ticket function returned an empty string');
+      return ticket.trim();
+    } finally {
+      if (this.#pending === call) this.#pending = null;
+    }
   }
 }

@@ -42,8 +42,27 @@ it('renews after two thirds of the remaining life, also after a failed attempt',
   const renew = vi.fn(async () => {});
   tickets.planRenewal(900, renew);
   timers[0]?.fire();
-  await vi.waitFor(() => expect(timers.map(({ delayMs }) => delayMs)).toEqual([600, 200]));
-  expect(logger.warn).toHaveBeenCalledWith(expect.stringMatching(/returned an empty string/), {});
+  expect(timers.map(({ delayMs }) => delayMs)).toEqual([600, 200]);
+  await vi.waitFor(() =>
+    expect(logger.warn).toHaveBeenCalledWith(expect.stringMatching(/returned an empty string/), {}),
+  );
   timers[1]?.fire();
   await vi.waitFor(() => expect(renew).toHaveBeenCalledExactlyOnceWith('new'));
+});
+
+it('calls a ticket function again if it hangs, and warns', async () => {
+  const source = vi.fn<() => Promise<string>>().mockReturnValueOnce(new Promise(() => {}));
+  const { tickets, timers, logger } = ticketsFrom(source.mockResolvedValue('new'));
+  const renew = vi.fn(async () => {});
+  tickets.planRenewal(900, renew);
+  timers[0]?.fire();
+  expect(tickets.isFetching).toBe(true);
+  timers[1]?.fire();
+  await vi.waitFor(() => expect(renew).toHaveBeenCalledExactlyOnceWith('new'));
+  expect(logger.warn).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/has not returned/), {});
+  expect(tickets.isFetching).toBe(false);
+});
+
+it.each(['abc\r\n', () => 'abc\n'])('ignores the newline after a ticket', async (source) => {
+  expect(await ticketsFrom(source).next()).toBe('abc');
 });

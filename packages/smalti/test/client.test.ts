@@ -73,6 +73,11 @@ describe('a client', LONG_TIMEOUT, () => {
     await expect(connectSmalti(address, options)).rejects.toMatchObject({ code: 'DENIED' });
   });
 
+  it('accepts a password with the line ending of its file', async () => {
+    await using client = await connectSmalti(address, { password: `${password}\r\n` });
+    expect(await client.cell('absent').get()).toBeUndefined();
+  });
+
   it('cannot peek without a mirror', () => {
     expect(() => client.map('unmirrored').peek('a')).toThrow(/mirror\(\)/);
   });

@@ -44,9 +44,9 @@ export function startCommands(node: MadeNode): string {
     'HOST:PORT',
   ];
   return (
-    `start it with (${node.machine === undefined ? '--resp and --http say' : '--http says'} where clients reach it):\n` +
-    `  ${showCommand(['smalti', 'node', '--bootstrap', ...own, ...clients])}\n` +
-    `others join it with empty directories, and with what they have for the words in capitals:\n` +
+    `start the node with this command, and adjust the client addresses if needed:\n` +
+    `  ${showCommand(['smalti', 'node', ...own, ...clients])}\n` +
+    `start each other node with an empty directory, and replace the words in capitals:\n` +
     `  ${showCommand(['smalti', 'node', '--join', join, ...common, ...others])}\n`
   );
 }

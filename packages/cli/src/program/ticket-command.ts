@@ -23,7 +23,7 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
   const command = program
     .command('ticket')
     .description(
-      'Print a ticket: a credential that expires, and allows only what it grants. A name may end with *, and a grant may be repeated.',
+      'Print a ticket: a credential that expires, and allows only what it grants. Each grant flag may be repeated, and its value may end with * to match a prefix.',
     )
     .option(
       '--ticket-key-file <file>',
@@ -47,6 +47,16 @@ export function ticketOf(flags: Flags): Promise<string> {
     throw new UsageError('--subject', undefined, 'is missing: name the holder, as in --subject ada');
   if (given.length === 0)
     throw new UsageError('the ticket', undefined, 'grants nothing: add a grant, such as --read prices');
+  // Splitting at commas would grant too much if the comma belongs to the name.
+  for (const [name, names] of given) {
+    const list = Array.isArray(names) ? names.find((each) => each.includes(',')) : undefined;
+    if (list !== undefined)
+      throw new UsageError(
+        `--${name}`,
+        list,
+        'has a comma: repeat the flag for each name, or use issueTicket',
+      );
+  }
   const claims = {
     subject: checked('--subject', flags.subject, checks.text),
     grants: checked('the grants', Object.fromEntries(given), (value) => checkGrants(value, 'refuse')),

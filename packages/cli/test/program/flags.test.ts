@@ -126,7 +126,11 @@ describe('smalti node', () => {
     });
   });
 
-  it.each(['id', 'listen', 'peers', 'resp', 'http', 'data', 'key-file'])('requires --%s', async (name) => {
+  it('opens no Redis port without --resp', async () => {
+    expect(await run(...nodeArgs('resp'))).toMatchObject({ code: 0, node: { resp: null } });
+  });
+
+  it.each(['id', 'listen', 'peers', 'http', 'data', 'key-file'])('requires --%s', async (name) => {
     const { code, error, node } = await run(...nodeArgs(name));
     expect({ code, node }).toEqual({ code: 2, node: null });
     expect(error).toMatch(new RegExp(`^smalti: BAD_OPTION --${name}: is missing: [^\\n]+\\n$`));

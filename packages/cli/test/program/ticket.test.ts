@@ -34,6 +34,7 @@ it('smalti ticket prints a ticket with the grants of its flags', async () => {
 it.each([
   ['KEY --read a', /--subject: is missing/],
   ['KEY --subject ada', /grants nothing/],
+  ['KEY --subject ada --read a,b', /--read "a,b": has a comma: repeat the flag/],
   ['KEY --subject ada --read *a', /only at the end/],
   ['KEY --subject ada --read a --ttl soon', /--ttl "soon": must be a duration/],
   ['--subject ada --read a', /is missing: give the file, or set SMALTI_TICKET_KEY/],

@@ -54,7 +54,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   OVERTAKEN: {
     about: 'calls',
     meaning:
-      'The command was lost in a leader change, or its outcome was requested before it arrived. For a read: a ' +
+      'The command was lost in a leader change, or `outcome()` was called before the command reached the log. For a read: a ' +
       'checkpoint replaced the state that would have served it.',
     advice: 'Retry. Nothing was applied.',
   },

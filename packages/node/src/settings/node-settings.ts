@@ -28,10 +28,6 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
       ? (common.id ?? hostId())
       : source.require('id', 'give the node a name, such as --id n1'),
     listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
-    resp:
-      common.machine !== undefined
-        ? common.resp
-        : source.require('resp', 'set the address for Redis clients, such as 127.0.0.1:7001'),
     http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
     data: source.require('data', 'set the data directory of this node'),
     keyFile: source.require('keyFile', 'give the path of the file with the group key'),

@@ -1,5 +1,6 @@
 /** Issues and validates tickets as JSON Web Tokens. `jose` is loaded for the first ticket. */
 import type { OptionNames, TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
+import { decodeText } from '../service/text-encoding.ts';
 import * as checks from '../settings/checks.ts';
 import { checked } from '../settings/take.ts';
 import { UsageError } from '../settings/usage-error.ts';
@@ -18,7 +19,7 @@ export const ticketTtl = checks.duration(1_000, 3_650 * 86_400_000);
 /** The options of `issueTicket`. */
 export interface IssueTicketOptions {
   /** A secret that the nodes have as their ticket key, or a private key in PEM or JWK format. Of several keys, the first one signs. */
-  readonly key: string | undefined;
+  readonly key: string | Uint8Array | undefined;
   /** Identifies the holder, such as a user id. */
   readonly subject: string;
   readonly grants: TicketGrants;
@@ -59,7 +60,12 @@ export async function issueTicket(options: IssueTicketOptions): Promise<string> 
   };
   if (audience !== undefined) checked(where('audience'), audience, checks.text);
   return signTicket(
-    checked(where('key'), key, (value) => signingKeyIn(checks.text(value)), true),
+    checked(
+      where('key'),
+      key,
+      (value) => signingKeyIn(value instanceof Uint8Array ? decodeText(value) : checks.text(value)),
+      true,
+    ),
     claims,
     audience,
   );

@@ -45,6 +45,11 @@ describe('the keys', () => {
       expect(await validate([SECRET, keys], await issueTicket({ ...claims, key }))).toMatchObject(claims);
   });
 
+  it('may be the bytes of a file', async () => {
+    const ticket = await issueTicket({ ...claims, key: Buffer.from(`${SECRET}\r\n`) });
+    expect(await validate(SECRET, ticket)).toMatchObject(claims);
+  });
+
   it('may be several secrets, of which the first signs', async () => {
     const ticket = await issueTicket({ ...claims, key: `# new\n${SECRET}\n${OTHER}\n` });
     expect(await validate(`${OTHER}\r\n${SECRET}`, ticket)).toMatchObject(claims);

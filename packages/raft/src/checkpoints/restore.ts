@@ -143,7 +143,7 @@ function* putBirth(parts: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<
 function foreignClusterError({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
   if (configurations.every((entry) => born.framer.verify(entry))) return null;
   const { cluster } = born.genesis;
-  const text = `the checkpoint at ${showCursor(at)} belongs to cluster ${cluster}, but this node's log belongs to another: give each its own directory`;
+  const text = `the checkpoint at ${showCursor(at)} belongs to cluster ${cluster}, but this node's log belongs to another: use a separate directory for each cluster`;
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 

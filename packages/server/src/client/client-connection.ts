@@ -181,7 +181,7 @@ export class ClientConnection implements Outbox {
 
   #greet(hello: Hello): void {
     if (hello.minVersion > PROTOCOL_VERSION || hello.maxVersion < PROTOCOL_VERSION) {
-      const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, and this node ${PROTOCOL_VERSION}: upgrade the older one`;
+      const text = `the client supports protocol versions ${hello.minVersion} to ${hello.maxVersion}, but this node supports version ${PROTOCOL_VERSION}: upgrade the older one`;
       throw new SmaltiError('VERSION_MISMATCH', text);
     }
     this.#state = 'greeting';
