@@ -54,6 +54,7 @@ export type {
   RateLimitState,
   ReadConsistency,
   ReadOptions,
+  RefundOptions,
   ReplaceOptions,
   ReplicatedCell,
   ReplicatedMap,

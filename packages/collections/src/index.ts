@@ -108,6 +108,7 @@ export {
   type RateLimitState,
   type ReadConsistency,
   type ReadOptions,
+  type RefundOptions,
   type ReplaceOptions,
   ReplicatedCell,
   ReplicatedMap,

@@ -55,6 +55,7 @@ export type {
   RateLimitState,
   ReadConsistency,
   ReadOptions,
+  RefundOptions,
   ReplaceOptions,
   ReplicatedCell,
   ReplicatedMap,

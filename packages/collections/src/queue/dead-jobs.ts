@@ -67,7 +67,7 @@ export class DeadJobs<V> {
   }
 
   /**
-   * Requeues jobs, with their failures and lost leases reset to 0.
+   * Requeues jobs, with their failures and lost leases reset to 0. A job stays dead while another job holds its `dedupKey`.
    *
    * @example
    * ```ts

@@ -1,4 +1,4 @@
-import { SmaltiError, type Timer } from '@smalti/core';
+import { type Clock, SmaltiError, type Timer } from '@smalti/core';
 import {
   type JobTerms,
   type KvPlainCommand,
@@ -104,25 +104,35 @@ export class JobLease {
   /**
    * Runs a handler, and fails if it takes longer than `limitMs`. The signal aborts at the limit. The failure waits for the handler to return,
    * but for one lease at most, so that the next attempt does not start beside a handler that is still cleaning up.
+   *
+   * @param onAbandoned is called if the failure stops waiting. Its argument resolves when the handler has ended.
    */
-  withinTimeLimit(limitMs: number, handler: () => unknown): Promise<unknown> {
+  withinTimeLimit(
+    limitMs: number,
+    handler: () => unknown,
+    onAbandoned: (ended: Promise<void>) => void,
+  ): Promise<unknown> {
     const { clock } = this.at.client;
     return new Promise((resolve, reject) => {
-      let timer = clock.setTimer(limitMs, () => {
-        overdue = new SmaltiError(
-          'TIMEOUT',
-          `${this.at.where}: job ${this.id} timed out after its time limit of ${limitMs} ms`,
-        );
-        timer = clock.setTimer(this.terms.leaseMs, () => reject(overdue));
-        this.#abort(overdue);
-      });
       let overdue: SmaltiError | undefined;
-      void (async () => handler())()
-        .then(
-          (result) => (overdue === undefined ? resolve(result) : reject(overdue)),
-          (error) => reject(overdue ?? error),
-        )
-        .then(() => timer.cancel());
+      const expire = (): void => {
+        const text = `${this.at.where}: job ${this.id} timed out after its time limit of ${limitMs} ms`;
+        overdue ??= new SmaltiError('TIMEOUT', text);
+        this.#abort(overdue);
+      };
+      let timer = clock.setTimer(limitMs, () => {
+        timer = clock.setTimer(this.terms.leaseMs, () => {
+          onAbandoned(ended);
+          reject(overdue);
+        });
+        expire();
+      });
+      const ended = timed(clock, handler).then(({ outcome, elapsedMs }) => {
+        timer.cancel();
+        // Synchronous work keeps the timer from firing.
+        if (elapsedMs > limitMs) expire();
+        return overdue === undefined ? resolve(outcome) : reject(overdue);
+      });
     });
   }
 
@@ -331,4 +341,29 @@ export class JobLease {
     this.#stopTimers();
     for (const unregister of this.#unregister) unregister();
   }
+}
+
+/**
+ * Runs a handler, and resolves with its settled promise and its duration. A handler that is done when it returns is measured at that moment,
+ * because the other handlers of its batch start before any promise callback runs.
+ */
+function timed(
+  clock: Clock,
+  handler: () => unknown,
+): Promise<{ readonly outcome: Promise<unknown>; readonly elapsedMs: number }> {
+  const startedAt = clock.now();
+  let outcome: Promise<unknown>;
+  try {
+    outcome = Promise.resolve(handler());
+  } catch (error) {
+    outcome = Promise.reject(error);
+  }
+  let endedAt: number | null = clock.now();
+  const measure = () => ({ outcome, elapsedMs: (endedAt ?? clock.now()) - startedAt });
+  const measured = outcome.then(measure, measure);
+  // This callback runs after `measure` only if the promise is already settled.
+  void Promise.resolve().then(() => {
+    endedAt = null;
+  });
+  return measured;
 }

@@ -48,6 +48,8 @@ export function putCommand<V>(
   const keys = keysOf(where, 'key', options.key, values);
   const dedupKeys = keysOf(where, 'dedupKey', options.dedupKey, values);
   const dedup = dedupOf(where, options.dedupUntil);
+  if (options.dedupUntil !== undefined && options.dedupKey === undefined)
+    throw badOption(where, 'dedupKey', undefined, 'given with dedupUntil');
   if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
     return (payloads) => ({ op: 'putjobs', ...common, payloads });
   return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });

@@ -216,7 +216,10 @@ export class WorkQueue<V, R = unknown> {
     return this.#change('cancel', id, options);
   }
 
-  /** Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state. */
+  /**
+   * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a dead
+   * job whose `dedupKey` another job holds.
+   */
   retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
     return this.#change('retry', id, options);
   }

@@ -107,7 +107,13 @@ export class Worker<V> {
       if (this.#limits.rate !== null || this.#limits.keyConcurrency !== null)
         await sendUntilApplied(this.#taker.at, () => this.#limits, 'store the limits of its worker', signal);
       while (!signal.aborted) {
-        if (free() === 0) await this.#jobEnded.until(clock, () => free() > 0);
+        if (free() === 0)
+          await this.#jobEnded.until(
+            clock,
+            () => free() > 0 || signal.aborted,
+            Number.POSITIVE_INFINITY,
+            aborting(signal),
+          );
         else if (interrupt.holds()) await this.#isolateSuspect();
         else for (const lease of await this.#taker.take(free, { signal }, interrupt)) void this.#start(lease);
       }
@@ -198,7 +204,9 @@ export class Worker<V> {
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
     const run = (): unknown => this.#handler(new Job(lease, this.#values));
     try {
-      const result = await (limitMs === 0 ? run() : lease.withinTimeLimit(limitMs, run));
+      const result = await (limitMs === 0
+        ? run()
+        : lease.withinTimeLimit(limitMs, run, (ended) => this.#countUntil(ended, lease)));
       // A handler that returns after the close timeout may have returned early because of its signal.
       return timedOut.aborted
         ? () => lease.giveBack()
@@ -208,6 +216,17 @@ export class Worker<V> {
         timedOut.aborted || (this.#stop.aborted && isInterruption(thrown, this.#stop.reason));
       return isShutdown ? () => lease.giveBack() : this.#failure(lease, thrown);
     }
+  }
+
+  /** Counts a handler against `concurrency` after its attempt has failed at the time limit. Stopping the worker does not wait for it. */
+  #countUntil(ended: Promise<void>, { at, id }: JobLease): void {
+    const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and counts against concurrency until it ends`;
+    at.client.logger.warn(text, { queue: toText(at.key), job: id });
+    this.#running++;
+    void ended.then(() => {
+      this.#running--;
+      this.#jobEnded.notify();
+    });
   }
 
   /** Logs a failed attempt, and returns the call that records it. */

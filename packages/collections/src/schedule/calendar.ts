@@ -20,9 +20,12 @@ export class Calendar {
   constructor(expression: string, timeZone: string) {
     // Croner would read a text with a colon as a single date.
     if (expression.includes(':')) throw new TypeError('a date is not a cron expression');
-    this.#cron = new Cron(expression, { utcOffset: 0 });
-    this.#format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
     const fields = expression.trim().split(/\s+/);
+    if (fields.length !== 1 && fields.length !== 5 && fields.length !== 6)
+      throw new TypeError(`it has ${fields.length} fields, but must have five, or six with seconds first`);
+    this.#cron = new Cron(expression, { utcOffset: 0 });
+    if (this.#cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
+    this.#format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
     const hour = fields.length === 1 ? fields[0] : fields[fields.length === 5 ? 1 : 2];
     this.#hasFixedHours = !/^(\*|\?|@hourly)/i.test(hour ?? '');
   }

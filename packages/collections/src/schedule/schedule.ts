@@ -79,6 +79,14 @@ export async function schedule(
   handler: Work<ScheduledRun>,
 ): Promise<void> {
   const at = queueOf(client, name);
+  if (typeof expression !== 'string')
+    throw badOption(
+      at.where,
+      'the expression',
+      expression,
+      'a string: call schedule(name, expression, handler)',
+    );
+  checkFunction(at.where, 'the handler', handler);
   const {
     timeZone = 'UTC',
     graceMs = DEFAULT_GRACE_MS,
@@ -86,8 +94,6 @@ export async function schedule(
     signal,
     ...jobOptions
   } = at.options(options, SCHEDULE_OPTIONS);
-  checkFunction(at.where, 'the handler', handler);
-  if (typeof expression !== 'string') throw badOption(at.where, 'the expression', expression, 'a string');
   if (missed !== 'once' && missed !== 'skip') throw badOption(at.where, 'missed', missed, "'once' or 'skip'");
   const spec = {
     expression,

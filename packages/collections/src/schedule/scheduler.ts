@@ -32,6 +32,8 @@ export class Scheduler {
   readonly #refreshMs: number;
   /** The group refuses a first occurrence that has passed, so a slow process must look further ahead. */
   #leadMs = 0;
+  /** The token of the declaration, with which it keeps its age if it lapses. */
+  #since: number | null = null;
 
   constructor(at: StoredKey, spec: Spec, calendar: Calendar) {
     this.#at = at;
@@ -73,13 +75,16 @@ export class Scheduler {
     const { missed, graceMs } = this.#spec;
     const spec = this.#storedSpec;
     const time = (): number => Math.floor(client.time() ?? now);
-    const refreshAt = (view.declarations.find((each) => each.spec === spec)?.until ?? 0) - this.#refreshMs;
+    const declared = view.declarations.find((each) => each.spec === spec);
+    this.#since = declared?.since ?? this.#since;
+    const refreshAt = (declared?.until ?? 0) - this.#refreshMs;
     if (refreshAt <= now || this.#awaitsSwitch(view)) {
       const skipAfterMs = missed === 'skip' ? graceMs : null;
       return () => ({
         op: 'declare',
         name,
         spec,
+        since: this.#since,
         skipAfterMs,
         next: this.#calendar.next(time() + this.#leadMs),
       });

@@ -3,6 +3,7 @@ import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/w
 import type { Job } from '../queue/job.ts';
 import type { Condition, Placed } from '../typed/keyspace-client.ts';
 import { conditionsOn, viewOf } from '../typed/local-view.ts';
+import { badOption } from '../typed/options.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../typed/state-view.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
@@ -65,6 +66,8 @@ export class Attempt implements Transaction {
   }
 
   done(job: Job<unknown>, result?: unknown): void {
+    if (typeof job?.endingWith !== 'function')
+      throw badOption('tx.done', 'the job', job, 'the job object that work or take provides');
     const what = `done of job ${job.id}`;
     if (this.#over) throw tooLate(what);
     this.needed.push(job.held);

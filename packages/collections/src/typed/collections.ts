@@ -256,16 +256,21 @@ export class Collections {
     options: ScheduleOptions,
     handler: Work<ScheduledRun>,
   ): Promise<void>;
-  schedule(name: string, expression: string, handler: Work<ScheduledRun>): Promise<void>;
+  schedule(
+    name: string,
+    expression: string,
+    handler: Work<ScheduledRun>,
+    options?: ScheduleOptions,
+  ): Promise<void>;
   schedule(
     name: string,
     expression: string,
     third: ScheduleOptions | Work<ScheduledRun>,
-    fourth?: Work<ScheduledRun>,
+    fourth?: ScheduleOptions | Work<ScheduledRun>,
   ): Promise<void> {
-    const [options, handler] =
-      typeof third === 'function' ? [{}, third] : [third, fourth as Work<ScheduledRun>];
-    return schedule(this.#client, this.#workers, { name, expression, options }, handler);
+    const [options = {}, handler] = typeof third === 'function' ? [fourth, third] : [third, fourth];
+    const declared = { name, expression, options: options as ScheduleOptions };
+    return schedule(this.#client, this.#workers, declared, handler as Work<ScheduledRun>);
   }
 
   /** Removes a stored schedule, but not its jobs. A process that still runs the schedule stores it again. */

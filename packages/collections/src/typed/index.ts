@@ -21,6 +21,7 @@ export {
   type RateLimitDecision,
   RateLimiter,
   type RateLimitState,
+  type RefundOptions,
 } from './rate-limiter.ts';
 export { type CellChange, type CellOptions, ReplicatedCell } from './replicated-cell.ts';
 export { type EntryOptions, type MapChange, ReplicatedMap } from './replicated-map.ts';

@@ -13,10 +13,16 @@ export interface RateLimit {
   readonly windowMs: number;
 }
 
-/** The options of `consume` and `refund`. */
+/** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
   /** The number of units. Default 1. */
   readonly cost?: number;
+}
+
+/** The options of `refund`. */
+export interface RefundOptions extends ConsumeOptions {
+  /** The `window` that `consume` has returned. If that window has ended, the refund changes nothing. Default: the window that is open. */
+  readonly window?: number;
 }
 
 /** The state of one key of a rate limiter. */
@@ -34,10 +40,13 @@ export interface RateLimitDecision extends RateLimitState {
   readonly allowed: boolean;
   /** The milliseconds until the same request can be allowed; 0 if it was allowed. */
   readonly retryAfterMs: number;
+  /** Identifies the key's window, for `refund`. */
+  readonly window: number;
 }
 
 const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true };
 const CONSUME_OPTIONS: OptionNames<ConsumeOptions> = { ...CALL_OPTIONS, cost: true };
+const REFUND_OPTIONS: OptionNames<RefundOptions> = { ...CONSUME_OPTIONS, window: true };
 const MAX_UNITS = 2 ** 32 - 1;
 
 /** Checks a rate. @throws SmaltiError `BAD_OPTION` */
@@ -69,13 +78,17 @@ export class RateLimiter {
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory is full.
    */
   async consume(key: Name = '', options: ConsumeOptions = {}): Promise<RateLimitDecision> {
-    const { isApplied, state } = await this.#change('consume', key, options);
-    return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs };
+    const { isApplied, state, window } = await this.#change(
+      'consume',
+      key,
+      this.#at.options(options, CONSUME_OPTIONS),
+    );
+    return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs, window };
   }
 
-  /** Gives units back to the key's current window. */
-  async refund(key: Name = '', options: ConsumeOptions = {}): Promise<RateLimitState> {
-    return (await this.#change('refund', key, options)).state;
+  /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
+  async refund(key: Name = '', options: RefundOptions = {}): Promise<RateLimitState> {
+    return (await this.#change('refund', key, this.#at.options(options, REFUND_OPTIONS))).state;
   }
 
   /** Ends the key's window, so that it has its whole limit again. */
@@ -89,20 +102,32 @@ export class RateLimiter {
     return this.#read((await this.#at.query(query, options)).result).state;
   }
 
-  async #change(how: 'consume' | 'refund', key: Name, options: ConsumeOptions) {
+  async #change(how: 'consume' | 'refund', key: Name, read: RefundOptions) {
     const at = this.#at;
-    const read = at.options(options, CONSUME_OPTIONS);
     const cost = at.whole('cost', toNumber(at.where, 'cost', read.cost ?? 1), 1);
     const maxCost = how === 'consume' ? this.#rate.limit : MAX_UNITS;
     if (cost > maxCost) throw badOption(at.where, 'cost', cost, `at most ${maxCost}`);
-    const command = { op: 'limit', name: at.key, key: at.member(key), how, cost, ...this.#rate } as const;
+    const window = read.window === undefined ? null : at.whole('window', read.window, 0);
+    const command = {
+      op: 'limit',
+      name: at.key,
+      key: at.member(key),
+      how,
+      cost,
+      window,
+      ...this.#rate,
+    } as const;
     return this.#read((await at.execute(command, callOf(read))).result);
   }
 
-  #read(result: KvResult): { readonly isApplied: boolean; readonly state: RateLimitState } {
-    const [applied, used = 0, resetAfterMs = 0] =
+  #read(result: KvResult): {
+    readonly isApplied: boolean;
+    readonly state: RateLimitState;
+    readonly window: number;
+  } {
+    const [applied, used = 0, resetAfterMs = 0, window = 0] =
       result.kind === 'results' ? result.results.map(integerOf) : [];
     const remaining = Math.max(0, this.#rate.limit - used);
-    return { isApplied: applied === 1, state: { used, remaining, resetAfterMs } };
+    return { isApplied: applied === 1, state: { used, remaining, resetAfterMs }, window };
   }
 }

@@ -50,6 +50,11 @@ export class Values<V> {
 
   /** @throws SmaltiError `BAD_OPTION` if `values` is not iterable. */
   toArray(values: Iterable<V>): V[] {
+    // A string is an iterable of its characters, which released programs may rely on.
+    if (typeof values === 'string')
+      this.#at.client.logger.warn(
+        `the values for ${this.#where} are a string, so each character is added separately; to add one value, pass an array`,
+      );
     if (typeof values?.[Symbol.iterator] === 'function') return Array.from(values);
     throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
   }
@@ -88,7 +93,7 @@ export class Values<V> {
       if (typeof text === 'string') return toStored(text, 'its text');
       const bytes = this.codec.encode(value);
       if (bytes.length === 0 && (this.codec === json || isNothing(value))) {
-        const advice = value === undefined ? 'delete it instead' : 'JSON omits it';
+        const advice = value === undefined ? 'pass a value, such as null' : 'JSON omits it';
         throw new TypeError(`${kindOf(value)} cannot be stored: ${advice}`);
       }
       return toStored(bytes, 'the output of its codec');

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { type Job, type JobEvent, type JobEventsLagged, UnrecoverableError } from '../../src/index.ts';
 import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
 import { allOf } from '../typed/support.ts';
@@ -118,6 +118,63 @@ describe('a job', () => {
     expect(await sim.complete(queueOf(a).get(id))).toMatchObject({ state: 'dead', lostLeases: 0, reason });
   });
 
+  it('counts against concurrency after its time limit until its handler ends, without delaying a stop', async () => {
+    const { sim, a } = three();
+    await sim.complete(queueOf(a).putAll(['x', 'y', 'z'], { timeLimitMs: 200, attempts: 1 }));
+    const [starts, stop] = [[] as number[], new AbortController()];
+    const working = queueOf(a).work(() => starts.push(Math.floor(sim.now / 1_000)) && pause(a, 5_000), {
+      signal: stop.signal,
+    });
+    await sim.runFor(7_000);
+    stop.abort();
+    await sim.complete(working);
+    expect([starts, sim.now < 8_000, await sim.complete(queueOf(a).dead.size())]).toEqual([[0, 5], true, 2]);
+    expect(warningsOf(a)).toContain('counts against concurrency');
+  });
+
+  it.each([
+    ['a function', (block: () => void) => block(), 9],
+    ['an async function', async (block: () => void) => block(), 9],
+    ['a function that has waited', (block: () => void) => Promise.resolve().then(block), 1],
+  ])(
+    'fails if %s blocks beyond the time limit, while the other jobs complete',
+    async (_, run, concurrency) => {
+      const { sim, a } = three();
+      const { clock } = a.node;
+      const now = clock.now.bind(clock);
+      let blockedMs = 0;
+      vi.spyOn(clock, 'now').mockImplementation(() => now() + blockedMs);
+      await sim.complete(queueOf(a).putAll(['30', '31', '100', '32'], { timeLimitMs: 50, attempts: 1 }));
+      const handler = ({ value }: Job<string>) =>
+        run(() => {
+          blockedMs += Number(value);
+        });
+      void queueOf(a).work(handler, { concurrency });
+      await sim.runFor(500);
+      expect(await sim.complete(allOf(queueOf(a).dead))).toMatchObject([
+        { value: '100', reason: expect.stringContaining('time limit of 50 ms') },
+      ]);
+      expect(await sim.complete(queueOf(a).size())).toBe(0);
+    },
+  );
+
+  it('is refused if it is undefined, and tx.done refuses its id', async () => {
+    const { sim, a } = three();
+    await expect(queueOf(a).put(undefined as never)).rejects.toThrow('pass a value, such as null');
+    await expect(
+      sim.complete(a.collections.transaction((tx) => tx.done('7' as never))),
+    ).rejects.toMatchObject({
+      code: 'BAD_OPTION',
+      message: expect.stringContaining('must be the job object'),
+    });
+  });
+
+  it('is added for each character of a string that putAll receives, with a warning', async () => {
+    const { sim, a } = three();
+    expect((await sim.complete(queueOf(a).putAll('abc'))).ids).toHaveLength(3);
+    expect(a.warnings).toMatchObject([{ message: expect.stringContaining('pass an array') }]);
+  });
+
   it('keeps its lease across a jump of group time', async () => {
     const { bench, sim, a, b } = three();
     await sim.complete(queueOf(a).put('x'));
@@ -132,6 +189,7 @@ describe('a job', () => {
     [{ key: '' }, 'the length of key is 0'],
     [{ dedupKey: 7 }, 'dedupKey is the number 7'],
     [{ dedupKey: 'k', dedupUntil: 'done' }, 'dedupUntil is the string done'],
+    [{ dedupUntil: 'started' }, 'must be given with dedupUntil'],
     [{ backoff: { delayMs: 5, jitter: 2 } }, 'backoff.jitter is 2'],
     [{ timeLimitMs: 0 }, 'timeLimitMs is 0'],
   ])('is refused with the options %j', async (options, message) => {
@@ -157,6 +215,23 @@ describe('a deduplication key', () => {
     await sim.runFor(6_000);
     expect((await put()).changed).toBe(typeof dedupUntil === 'object');
   });
+
+  it.each(['retry', 'putBack'])(
+    'is taken back by %s of a dead job, which stays dead while another job holds it',
+    async (how) => {
+      const { sim, a } = three();
+      const queue = queueOf(a);
+      const put = () => sim.complete(queue.put('x', { dedupKey: 'k', attempts: 1 }));
+      const id = (await put()).id ?? '';
+      const revive = () => sim.complete(how === 'retry' ? queue.retry(id) : queue.dead.putBack(id));
+      await sim.complete(queue.take().then((job) => job?.retry()));
+      const other = await put();
+      expect(await revive()).toMatchObject({ changed: false });
+      await sim.complete(queue.cancel(other.id));
+      expect(await revive()).toMatchObject({ changed: true });
+      expect(await put()).toMatchObject({ changed: false, id });
+    },
+  );
 
   it('applies within a batch, and lets a transaction replace the job that it completes', async () => {
     const { sim, a } = three();
@@ -286,7 +361,7 @@ describe('the limits of a queue', () => {
       void queueOf(each).work(() => starts.push(sim.now), { concurrency: 3, rateLimit });
     await sim.complete(queueOf(c).put('first'));
     await sim.runFor(900);
-    await sim.complete(queueOf(c).putAll('abcdefghijk'));
+    await sim.complete(queueOf(c).putAll([...'abcdefghijk']));
     await sim.runFor(2_500);
     expect(starts).toHaveLength(12);
     expect(Math.min(...starts.slice(4).map((time, i) => time - (starts[i] ?? 0)))).toBeGreaterThanOrEqual(
@@ -336,7 +411,7 @@ describe('the limits of a queue', () => {
   ])('follow a change of keyConcurrency from %i to %i for jobs that already wait', async (before, after) => {
     const { sim, a } = three();
     await sim.complete(queueOf(a).configure({ keyConcurrency: before }));
-    await sim.complete(queueOf(a).putAll('abcdef', { key: 'k' }));
+    await sim.complete(queueOf(a).putAll([...'abcdef'], { key: 'k' }));
     void queueOf(a).work(() => pause(a, 500), { concurrency: 10, keyConcurrency: after });
     await sim.runFor(200);
     expect(await sim.complete(queueOf(a).stats())).toMatchObject({ running: after, waiting: 6 - after });
@@ -344,7 +419,7 @@ describe('the limits of a queue', () => {
 
   it('give a key its turn when more delayed jobs of another become due than one take moves', async () => {
     const { sim, a } = three();
-    await sim.complete(queueOf(a).putAll('a'.repeat(2_100), { key: 'a', delayMs: 100 }));
+    await sim.complete(queueOf(a).putAll([...'a'.repeat(2_100)], { key: 'a', delayMs: 100 }));
     await sim.complete(queueOf(a).put('b', { key: 'b', delayMs: 100 }));
     await sim.runFor(200);
     const runs: string[] = [];
@@ -372,7 +447,7 @@ describe('a busy worker', () => {
   it.each([{}, { key: 'k' }])('needs one round trip for each job with the options %j', async (options) => {
     const { sim, a } = three();
     a.wayMs = 50;
-    await sim.complete(queueOf(a).putAll('abcdef', options));
+    await sim.complete(queueOf(a).putAll([...'abcdef'], options));
     const starts: number[] = [];
     void queueOf(a).work(() => starts.push(sim.now));
     await sim.runFor(2_000);
@@ -381,7 +456,7 @@ describe('a busy worker', () => {
 
   it.each([1, 50])('finishes %i at a time and takes the next in one log entry', async (concurrency) => {
     const { bench, sim, a } = three();
-    await sim.complete(queueOf(a).putAll('x'.repeat(3 * concurrency)));
+    await sim.complete(queueOf(a).putAll([...'x'.repeat(3 * concurrency)]));
     void queueOf(a).work(() => {}, { concurrency });
     await sim.runFor(500);
     expect(bench.log).toEqual(['putjobs', 'takejobs', 'finishjobs', 'finishjobs', 'finishjobs']);

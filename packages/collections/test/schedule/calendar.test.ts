@@ -86,9 +86,8 @@ describe('a calendar', () => {
       '2027-01-01T00:00Z',
       ['10-31T00:30'],
     ],
-    ['finds no 30 February', '0 0 30 2 *', 'UTC', '2027-01-01T00:00Z', []],
   ])('%s', (_, expression, timeZone, after, expected) => {
-    expect(occurrences(expression, timeZone, after, Math.max(1, expected.length))).toEqual(expected);
+    expect(occurrences(expression, timeZone, after, expected.length)).toEqual(expected);
   });
 
   it('does not repeat a local time that other zone rules have placed an hour earlier', () => {

@@ -83,6 +83,43 @@ describe('a schedule', () => {
     expect(runs).toEqual([10, 25, 55, 85, 110, 120, 130]);
   });
 
+  it.each([
+    [90, 95],
+    [95, 90],
+  ])(
+    'keeps the newest declaration through an outage, if the old replica returns at %i s and the new one at %i s',
+    async (oldAt, newAt) => {
+      const { bench, a, b } = three();
+      const runs: number[] = [];
+      void run(a, runs, '* * * * * *');
+      await until(bench, 0.5);
+      void run(b, runs, '0 * * * * *');
+      await until(bench, 10);
+      for (let second = 10; second < 210; second++) {
+        [a.isCut, b.isCut] = [second < oldAt, second < newAt];
+        await until(bench, second + 1);
+      }
+      expect(runs).toEqual([20, 80, 140, 200]);
+    },
+  );
+
+  it('accepts its options after the handler', async () => {
+    const { sim, a } = three();
+    void a.collections.schedule('report', '@daily', () => {}, { timeZone: 'Asia/Tokyo' });
+    await sim.runFor(500);
+    expect(await sim.complete(allOf(a.collections.schedules()))).toMatchObject([{ timeZone: 'Asia/Tokyo' }]);
+  });
+
+  it.each([
+    [['@daily', () => {}], 'call schedule(name, expression, handler)'],
+    [['report', '@daily'], 'the handler is undefined'],
+    [['report', '@daily', {}], 'the handler is undefined'],
+  ])('names the argument that is missing from %j', async (given, message) => {
+    await expect(three().a.collections.schedule(...(given as [never, never, never]))).rejects.toThrow(
+      message,
+    );
+  });
+
   it('does not overlap its runs', async () => {
     const { bench, a, b } = three();
     const starts: number[] = [];
@@ -116,6 +153,8 @@ describe('a schedule', () => {
   it.each([
     ['61 * * * *', {}, 'invalid expression "61 * * * *"'],
     ['2027-01-01T00:00:00', {}, 'a date is not a cron expression'],
+    ['0 0 30 2 *', {}, 'no date matches it'],
+    ['0 0 0 1 1 * 2030', {}, 'it has 7 fields'],
     ['@daily', { timeZone: 'Mars/Olympus' }, 'Mars/Olympus'],
     ['@daily', { missed: 'all' }, 'missed is the string all'],
   ])('rejects %s with %j', async (expression, options, message) => {

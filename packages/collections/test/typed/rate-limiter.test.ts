@@ -21,7 +21,7 @@ describe('a rate limiter', () => {
     ).toEqual([0, 1, 2]);
     expect(group.log).toHaveLength(6);
     const denied = { allowed: false, used: 3, remaining: 0, resetAfterMs: 1_500, retryAfterMs: 1_500 };
-    expect(decisions.findLast(({ allowed }) => !allowed)).toEqual(denied);
+    expect(decisions.findLast(({ allowed }) => !allowed)).toEqual({ ...denied, window: expect.any(Number) });
   });
 
   it('allows a request again after exactly retryAfterMs, and keeps keys apart', async () => {
@@ -51,6 +51,16 @@ describe('a rate limiter', () => {
     pass(2_500);
     tick();
     expect(machine.memory).toBe(0);
+  });
+
+  it('does not take a late refund off the next window', async () => {
+    const { collections, pass } = bench();
+    const limiter = collections.rateLimiter('api', RATE);
+    const late = await limiter.consume('ada');
+    pass(RATE.windowMs);
+    const { window } = await limiter.consume('ada', { cost: 3 });
+    expect(await limiter.refund('ada', { window: late.window })).toMatchObject({ used: 3 });
+    expect(await limiter.refund('ada', { window })).toMatchObject({ used: 2 });
   });
 
   it('rejects invalid rates, costs and keys', async () => {

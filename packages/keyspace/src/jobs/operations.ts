@@ -225,7 +225,7 @@ const progress = operation({
   },
 });
 
-/** Removes dead jobs, or requeues them with their counts reset. The result counts those that existed. */
+/** Removes dead jobs, or requeues them with their counts reset. The result counts those that have changed: a job whose deduplication key is taken stays dead. */
 const deadjobs = operation({
   op: 'deadjobs',
   number: 115,

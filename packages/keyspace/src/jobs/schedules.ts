@@ -18,7 +18,7 @@ import { DECLARATION_MS, type ScheduleRecord, type ScheduleView } from './views.
  *
  * The hash holds the record as JSON, and one expiring field for each declaration that a process keeps refreshing. That field holds a token
  * from when the declaration first appeared. The newest declaration is in force, so old replicas cannot undo a deploy, and a rollback takes
- * effect when the newer declaration has lapsed.
+ * effect when the newer declaration has lapsed. Processes remember the token, so a declaration that lapses in an outage keeps its age.
  */
 
 const RECORD_FIELD = '';
@@ -51,7 +51,7 @@ function declarationsOf(queue: StoredQueue): ScheduleView['declarations'] {
   return [...(queue.part('schedule').content?.walk() ?? [])]
     .filter(([field]) => field !== RECORD_FIELD)
     .sort(([, a], [, b]) => tokenIn(textOf(b)) - tokenIn(textOf(a)))
-    .map(([spec, item]) => ({ spec, until: Number(expiryOf(item)) }));
+    .map(([spec, item]) => ({ spec, since: tokenIn(textOf(item)), until: Number(expiryOf(item)) }));
 }
 
 function answer(queue: StoredQueue): KvResult {
@@ -73,9 +73,16 @@ function enqueueRun(system: Database, queue: StoredQueue, { skipAfterMs }: Sched
   );
 }
 
+function keepDeclared(queue: StoredQueue, spec: string, since: number): void {
+  queue
+    .part('schedule')
+    .set(spec, { value: tokenText(since), at: coarseExpiry(queue.time + DECLARATION_MS) });
+}
+
 /**
  * Refreshes a declaration. If it is the newest and the record has another, it replaces that one and starts at `next`, which must be in the
- * future; an overdue occurrence of the old one is enqueued first. The result is a `ScheduleView`.
+ * future; an overdue occurrence of the old one is enqueued first. `since` is the declaration's token, if the process has seen one. The result
+ * is a `ScheduleView`.
  */
 const declare = operation({
   op: 'declare',
@@ -84,25 +91,39 @@ const declare = operation({
   touches: feedsQueue,
   grows: true,
   step: false,
-  fields: { name: text, spec: text, skipAfterMs: optional(milliseconds), next: occurrence },
-  run({ system, time }, { name, spec, skipAfterMs, next }) {
+  fields: {
+    name: text,
+    spec: text,
+    since: optional(position),
+    skipAfterMs: optional(milliseconds),
+    next: occurrence,
+  },
+  run({ system, time }, { name, spec, since, skipAfterMs, next }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
     if (spec === RECORD_FIELD || spec.length > MAX_SPEC_BYTES) return INVALID_SPEC;
     const queue = new StoredQueue(system, name);
     const fields = queue.part('schedule');
-    const since = fields.text(spec);
-    if (since === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
-    fields.set(spec, {
-      value: since ?? tokenText(newToken(system)),
-      at: coarseExpiry(time + DECLARATION_MS),
-    });
+    const stored = fields.text(spec);
+    if (stored === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
+    const known = Math.max(since ?? 0, stored === undefined ? 0 : tokenIn(stored));
+    const fresh = newToken(system);
+    const token = known === 0 ? fresh : Math.min(known, fresh);
+    keepDeclared(queue, spec, token);
     const record = scheduleRecordOf(queue);
+    // A newer declaration may have lapsed in the same outage as this one, so its processes get time to return too.
+    if (
+      stored === undefined &&
+      record !== null &&
+      record.revision > token &&
+      fields.text(record.spec) === undefined
+    )
+      keepDeclared(queue, record.spec, record.revision);
     const isChange = record?.spec !== spec && declarationsOf(queue)[0]?.spec === spec;
     if (!isChange || (next !== null && next[0] <= time)) return answer(queue);
     const overdue = record?.next != null && record.next[0] <= time ? record.next[0] : null;
     if (record !== null && overdue !== null) enqueueRun(system, queue, record, overdue);
     store(queue, {
-      revision: newToken(system),
+      revision: token,
       spec,
       skipAfterMs,
       next,

@@ -242,15 +242,17 @@ export class StoredQueue {
     this.#record('dead', job, reason);
   }
 
-  /** Removes a dead job, or requeues it with its counts reset. Returns false if there is none with this id. */
+  /** Removes a dead job, or requeues it with its counts reset. Returns false if there is none, or if another job has its deduplication key. */
   removeDead(id: string, revives: boolean): boolean {
     const dead = this.part('dead');
     const found = dead.scored(id);
     if (found === undefined) return false;
+    if (revives) {
+      const { header, payload } = deadIn(found.value ?? '');
+      if (header.dedupKey !== '' && this.claim(header.dedupKey, id, null) !== id) return false;
+      this.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, this.time);
+    }
     dead.delete(id);
-    if (!revives) return true;
-    const { header, payload } = deadIn(found.value ?? '');
-    this.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, this.time);
     return true;
   }
 
@@ -275,7 +277,7 @@ export class StoredQueue {
     return this.#releaseSlot(this.#endLease(job));
   }
 
-  /** A revived job may find that another job has taken its key. */
+  /** A job that has released its key at its start may find that another job has taken it. */
   #releaseDedupKey({ id, header: { dedupKey } }: JobRecord): void {
     if (dedupKey !== '' && this.part('dedup').text(dedupKey) === id) this.part('dedup').delete(dedupKey);
   }

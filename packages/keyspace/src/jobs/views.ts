@@ -81,7 +81,7 @@ export interface QueueView {
 export type Occurrence = readonly [at: number, local: number];
 
 export interface ScheduleRecord {
-  /** Changes with the declaration. */
+  /** The token of the declaration. */
   readonly revision: number;
   /** The declaration. The machine only compares it. */
   readonly spec: string;
@@ -96,8 +96,8 @@ export interface ScheduleRecord {
 export interface ScheduleView {
   readonly time: number;
   readonly record: ScheduleRecord | null;
-  /** The declarations that processes have refreshed recently, newest first. */
-  readonly declarations: readonly { readonly spec: string; readonly until: number }[];
+  /** The declarations that processes have refreshed recently, newest first. `since` is the token that orders them. */
+  readonly declarations: readonly { readonly spec: string; readonly since: number; readonly until: number }[];
 }
 
 /** A declaration of a schedule lapses after this long without a refresh. */

@@ -2,7 +2,7 @@ import { expiryIn, expiryText } from '../entries/number-text.ts';
 import type { Content } from '../entries/types.ts';
 import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 import { contentAt } from '../machine/database.ts';
-import { atLeast, natural, oneOf, position, text } from '../machine/fields.ts';
+import { atLeast, natural, oneOf, optional, position, text } from '../machine/fields.ts';
 import { textOf } from '../machine/item.ts';
 import { operation } from '../machine/operation.ts';
 import { error, type KvResult } from '../machine/result.ts';
@@ -35,13 +35,16 @@ function windowOf(windows: Content | null, key: string, time: number): Window {
 }
 
 function answer(isApplied: boolean, { end, used }: Window, time: number): KvResult {
-  const results = [Number(isApplied), used, end - time].map((value) => ({ kind: 'integer', value }) as const);
+  const results = [Number(isApplied), used, end - time, end].map(
+    (value) => ({ kind: 'integer', value }) as const,
+  );
   return { kind: 'results', results };
 }
 
 /**
  * Consumes or refunds `cost` units of a key's fixed window, which opens with the first unit. A request that would exceed `limit` changes
- * nothing. The result is three integers: 1 if the request was applied, the units used, and the milliseconds until the window ends.
+ * nothing, and so does a refund for a `window` that is not the open one. The result is four integers: 1 if the request was applied, the units
+ * used, the milliseconds until the window ends, and the time of that end, which identifies the window.
  */
 const limit = operation({
   op: 'limit',
@@ -57,14 +60,15 @@ const limit = operation({
     cost: atLeast(1, natural),
     limit: natural,
     windowMs: atLeast(1, position),
+    window: optional(position),
   },
-  run({ system, time }, { name, key, how, cost, limit, windowMs }) {
+  run({ system, time }, { name, key, how, cost, limit, windowMs, window }) {
     if (name.length > MAX_NAME_BYTES) return NAME_TOO_LONG;
     if (key.length > MAX_KEY_BYTES) return KEY_TOO_LONG;
     return system.change(limiterKey(name), 'hash', (windows) => {
       const before = windowOf(windows, key, time);
-      if (how === 'consume' ? before.used + cost > limit : before.used === 0)
-        return answer(false, before, time);
+      const isRefundable = before.used > 0 && (window === null || window === before.end);
+      if (how === 'consume' ? before.used + cost > limit : !isRefundable) return answer(false, before, time);
       const used = before.used + (how === 'consume' ? cost : -cost);
       if (used <= 0) {
         windows.delete(key);

@@ -41,10 +41,10 @@ const LOG: readonly KvCommand[] = [
   { op: 'finish', name, id: idOf(0), token: 1_600_000, result: '42' },
   { op: 'progress', name, id: idOf(1), token: 1_600_000, value: '0.5' },
   { op: 'changejob', name, id: idOf(3), how: 'cancel' },
-  { op: 'declare', name: 's', spec: 'daily', skipAfterMs: 1_000, next: [2_500, -2_500] },
-  { op: 'fire', name: 's', revision: 2_400_001, at: 2_500, next: [7_000, 7_000] },
+  { op: 'declare', name: 's', spec: 'daily', since: null, skipAfterMs: 1_000, next: [2_500, -2_500] },
+  { op: 'fire', name: 's', revision: 2_400_000, at: 2_500, next: [7_000, 7_000] },
   { op: 'unschedule', name: 'absent' },
-  { op: 'limit', name: 'api', key: 'ada', how: 'consume', cost: 2, limit: 3, windowMs: 1_500 },
+  { op: 'limit', name: 'api', key: 'ada', how: 'consume', cost: 2, limit: 3, windowMs: 1_500, window: null },
   { op: 'finishjobs', name, leases: [[idOf(1), 1]], next: [NO_TERMS, 0] },
 ];
 
@@ -72,6 +72,6 @@ it('a checkpoint of version 4 opens with its keys, options, schedules and limits
   expect(takenIn(apply(take)).jobs).toMatchObject([{ value: 'parked', key: 'b', dedupKey: '3', extras }]);
   expect(takenIn(apply({ ...take, name: 's' })).jobs).toMatchObject([{ value: '{"scheduledAt":2500}' }]);
   expect(apply(LOG.at(-2) as KvCommand)).toMatchObject({
-    results: [{ value: 0 }, { value: 2 }, { value: 500 }],
+    results: [{ value: 0 }, { value: 2 }, { value: 500 }, { value: 4_500 }],
   });
 });

@@ -70,7 +70,14 @@ export class WorkFixture {
 
   schedule(name: string, expression: string, inMs: number): void {
     const [spec, at] = [JSON.stringify({ expression, timeZone: 'UTC' }), this.group.time + inMs];
-    this.apply({ op: 'declare', name: `schedule:${name}`, spec, skipAfterMs: null, next: [at, at] });
+    this.apply({
+      op: 'declare',
+      name: `schedule:${name}`,
+      spec,
+      since: null,
+      skipAfterMs: null,
+      next: [at, at],
+    });
   }
 
   /** Takes the lock, or else waits for it. */

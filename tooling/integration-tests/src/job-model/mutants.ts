@@ -84,6 +84,13 @@ export const MODEL_MUTANTS: readonly Mutant[] = [
     'id',
   ),
   bug(
+    'revives-a-duplicate',
+    'A dead job is requeued without its deduplication key',
+    QUEUE,
+    'this.claim(header.dedupKey, id, null) !== id',
+    'false',
+  ),
+  bug(
     'result-without-token',
     'A worker that has lost its lease stores a result',
     QUEUE,

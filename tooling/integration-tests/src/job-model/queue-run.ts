@@ -250,7 +250,8 @@ export class QueueRun {
     if (job === undefined) return;
     const state = model.shownState(job);
     const how = state === 'dead' || random.chance(0.4) ? 'retry' : 'cancel';
-    const applies = state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting');
+    const isDuplicate = state === 'dead' && model.dedup.has(job.dedupKey);
+    const applies = !isDuplicate && (state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting'));
     const isOld = state === 'dead' && random.chance(0.5);
     const result = this.#apply(
       isOld
@@ -258,7 +259,10 @@ export class QueueRun {
         : { op: 'changejob', name, id: job.id, how },
     );
     deepStrictEqual(result, { kind: 'integer', value: Number(applies) }, `the result of ${how} differs`);
-    if (state === 'dead') Object.assign(job, { attempt: 0, lostLeases: 0 });
+    if (applies && state === 'dead') {
+      Object.assign(job, { attempt: 0, lostLeases: 0 });
+      if (job.dedupKey !== '') model.dedup.set(job.dedupKey, job.id);
+    }
     if (applies && how === 'cancel') model.end(job, 'cancelled');
     else if (applies) model.enqueue(job, model.time);
   }

@@ -30,7 +30,14 @@ export function runSchedules(seed: number): number {
     const [period, before] = [random.pick(PERIODS), read()];
     if (random.chance(0.02)) sent.push({ op: 'unschedule', name });
     else if (before?.next == null || random.chance(0.3))
-      sent.push({ op: 'declare', name, spec: String(period), skipAfterMs: null, next: after(period, time) });
+      sent.push({
+        op: 'declare',
+        name,
+        spec: String(period),
+        since: random.chance(0.5) ? period : null,
+        skipAfterMs: null,
+        next: after(period, time),
+      });
     else
       sent.push({
         op: 'fire',

@@ -113,8 +113,8 @@ export const JOB_LIMIT_MUTANTS: readonly TypedMutant[] = [
     id: 'late-result-counts',
     what: 'A handler that returns after its time limit completes the job',
     file: JOB_LEASE,
-    find: 'overdue === undefined ? resolve(result)',
-    replace: 'true ? resolve(result)',
+    find: 'overdue === undefined ? resolve(outcome)',
+    replace: 'true ? resolve(outcome)',
     symptom: /after its time limit/,
   },
   {
