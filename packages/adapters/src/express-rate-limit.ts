@@ -33,7 +33,7 @@ export class SmaltiRateLimitStore {
     checkSmalti('SmaltiRateLimitStore', smalti, 'rateLimiter');
     if (options?.name === undefined)
       throw new TypeError(
-        "SmaltiRateLimitStore: name is missing; give each middleware its own, such as { name: 'api' }",
+        "SmaltiRateLimitStore: name is missing; give each middleware a unique name, such as { name: 'api' }",
       );
     checkOptions('SmaltiRateLimitStore', options, { name: NAME });
     this.#smalti = smalti;

@@ -157,7 +157,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     const retry = async (cause: unknown): Promise<void> => {
       if (signal.aborted) return;
       if ((cause as { code?: unknown }).code === 'GROUP_CLOSED') return await this.close();
-      this.#report('could not subscribe, and will retry', cause);
+      this.#report('could not subscribe and will retry', cause);
       await delay(RESUBSCRIBE_MS, undefined, { signal }).catch(() => {});
       await this.#listen(topic, receive);
       if (!signal.aborted) super.init();

@@ -207,7 +207,7 @@ describe('the Socket.IO adapter', () => {
     await expect
       .poll(async () => labelsOf(await b.io.timeout(500).fetchSockets()), WITHIN)
       .toEqual(['a', 'b']);
-    expect(b.errors[0]).toContain('could not subscribe, and will retry: refused');
+    expect(b.errors[0]).toContain('could not subscribe and will retry: refused');
   });
 
   it('rejects a heartbeat that is slower than its timeout', () => {

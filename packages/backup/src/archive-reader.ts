@@ -89,10 +89,10 @@ export class ArchiveReader {
     const end = decodeEnd(raw.subarray(RECORD_HEAD));
     if (end.records !== records || end.bytes !== bytes) {
       refuse(
-        `${records} parts of ${bytes} bytes, but its trailer lists ${end.records} parts of ${end.bytes} bytes`,
+        `it has ${records} chunks of ${bytes} bytes, but its trailer lists ${end.records} chunks of ${end.bytes} bytes`,
       );
     }
-    if (!this.#hasher.equal(end.seal, this.#seal.bytes)) refuse('its parts were changed or reordered');
+    if (!this.#hasher.equal(end.seal, this.#seal.bytes)) refuse('its chunks were changed or reordered');
     if (this.#source.length !== this.#at + END_BYTES) refuse('data follows its trailer');
   }
 }
@@ -110,7 +110,7 @@ async function readRecord(
   if (length === 0) return null;
   if (length > MAX_RECORD_BYTES) throw damagedArchive(source, offset, `a record of ${length} bytes`);
   const bytes = await window.take(offset + RECORD_HEAD, length);
-  if (bytes.length < length) throw damagedArchive(source, offset, 'it is truncated within a part');
-  if (!matchesHead(head, bytes, hasher)) throw damagedArchive(source, offset, 'checksum mismatch in a part');
+  if (bytes.length < length) throw damagedArchive(source, offset, 'it is truncated within a chunk');
+  if (!matchesHead(head, bytes, hasher)) throw damagedArchive(source, offset, 'checksum mismatch in a chunk');
   return bytes;
 }

@@ -74,7 +74,7 @@ export async function readAll(parts: PartSource, names: readonly PartName[]): Pr
 }
 
 function refuse(part: PartName): never {
-  throw damaged(part, `part ${part}: it is missing`);
+  throw damaged(part, `chunk ${part}: it is missing`);
 }
 
 function damaged(part: PartName, what: string, cause?: unknown): SmaltiError {

@@ -67,7 +67,7 @@ export async function verifyArchive(source: ByteSource, options: ReadOptions): P
   const top = await parts.find(manifest.root);
   check(source, manifest, root, top?.bytes.length ?? 0);
   if (places.marked < places.size) {
-    throw damagedArchive(source, 0, `${places.size - places.marked} parts do not belong to its checkpoint`);
+    throw damagedArchive(source, 0, `${places.size - places.marked} chunks do not belong to its checkpoint`);
   }
   progress(all, all);
   return { manifest, root, parts: places.size, bytes: source.length };

@@ -416,7 +416,7 @@ function endError({ code, message }: SmaltiError, call: Call): SmaltiError {
 }
 
 function tooLarge(call: Call, limit: number): SmaltiError {
-  const text = `the call has ${call.spec.payload.length} bytes, and at most ${limit} are allowed (maxCommandBytes)`;
+  const text = `the call has ${call.spec.payload.length} bytes, but at most ${limit} are allowed (maxCommandBytes)`;
   return new SmaltiError('COMMAND_TOO_LARGE', text, { outcome: outcomeOf(call) });
 }
 

@@ -66,7 +66,7 @@ export async function connectSmalti(
   if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
     throw secretError('ticket', 'a string, or a function that returns one');
   if (password !== undefined && ticket !== undefined)
-    throw secretError('password', 'left out if there is a ticket');
+    throw secretError('password', 'omitted when a ticket is given');
   if (logger !== undefined && typeof logger.warn !== 'function')
     throw badOption(WHERE, 'logger', logger, 'an object with the method warn');
   if (machine !== undefined && typeof machine !== 'function')

@@ -59,7 +59,7 @@ export class Connection {
     await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
         const advice =
-          'check that the addresses are HTTP ports of nodes, with wss:// only for nodes that use TLS, and in a browser that the nodes allow the origin of the page';
+          'check that the addresses are HTTP ports of nodes, with wss:// only for nodes that use TLS. In a browser, also check that --allowed-origins lists the origin of the page';
         const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble}): ${advice}`;
         link.close(error.code === 'TIMEOUT' ? new SmaltiError('OFFLINE', text, { retryable: true }) : error);
         link.ended.throwIfAborted();
@@ -163,6 +163,6 @@ export class Connection {
 function maxAgeOf(consistency: { readonly maxAgeMs: number }): number {
   const maxAgeMs: unknown = consistency?.maxAgeMs;
   if (typeof maxAgeMs === 'number' && maxAgeMs >= 0) return maxAgeMs;
-  const text = `the consistency of a query is ${JSON.stringify(consistency)}, and must be strong, weak or { maxAgeMs } of at least 0`;
+  const text = `the consistency of a query is ${JSON.stringify(consistency)}, but must be strong, weak, or { maxAgeMs } with a value of at least 0`;
   throw new SmaltiError('BAD_OPTION', text, { details: { option: 'consistency', value: consistency } });
 }

@@ -228,7 +228,7 @@ export class Link {
     const welcome = frame.replies[0]?.welcome;
     const closing = frame.replies.at(-1)?.closing;
     if (!wasUp && welcome == null) {
-      const error = closing == null ? new Error('the node sent no welcome') : errorOf(closing);
+      const error = closing == null ? new Error('the node did not complete the handshake') : errorOf(closing);
       const hasNewTicket = closing?.code === 'DENIED' && this.tickets.discard();
       if (REFUSALS.has(closing?.code ?? '') && !hasNewTicket) this.#refusal = error as SmaltiError;
       throw error;

@@ -196,7 +196,7 @@ export class Mirrors {
     const copy = this.#copies.get(`${TYPES[query.op]} ${key}`);
     const result = copy !== undefined && copy.at >= 0 ? copy.peek(query) : undefined;
     if (result !== undefined) return result;
-    const text = `peek reads a local copy, and this client has none of ${toText(key)}: await mirror() first, or use get`;
+    const text = `peek reads a local copy, but this client has no copy of ${toText(key)}: await mirror() first, or use get`;
     throw new SmaltiError('BAD_OPTION', text);
   }
 }

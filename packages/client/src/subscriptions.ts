@@ -87,7 +87,7 @@ export class Subscriptions {
 }
 
 export function tooManySubscriptions(): SmaltiError {
-  const text = `a client can have at most ${MAX_SUBSCRIPTIONS} watches, subscriptions, mirrors, paged reads and waits at a time: end some, or use a second client`;
+  const text = `a client can have at most ${MAX_SUBSCRIPTIONS} watches, subscriptions, mirrors, paged reads and waits at a time: close some of them, or use a second client`;
   return new SmaltiError('OVERLOADED', text, { retryable: true });
 }
 

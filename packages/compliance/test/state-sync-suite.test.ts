@@ -54,7 +54,7 @@ describe('the state sync suite', () => {
     ['fails on the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /sessions of \w+ failed/],
     ['fails on garbage', { diesOfGarbage: true }, 'lie-garbage', /sessions of \w+ failed/],
     ['never ends', { neverEnds: true }, 'gap', /./],
-    ['reports done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but is not/],
+    ['reports done too early', { doneEarly: true }, 'gap', /it reported done at \d+ .*but has not finished/],
     ['stalls when its provider dies', { neverSwitchesPeer: true }, 'provider-gone-50', /./],
     ['fetches everything before it writes anything', { buffersEverything: true }, 'bounded', /its bound is/],
     ['ignores its end', { ignoresClose: true }, 'ended-by-close', /observe its signal/],

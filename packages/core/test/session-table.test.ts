@@ -384,7 +384,7 @@ describe('encoded results', () => {
     const bytes = encodeResults([1, 2], codec);
     expect(() => decodeResults(bytes.subarray(0, 3), codec)).toThrow();
     expect(() => decodeResults(new Uint8Array([7]), codec)).toThrow('type 7');
-    expect(() => decodeResults(UNWRITTEN_RESULTS, codec)).toThrow('could not write');
+    expect(() => decodeResults(UNWRITTEN_RESULTS, codec)).toThrow('could not encode');
   });
 });
 

@@ -44,7 +44,7 @@ function readInput(reader: ByteReader): Uint8Array {
 function checkKnown(table: HandlerTable, { name, since, input }: MachineCommand): void {
   if (typeof name !== 'string' || !ArrayBuffer.isView(input))
     throw new TypeError(
-      `a command of ${table.name} must be created with the method command of its definition`,
+      `a command of ${table.name} must be created by calling command() on the machine definition`,
     );
   const version = Math.max(since, table.oldestVersion);
   if (version > table.version || (table.commands.get(name)?.since ?? Number.POSITIVE_INFINITY) <= version)

@@ -95,7 +95,7 @@ function operationOf(
 
 function checkedHandler(path: string, handler: unknown): Handler {
   if (typeof handler !== 'function')
-    throw invalid(`${path} must be a function, or an object with one in run`);
+    throw invalid(`${path} must be a function, or an object whose run property is a function`);
   if (/Async|Generator/.test(handler.constructor.name))
     throw invalid(`${path} must be synchronous, and not a generator: do asynchronous work before the call`);
   return handler as Handler;

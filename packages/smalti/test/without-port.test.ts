@@ -128,7 +128,7 @@ describe('sharedSmalti', () => {
       reloaded.sharedSmalti({ data: `${data}/.` }),
     ]);
     expect(second).toBe(first);
-    await expect(openSmalti({ data })).rejects.toThrow(/this very process.*sharedSmalti/);
+    await expect(openSmalti({ data })).rejects.toThrow(/this same process.*sharedSmalti/);
     await first.close();
     await using third = await sharedSmalti({ data });
     expect(third).not.toBe(first);

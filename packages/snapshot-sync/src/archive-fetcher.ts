@@ -165,7 +165,7 @@ export class ArchiveFetcher {
       this.#deliveredAt = cx.clock.now();
       this.#backoff.succeeded();
     }
-    if (bad.length > 0) this.#fail(bad, `part ${bad[0]} is corrupt or missing`, missingParts, cx);
+    if (bad.length > 0) this.#fail(bad, `chunk ${bad[0]} is corrupt or missing`, missingParts, cx);
   }
 
   #fail(names: readonly PartName[], error: unknown, missingParts: MissingParts, cx: SessionContext): void {
@@ -176,7 +176,7 @@ export class ArchiveFetcher {
     const reason = messageOf(error);
     const isPermanent = error instanceof SmaltiError && !error.retryable;
     if (isPermanent || this.#backoff.failed()) this.#suspend(reason, missingParts, cx);
-    else cx.logger.warn('a read from the archive failed: fetching its parts from peers', { reason });
+    else cx.logger.warn('a read from the archive failed: fetching those chunks from peers', { reason });
   }
 
   #suspend(reason: string, missingParts: MissingParts, cx: SessionContext): void {

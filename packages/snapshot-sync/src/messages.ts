@@ -231,7 +231,7 @@ function nameOf(bytes: Uint8Array): PartName {
 function namesOf(bytes: Uint8Array): PartName[] {
   const count = bytes.length / NAME_BYTES;
   if (!Number.isInteger(count) || count < 1 || count > MAX_NAMES) {
-    throw new DecodeError(`names of ${bytes.length} bytes in all`, 0);
+    throw new DecodeError(`a list of chunk names has the invalid length of ${bytes.length} bytes`, 0);
   }
   return Array.from({ length: count }, (_, i) =>
     nameOf(bytes.subarray(i * NAME_BYTES, (i + 1) * NAME_BYTES)),

@@ -232,7 +232,7 @@ export class MissingParts {
     this.#puttingBytes += bytes;
     this.#view.put(batch, (error) => {
       this.#puttingBytes -= bytes;
-      if (error !== null) this.#fail(`the store rejected a part: ${error.message}`, error);
+      if (error !== null) this.#fail(`the store rejected a chunk: ${error.message}`, error);
     });
   }
 
@@ -245,7 +245,7 @@ export class MissingParts {
       return;
     }
     if (this.#everything) {
-      this.#fail(`part ${part} of the checkpoint keeps disappearing after it is stored`);
+      this.#fail(`chunk ${part} of the checkpoint keeps disappearing after it is stored`);
       return;
     }
     this.#everything = true;

@@ -158,7 +158,7 @@ export class PartFetcher {
     cx: SessionContext,
   ): string | null {
     const { peer, bytes: most } = request;
-    if (parts.length > names.length) return `${parts.length} parts, but ${names.length} were requested`;
+    if (parts.length > names.length) return `${parts.length} chunks, but ${names.length} were requested`;
     const now = cx.clock.now();
     const all = parts.reduce((sum, { length }) => sum + length, 0);
     if (parts.length > 1 && all > most) return `${all} bytes, more than requested`;
@@ -169,14 +169,14 @@ export class PartFetcher {
       if (bytes.length === 0) {
         // The peer may be honest, but this suggests disk corruption or interference. Warn once per peer.
         if (!this.#lacks.has(peer)) {
-          cx.logger.warn('a peer lacks a part of a checkpoint that it offered', { peer, part: name });
+          cx.logger.warn('a peer lacks a chunk of a checkpoint that it offered', { peer, part: name });
         }
         this.#lack(peer, name, now + 2 * cx.timing.electionMs);
         continue;
       }
       const arrival = missingParts.arrived(name, bytes);
       if (arrival === 'good') kept += 1;
-      if (arrival === 'damaged') wrong = `part ${name} is damaged`;
+      if (arrival === 'damaged') wrong = `chunk ${name} is damaged`;
     }
     if (kept > 0) this.#unservedSince = null;
     this.sources.set(peer, (this.sources.get(peer) ?? 0) + kept);

@@ -140,7 +140,8 @@ export class PartServer {
       snapshots.get(names[place] as PartName, (error, bytes) => {
         job.reads -= 1;
         this.#reads -= 1;
-        if (error !== null) cx.logger.warn('could not read a part for a peer', { part: names[place], error });
+        if (error !== null)
+          cx.logger.warn('could not read a chunk for a peer', { part: names[place], error });
         job.parts[place] = bytes;
         job.bytes += bytes?.length ?? 0;
         const full = job.at >= names.length || job.bytes >= job.bound;

@@ -118,7 +118,10 @@ export class PeerLeases {
 
   #refuse(peer: PeerId, { at }: Offered, cx: Context): void {
     const fields = { peer, index: at.index, most: this.#maxBytes(cx) };
-    cx.logger.warn('not retaining a checkpoint for a peer: too much is retained already', fields);
+    cx.logger.warn(
+      'not retaining a checkpoint for a peer: the limit on retained checkpoints has been reached',
+      fields,
+    );
   }
 
   #sinceOf(peer: PeerId, nonce: number, now: number): number {

@@ -187,7 +187,9 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
       } else if (error.code !== 'SYNC_REFUSED') {
         this.#fail(`the checkpoint could not be installed: ${error.message}`, error);
       } else if (typeof part === 'string') {
-        cx.logger.warn('fetching a missing or corrupt part that the install needs', { part });
+        cx.logger.warn('fetching a missing or corrupt chunk that is needed to install the checkpoint', {
+          part,
+        });
         missingParts.repair(part as never);
       } else {
         this.#refused(missingParts, error, cx);
@@ -214,7 +216,9 @@ export class SnapshotSyncSession implements SyncSession<AnyStateMachine, Snapsho
     const { anchor } = cx;
     const isOfUse = anchor !== null && (cx.mustInstall || anchor.at.index > cx.verified.index);
     if (!isOfUse || cx.snapshots === null) return end;
-    cx.logger.info('log entries are not enough: switching to a checkpoint', { at: anchor.at.index });
+    cx.logger.info('cannot catch up from log entries alone: switching to a checkpoint', {
+      at: anchor.at.index,
+    });
     this.#tail = null;
     this.#phase = 'fetching';
     if (this.#missingParts === null)

@@ -256,7 +256,7 @@ describe('peers', () => {
     world.run(10_000);
     expect(world.joiner.end).toEqual(DONE);
     expect(world.warnings).toEqual([
-      { text: 'a peer lacks a part of a checkpoint that it offered', peer: 'a' },
+      { text: 'a peer lacks a chunk of a checkpoint that it offered', peer: 'a' },
     ]);
   });
 

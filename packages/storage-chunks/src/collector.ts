@@ -140,7 +140,7 @@ export class Collector {
     for (const root of kept) {
       if (!(yield* this.#markTree(root, isStale))) {
         // The children of a missing part are unknown, and may still be needed.
-        this.#deps.env.logger.warn('garbage collection is paused while a checkpoint has a missing part', {
+        this.#deps.env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', {
           root,
         });
         return false;

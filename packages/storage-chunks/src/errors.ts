@@ -26,12 +26,12 @@ export function closed(location: string): SmaltiError {
 
 /** Creates the error `STORAGE_CORRUPT` for a part whose name is not the hash of its bytes. Nothing was stored. */
 export function misnamed(name: PartName, actual: PartName): SmaltiError {
-  const message = `a part was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
+  const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });
 }
 
 /** Creates the error `STORAGE_RANGE` for the commit of an incomplete checkpoint. Nothing was changed. */
 export function notWhole(anchor: Cursor, part: PartName, why: string): SmaltiError {
-  const message = `the checkpoint at ${showCursor(anchor)} is incomplete: part ${part} ${why}. Put it, then commit again`;
+  const message = `the checkpoint at ${showCursor(anchor)} is incomplete: chunk ${part} ${why}. Put the chunk, then commit again`;
   return new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { anchor, part } });
 }

@@ -106,7 +106,7 @@ function goodParts({ hasher, logger, meter }: Environment, body: Uint8Array, hea
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc) return parts;
   const good = parts.filter(({ name, bytes }) => nameOfPart(bytes, hasher) === name);
   meter.count('chunks.damaged_batches');
-  logger.warn('a batch of parts is damaged', {
+  logger.warn('a batch of chunks is damaged', {
     batch: head.sequence,
     parts: parts.length,
     good: good.length,

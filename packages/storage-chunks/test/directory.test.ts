@@ -213,7 +213,7 @@ describe('corruption', () => {
       store.get(name, () => {});
       sim.runUntilSync(() => output.length > steps, 1_000);
     }
-    expect(output.at(-1)).toContain(`part ${name} is damaged`);
+    expect(output.at(-1)).toContain(`chunk ${name} is damaged`);
     expect(store.manifests()).toEqual([]);
   });
 

@@ -103,7 +103,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     for (const [name, bytes] of parts) {
       const actual = nameOfPart(bytes, this.#options.hasher);
       if (actual === name) continue;
-      const message = `a part was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
+      const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
       this.#answer(() => done(new SmaltiError('STORAGE_CORRUPT', message)));
       return;
     }
@@ -117,7 +117,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     const commit = (): null => {
       const missing = this.#reached(kept.root, true);
       if (typeof missing === 'string') {
-        const message = `the checkpoint at ${showCursor(kept.anchor)} is incomplete: part ${missing} is missing`;
+        const message = `the checkpoint at ${showCursor(kept.anchor)} is incomplete: chunk ${missing} is missing`;
         refused = new SmaltiError('STORAGE_RANGE', message, { retryable: true, details: { part: missing } });
         return null;
       }
@@ -215,7 +215,7 @@ export class MemorySnapshotStore implements SnapshotStore {
       0,
     );
     if (fresh.length > 0 && wanted > this.capacity) {
-      const message = `no space is left: ${wanted} bytes of parts exceed the capacity of ${this.capacity}`;
+      const message = `no space is left: ${wanted} bytes of chunks exceed the capacity of ${this.capacity}`;
       return new SmaltiError('STORAGE_FULL', message, { retryable: true });
     }
     for (const [name, bytes] of fresh) kept.set(name, bytes);

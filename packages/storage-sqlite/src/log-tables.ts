@@ -151,7 +151,7 @@ export class LogTables {
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { file } });
     }
     if (version === VERSION) return false;
-    const text = `${file} has format ${version}, but this version of @smalti/storage-sqlite supports ${VERSION}: use a newer one`;
+    const text = `${file} has format ${version}, but this version of @smalti/storage-sqlite supports ${VERSION}: upgrade the package`;
     throw new SmaltiError('STORAGE_VERSION', text, { details: { file, version } });
   }
 

@@ -39,7 +39,7 @@ export function translateError(error: unknown, file: string): unknown {
       return new SmaltiError('STORAGE_CORRUPT', text, facts);
     }
     case Code.busy: {
-      const text = `${file} is in use by another store, of this process or another one. Two nodes cannot share a file`;
+      const text = `${file} is in use by another store, in this process or another process. Two nodes cannot share a file`;
       return new SmaltiError('STORAGE_LOCKED', text, facts);
     }
     case Code.readOnly:

@@ -105,7 +105,7 @@ export class ArchiveUploader {
       }
       this.#abandon(generation);
     }
-    const message = `${this.#client.location} does not keep what is written to it; check that no other program changes or deletes its objects`;
+    const message = `${this.#client.location} did not return the data that was written to it; check that no other program changes or deletes its objects`;
     throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
   }
 

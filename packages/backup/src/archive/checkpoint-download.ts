@@ -98,7 +98,7 @@ export class CheckpointDownload {
 
   async #read(names: readonly PartName[]): Promise<ReadonlyMap<PartName, Uint8Array>> {
     const absent = names.find((name) => !this.#packs.has(name));
-    if (absent !== undefined) throw this.#damaged(`part ${absent} is in none of its packs`);
+    if (absent !== undefined) throw this.#damaged(`chunk ${absent} is in none of its packs`);
     const batch = new Map<PartName, Uint8Array>();
     await forEachConcurrently(this.#packs.plan(names, MAX_READ_BYTES), async (read) => {
       const parts = await read.run(this.#signal);
@@ -109,7 +109,7 @@ export class CheckpointDownload {
 
   #accept(name: PartName, bytes: Uint8Array | null): Uint8Array {
     if (bytes === null)
-      throw this.#damaged(`part ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
+      throw this.#damaged(`chunk ${name} in pack ${this.#packs.packOf(name)?.id} is corrupt`);
     try {
       this.#plan.add(name, bytes);
     } catch (error) {

@@ -52,7 +52,7 @@ export class ArchiveSource {
     );
     const checkpoints = await listCheckpoints(client, signal);
     if (checkpoints.length === 0) {
-      const message = `${client.location}: has no checkpoints; give the location that the nodes have as --archive, or the path of a backup file`;
+      const message = `${client.location}: has no checkpoints; give the --archive location of the nodes, or the path of a backup file`;
       throw new SmaltiError('STORAGE_ACCESS', message);
     }
     const opened = new ArchiveSource(client, source, checkpoints);
@@ -134,7 +134,7 @@ export class ArchiveSource {
     const rivals = matches.filter(({ index }) => index === selected.index);
     if (rivals.every((each) => each.root === selected.root)) return selected;
     const roots = rivals.map((each) => `${each.root} (${timeOf(each)})`).join(' and ');
-    const rule = `is missing: copies of one data directory have archived different states at index ${selected.index}: ${roots}`;
+    const rule = `is missing: copies of one data directory have archived different states at index ${selected.index}: ${roots}; choose one with --root`;
     throw new UsageError('--root', undefined, rule);
   }
 }

@@ -96,7 +96,7 @@ function checkMachine(settings: RestoreSettings, { machine: { signature, version
   if (oldest <= version && version <= newest) return;
   const message =
     `${file} has version ${version} of the state machine ${signature}, but this program supports versions ${oldest} to ` +
-    `${newest}: use the program that made it`;
+    `${newest}: use the program that created the backup`;
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }
 

@@ -52,7 +52,7 @@ export function showSummary(summary: BackupSummary): string {
     ['time', new Date(time).toISOString()],
     ['machine', `${machine.signature}, format ${machine.version}`],
     ['items', items.join(', ')],
-    ['file', `${bytes} bytes, ${parts} parts`],
+    ['file', `${bytes} bytes, ${parts} chunks`],
   ]
     .map(([name = '', value = '']) => `  ${name.padEnd(8)}${value.replaceAll(/[^ -~]/g, '?')}\n`)
     .join('');

@@ -46,7 +46,7 @@ function placeOf(http: string, resp: unknown): string | null {
 }
 
 function noKeyspace(address: string, signature: unknown): Failure {
-  const message = `${address}: runs the state machine ${String(signature)}, and this command needs the built-in keyspace`;
+  const message = `${address}: runs the state machine ${String(signature)}, but this command needs the built-in keyspace`;
   return { code: 'BAD_OPTION', message, outcome: null, reason: null };
 }
 

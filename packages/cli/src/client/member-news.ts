@@ -26,14 +26,14 @@ function silentLine(body: Body): string[] {
   const spare = up - Math.floor(voters.length / 2) - 1;
   const names = silent.map(({ id }) => cell(id)).join(', ');
   if (spare < 0) {
-    const hears = `${cell(body.id)} can reach ${up} of ${voters.length} voters (not ${names})`;
-    return [`${hears}: writes through it fail until it reaches ${-spare} more`];
+    const hears = `${cell(body.id)} can reach ${up} of ${voters.length} voters (unreachable: ${names})`;
+    return [`${hears}: writes through this node fail until it reaches ${-spare} more`];
   }
   const rest =
     spare === 0
       ? 'one more failure stops the group'
       : `the group tolerates ${spare} more ${spare === 1 ? 'failure' : 'failures'}`;
-  return [`${up} of ${voters.length} voters are up (not ${names}): ${rest}`];
+  return [`${up} of ${voters.length} voters are up (down: ${names}): ${rest}`];
 }
 
 /** Describes two nodes that were started with the same id. The later one is usually not a voter. */

@@ -69,7 +69,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   const send = (words: Words): void => {
     const answered = write(words).then((reply) => {
       if (words[0] === 'XCLAIM' && String(reply) === '')
-        problem = 'copied without the pending entries whose stream entries were deleted';
+        problem = 'copied, except for pending entries that refer to deleted stream entries';
     });
     // Its failure is reported when the batch is awaited.
     answered.catch(() => {});

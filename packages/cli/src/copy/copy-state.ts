@@ -34,7 +34,9 @@ export function loadState(file: string, copy: string): CopyState | null {
   const isComplete =
     typeof state?.cursor === 'string' && Number.isInteger(state.db) && Array.isArray(state.omissions);
   if (isComplete && state?.copy === copy) return state as CopyState;
-  const what = isComplete ? `holds the progress of "${state?.copy}"` : 'is not the progress of a copy';
+  const what = isComplete
+    ? `holds the progress of "${state?.copy}"`
+    : 'is not a progress file of smalti import or smalti export';
   throw new UsageError('--state-file', file, `${what}: delete it, or name another file`);
 }
 

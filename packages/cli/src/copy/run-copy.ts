@@ -80,7 +80,7 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
     );
     if (begun === null) return printFailure(failure, json, output);
     saveState(stateFile, begun);
-    const message = `${failure.message}; ${begun.copied} keys are copied: run the same command again to resume`;
+    const message = `${failure.message}; ${begun.copied} keys were copied: run the same command again to resume`;
     return printFailure({ ...failure, message }, json, output);
   } finally {
     for (const connection of connections) connection.close();
@@ -101,7 +101,7 @@ function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
       'names the same cluster as the node: copying a key onto itself would delete it',
     );
   if (!mayReplace && keysIn(target) > 0) {
-    const advice = 'add --replace to overwrite those that have the same names';
+    const advice = 'add --replace to overwrite keys that have the same names';
     throw new UsageError('the target', address, `already has ${keysIn(target)} keys: ${advice}`);
   }
 }

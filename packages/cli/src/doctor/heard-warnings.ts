@@ -37,7 +37,10 @@ export const meaningOfLog: Meaning = (message, { tail }, where) => {
 export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;
   if (batch !== undefined)
-    return note('STORAGE_CORRUPT', `${place}: ${message}: any that are needed are listed below`);
+    return note(
+      'STORAGE_CORRUPT',
+      `${place}: ${message}: chunks that a checkpoint still needs are listed below`,
+    );
   return damage(
     'STORAGE_CORRUPT',
     `${place}: ${message}. The node fetches it from its peers, or takes a new checkpoint`,

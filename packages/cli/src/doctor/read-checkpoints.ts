@@ -83,7 +83,7 @@ export async function readCheckpoints(
 
 function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: number): Finding {
   const text =
-    `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${parts} parts missing or corrupt. ` +
+    `${folder}: the checkpoint at index ${anchor.index} has ${missing} of ${parts} chunks missing or corrupt. ` +
     'The node fetches them from its peers when they are needed; if no peer is left, restore the group from a ' +
     'backup';
   return damage('STORAGE_CORRUPT', text);

@@ -10,7 +10,7 @@ export function openedBy({ signature, version }: GroupReport['machine']): string
   const formats = 'log 1, checkpoints 1';
   const { signature: ours, version: newest } = new KvMachine();
   if (signature !== null && signature !== ours)
-    return `${formats}, state machine ${signature} version ${version}: for programs with that state machine`;
+    return `${formats}, state machine ${signature} version ${version}: needs a program with that state machine`;
   const machine = `${formats}, state machine ${version}`;
   if (version > newest) return `${machine}: needs a newer release; this one supports up to ${newest}`;
   if (version <= MACHINE_OF_0_1_0) return `${machine}: for release 0.1.0 and later`;

@@ -72,7 +72,7 @@ function showGroup({ cluster, group, members, first, last, committed, term, mach
 }
 
 function showCheckpoint({ index, agreed, parts, missing, bytes }: CheckpointReport): string {
-  const state = missing > 0 ? `${missing} of ${parts} parts missing` : `${parts} parts`;
+  const state = missing > 0 ? `${missing} of ${parts} chunks missing` : `${parts} chunks`;
   return `at ${index}, ${state}, ${showBytes(bytes)}${agreed ? '' : ', not agreed on'}`;
 }
 

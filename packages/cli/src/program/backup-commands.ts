@@ -9,7 +9,7 @@ type Run = (name: BackupCommand, file: string, flags: Flags) => Promise<void>;
 /** The flag with which an offline command reads the configuration of a node. */
 export const CONFIG_FLAG = [
   '--config <file>',
-  "the node's config file or module, for its plugins and for flags that are not given",
+  "the node's config file or module, which supplies its plugins and any omitted flags",
 ] as const;
 
 /** Adds the commands that create and verify backups, and that bootstrap a cluster from existing data. */
@@ -68,8 +68,11 @@ function addSelection(command: Command): Command {
   return command
     .option('--cluster <id>', 'the cluster to read, if the archive has several')
     .option('--at <index>', 'the log index of the checkpoint in the archive (default: the highest)')
-    .option('--generation <name>', 'the generation to read it from (default: the highest that has it)')
-    .option('--root <hash>', 'its root hash, if the archive has two states at that index');
+    .option(
+      '--generation <name>',
+      'the archive generation to read the checkpoint from (default: the highest that has it)',
+    )
+    .option('--root <hash>', 'the root hash of the checkpoint, if the archive has two states at that index');
 }
 
 /** Adds the flags that describe a new node. */

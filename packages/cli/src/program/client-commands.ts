@@ -33,7 +33,11 @@ export function addClientCommands(program: Command, run: Run): void {
   forced('promote', ' <nodes...>', 'Promote learners to voters.');
   forced('demote', ' <nodes...>', 'Demote voters to learners.');
   change('voters', ' <count>', 'Set the odd number of voters that the group aims for.');
-  change('init', '', 'Create the cluster of nodes started with --discover. Run it once, on any of them.');
+  change(
+    'init',
+    '',
+    'Create the cluster of nodes started with --discover. Run it once, on any of those nodes.',
+  );
   change('transfer', ' [node]', 'Transfer leadership to the given voter, or to the most up-to-date one.');
   change(
     'skip',
@@ -145,7 +149,7 @@ export function addCopyCommands(
         'the Redis address of a node (default: the one that a node in --http reports)',
       )
       .option('--match <pattern>', 'copy only the keys that match this glob pattern')
-      .option('--replace', 'copy although the target has keys, and overwrite those with the same names')
+      .option('--replace', 'copy even if the target is not empty, and overwrite keys with the same names')
       .option(
         '--state-file <file>',
         `file that records the progress until the copy is done (default: smalti-${direction}.json)`,

@@ -31,7 +31,10 @@ export function addTicketCommand(program: Command, run: (flags: Flags) => Promis
     )
     .option('--subject <name>', 'the holder of the ticket, such as a user id')
     .option('--ttl <ms>', 'how long the ticket is valid, such as 1h or 30d (default: 15m)')
-    .option('--ticket-audience <name>', 'the audience, if the nodes have one');
+    .option(
+      '--ticket-audience <name>',
+      'the audience of the ticket; needed if the nodes have --ticket-audience',
+    );
   const collect = (value: string, earlier: readonly string[] = []) => [...earlier, value];
   for (const [name, { kind, help }] of Object.entries(GRANTS)) {
     if (kind === 'switch') command.option(`--${name}`, `may ${help}`);

@@ -101,7 +101,7 @@ async function expectWords({ yes, json }: RecoverSettings, { words }: Findings, 
     throw new UsageError(
       '--yes',
       undefined,
-      `is required when there is no terminal to prompt on: it ${rule}`,
+      `is required when there is no terminal to prompt on, and ${rule}`,
     );
   const typed = await ask(`To continue, type: ${words}\n> `);
   if (typed.trim() !== words) throw new UsageError('the confirmation', typed.trim(), rule);

@@ -72,7 +72,11 @@ export function workCommandOf(
       return { name, schedule: first };
     default:
       if ((ids.length === 0) === (state === null))
-        throw new UsageError('--state', undefined, 'selects all jobs in a state; give either it or job ids');
+        throw new UsageError(
+          '--state',
+          undefined,
+          'selects all jobs in a state, so it cannot be combined with job ids',
+        );
       return { name, queue: first, ids, state };
   }
 }

@@ -178,7 +178,7 @@ export class Cluster {
     const command = this.#command(node.place);
     const living = this.#living;
     if (node.removed && living.length > 0) {
-      const back = `stop, remove ${node.place.data}, start again, and run smalti add ${id}`;
+      const back = `stop the cluster, delete ${node.place.data}, start the cluster again, and run smalti add ${id}`;
       this.#say(`${id} was removed from the group and has exited; to add it again: ${back}`);
       this.#look();
       return;

@@ -195,7 +195,7 @@ describe('smalti doctor', () => {
     expect(report.nodes[0].checkpoints[0].missing).toBeGreaterThan(0);
     const damages = report.nodes[0].findings.filter(({ weight }: { weight: string }) => weight === 'damage');
     expect(damages).toMatchObject([
-      { message: expect.stringMatching(/at index 12 has \d+ of \d+ parts missing/) },
+      { message: expect.stringMatching(/at index 12 has \d+ of \d+ chunks missing/) },
     ]);
   });
 

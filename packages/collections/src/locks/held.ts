@@ -146,7 +146,7 @@ export class Held implements AsyncDisposable {
         timeoutMs: Math.max(0, this.#until - client.clock.now()),
       });
       if (signal.aborted) return;
-      if (until === null) this.#lose('the group has granted it to others');
+      if (until === null) this.#lose('the group has granted it to another holder');
       else this.#keepUntil(until);
     } catch (error) {
       if (signal.aborted) return;

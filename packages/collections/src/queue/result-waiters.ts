@@ -152,5 +152,5 @@ function checkAwaitable(job: string, view: JobView | null): void {
   if (view.state === 'completed')
     throw refusal('result-dropped', 'has completed, but its result could not be stored');
   if (!view.keepsResult)
-    throw refusal('not-retained', 'keeps no result: put it with the option keepResultMs');
+    throw refusal('not-retained', 'keeps no result: pass the option keepResultMs when you put the job');
 }

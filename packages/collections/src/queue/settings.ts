@@ -88,9 +88,7 @@ export async function sendUntilApplied(
         error instanceof SmaltiError && error.code === 'REJECTED' && / needs version \d/.test(error.message);
       if (isFinal(error) && !lacksVersion) throw error;
       if (!isLogged)
-        at.client.logger.warn(
-          `${at.where}: cannot ${what} yet, and keeps trying: ${(error as Error).message}`,
-        );
+        at.client.logger.warn(`${at.where}: could not ${what}, and will retry: ${(error as Error).message}`);
       await new Deadline(at.client.clock, options, String).wait(RETRY_MS);
     }
   }

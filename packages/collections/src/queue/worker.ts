@@ -105,7 +105,7 @@ export class Worker<V> {
     const free = (): number => Math.min(this.#concurrency - this.#running, MAX_COUNT);
     try {
       if (this.#limits.rate !== null || this.#limits.keyConcurrency !== null)
-        await sendUntilApplied(this.#taker.at, () => this.#limits, 'store the limits of its worker', signal);
+        await sendUntilApplied(this.#taker.at, () => this.#limits, 'store the limits of the worker', signal);
       while (!signal.aborted) {
         if (free() === 0)
           await this.#jobEnded.until(

@@ -24,6 +24,6 @@ export function sourceOf(collection: object, client: Backend): Source {
   const source = sources.get(collection);
   if (source?.client === client) return source;
   const text =
-    'tx.on needs a collection from `map`, `set`, `vec`, `queue` or the like, of the same group as the transaction';
+    'tx.on needs a collection from `map`, `set`, `vec`, `queue` or a similar method, in the same group as the transaction';
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }

@@ -44,7 +44,7 @@ export async function transact(
   const { if: given = [] } = read;
   if (!Array.isArray(given) || !given.every((each) => typeof each?.key === 'string')) {
     const text =
-      'transaction: if must be an array of conditions: `unchanged` from the result of `see`, or `held` from a lock';
+      'transaction: the option "if" must be an array of conditions: `unchanged` from the result of `see`, or `held` from a lock';
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
   let tries = 0;

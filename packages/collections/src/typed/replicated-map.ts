@@ -316,7 +316,7 @@ export class ReplicatedMap<V> {
     if (only === undefined) return 'always';
     if (only === 'absent') return 'nx';
     if (only === 'present') return 'xx';
-    const text = `${this.#at.where}: if is ${kindOf(only)}, but must be absent or present; conditions are for transactions`;
+    const text = `${this.#at.where}: the option "if" is ${kindOf(only)}, but must be "absent" or "present"; for other conditions, use a transaction`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'if' } });
   }
 

@@ -234,7 +234,7 @@ export class ReplicatedPriorityQueue<V> {
   async *entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
     const { order = 'up', ...read } = this.#at.options(options, ENTRIES_OPTIONS);
     if (order !== 'up' && order !== 'down')
-      throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be up or down`);
+      throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be "up" or "down"`);
     for await (const page of this.#at.pages(this.#range(order, null), read))
       yield* this.#all(page, (decode) => [decode()]);
   }

@@ -91,7 +91,7 @@ export class SingleValue<V> {
     const read = this.#at.options(options, TTL_OPTIONS);
     const expiry = this.#at.ttlOf(read) ?? 'keep';
     const turn = new Turn(client, callOf(read), MAX_UPDATE_MS, (timeoutMs) => {
-      return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or others keep changing the value`;
+      return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
     // One linearizable read brings this process up to date. It runs while the call queues, and later reads can be weak.
     const upToDate = this.#at.nothing(turn.deadline.call);

@@ -158,7 +158,9 @@ describe('a holder', () => {
     const { member } = held.held as { readonly member: string };
     bench.machine.apply({ op: 'release', name: 'x', holder: member }, { time: bench.time });
     await bench.sim.runFor(TTL);
-    expect(() => held.check()).toThrow('lock x is no longer held: the group has granted it to others');
+    expect(() => held.check()).toThrow(
+      'lock x is no longer held: the group has granted it to another holder',
+    );
   });
 
   it('holds nothing after a release, or once its process has left or cannot reach the group', async () => {

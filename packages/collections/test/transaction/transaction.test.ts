@@ -312,7 +312,7 @@ describe('a transaction', () => {
         'get of map m comes after a write',
       ],
       [(tx) => void tx.on(map).get('a'), 'get of map m was called after its transaction ended'],
-      [(tx) => tx.on(other).set('a', 1), 'of the same group'],
+      [(tx) => tx.on(other).set('a', 1), 'in the same group'],
       [(tx) => tx.on({}), 'tx.on needs a collection'],
     ];
     for (const [work, message] of wrong) {

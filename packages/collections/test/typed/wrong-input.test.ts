@@ -99,12 +99,12 @@ it.each<Call>([
   [
     'a choice',
     (smalti) => smalti.map('x').set('a', 1, { if: 'absnt' }),
-    'if is the string absnt, but must be absent',
+    '"if" is the string absnt, but must be "absent"',
   ],
   [
     'a condition',
     (smalti) => smalti.transaction(() => {}, { if: 'absent' }),
-    'if must be an array of conditions',
+    '"if" must be an array of conditions',
   ],
   ['a place', (smalti) => smalti.reaches({ at: 1 }), 'reaches: at is an object, but must be a whole number'],
   [

@@ -11,7 +11,7 @@ export class DamagedPart extends Error {
   readonly part: PartName;
 
   constructor(part: PartName, what: string, cause?: unknown) {
-    super(`part ${part}: ${what}`, cause === undefined ? undefined : { cause });
+    super(`chunk ${part}: ${what}`, cause === undefined ? undefined : { cause });
     this.part = part;
   }
 }

@@ -56,7 +56,7 @@ export function checkFormat(format: CheckpointFormat): CheckpointFormat {
   const ordered = MIN_NODE_BYTES <= minBytes && minBytes < targetBytes && targetBytes < maxBytes;
   if (!whole || !ordered || maxBytes > MAX_NODE_BYTES) {
     throw new RangeError(
-      `part sizes must satisfy ${MIN_NODE_BYTES} <= min < target < max <= ${MAX_NODE_BYTES}, but are ${minBytes}, ${targetBytes}, ${maxBytes}`,
+      `chunk sizes must satisfy ${MIN_NODE_BYTES} <= min < target < max <= ${MAX_NODE_BYTES}, but are ${minBytes}, ${targetBytes}, ${maxBytes}`,
     );
   }
   return format;

@@ -118,7 +118,7 @@ export function decodePart(bytes: Uint8Array): Part {
     case PartKind.root:
       return { kind: 'root', bytes };
     default:
-      throw new DecodeError(`unknown part kind ${kind}`, 0);
+      throw new DecodeError(`unknown chunk kind ${kind}`, 0);
   }
 }
 

@@ -8,7 +8,7 @@ export const NAME_BYTES = 32;
 /** @throws RangeError if the text is not 64 lower-case hex digits. */
 export function toPartName(text: string): PartName {
   if (!/^[0-9a-f]{64}$/.test(text)) {
-    throw new RangeError(`invalid part name ${JSON.stringify(text.slice(0, 80))}: must be 64 hex digits`);
+    throw new RangeError(`invalid chunk name ${JSON.stringify(text.slice(0, 80))}: must be 64 hex digits`);
   }
   return text as PartName;
 }

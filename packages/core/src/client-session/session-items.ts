@@ -48,7 +48,7 @@ export function readSession({ key, value }: SnapshotItem): OpenSession {
   const reader = new ByteReader(value);
   const session = new OpenSession(sessionKeyAt(key, 0), reader.varint(), reader.varint(), reader.varint());
   session.next = reader.varint();
-  if (session.next < 1) throw new DecodeError('a session whose numbers begin before 1', reader.offset);
+  if (session.next < 1) throw new DecodeError('a session has sequence numbers below 1', reader.offset);
   while (reader.remaining > 0) {
     const last = toIndex(reader.varint());
     const term = toTerm(reader.varint());

@@ -68,7 +68,7 @@ export function decodeResults<Result>(bytes: Uint8Array, codec: Codec<Result>): 
   const results: (Result | RejectCommand)[] = [];
   while (reader.remaining > 0) {
     const tag = reader.u8();
-    if (tag === UNWRITTEN) throw new SmaltiError('ENCODING', 'its codec could not write the result');
+    if (tag === UNWRITTEN) throw new SmaltiError('ENCODING', 'the result codec could not encode the result');
     if (tag > 3) throw new DecodeError(`a result of type ${tag}`, reader.offset);
     const more = tag >= 2;
     const part = more ? reader.bytes() : reader.raw(reader.remaining);

@@ -117,7 +117,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   DENIED: {
     about: 'calls',
     meaning:
-      'A node has refused the password or the ticket of a client, or the ticket does not grant the call, or the node serves only local clients.',
+      'The password or ticket of the client was refused, the ticket does not allow the call, or the node serves only local clients.',
     advice:
       'Pass a password of the nodes to `connectSmalti`, or a valid ticket with the grant that the message names.',
   },
@@ -179,7 +179,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   BAD_OPTION: {
     about: 'starting',
     meaning: 'An option, a flag or an argument is missing or invalid. The message names it.',
-    advice: 'Correct it as the message says.',
+    advice: 'Correct the option, flag or argument that the message names.',
   },
   ADDRESS_IN_USE: {
     about: 'starting',
@@ -247,7 +247,7 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
   STORAGE_RANGE: {
     about: 'storage',
     meaning:
-      'The store does not have the requested data: entries outside its log, or a checkpoint part that has been garbage-collected.',
+      'The store does not have the requested data: entries outside its log, or a checkpoint chunk that has been garbage-collected.',
     advice: 'Retry with a newer checkpoint, or with a range that the log has.',
   },
   STORAGE_ACCESS: {
@@ -290,7 +290,8 @@ export const ERROR_CATALOGUE: Readonly<Record<ErrorCode, ErrorWords>> = {
     about: 'connections',
     meaning:
       'Another process is running with this node’s data directory, or with a copy of it. The group keeps using that process.',
-    advice: 'Stop one of the two. With an empty directory, it joins as a new node.',
+    advice:
+      'Stop one of the two processes. If you restart it with an empty directory, it joins as a new node.',
   },
   VERSION_MISMATCH: {
     about: 'connections',

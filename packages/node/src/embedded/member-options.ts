@@ -48,7 +48,7 @@ export function memberSettings(options: Partial<MemberOptions>, storedId?: strin
 export function optionSettings(source: SettingsSource, options: ServerOptions) {
   // An environment variable that is not set must not open the ports to everyone.
   if ('password' in options && (!options.password || options.password.length === 0)) {
-    const rule = 'is empty or undefined: omit the option to serve anyone who reaches the ports';
+    const rule = 'is empty or undefined: set a password, or omit the option to allow access without one';
     throw source.error('password', undefined, rule);
   }
   if (source.raw('password') !== undefined && source.raw('passwordFile') !== undefined) {
@@ -79,7 +79,7 @@ function namesOf(
   const others = named.filter((address) => address !== own);
   if (given !== undefined && given !== stored && others.length > 0) {
     const rule =
-      'processes that bootstrap a group are identified by their addresses: omit it, or join a group with `join`';
+      'processes that bootstrap a group are identified by their addresses: omit the id, or join a group with `join`';
     throw new UsageError('id', given, rule);
   }
   if ((given ?? stored) === undefined && isWildcard(own)) {

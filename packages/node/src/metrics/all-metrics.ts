@@ -319,7 +319,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     gaugeOfGroup(
       'archive.age',
       's',
-      'The age of the last good backup: the archive has every write that is older. Only the leader reports it.',
+      'The age of the last good backup: the archive has all writes older than this. Only the leader reports it.',
       ({ service }) => {
         const ageMs = service.archive?.status.ageMs ?? null;
         return ageMs === null ? null : ageMs / 1_000;

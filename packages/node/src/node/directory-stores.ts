@@ -45,7 +45,7 @@ export class OtherStore extends SmaltiError {
         : `set plugins.${kind} to that store (on the command line, in the module that --config names)`;
     const message =
       `${directory} was written by ${writtenBy}, and cannot be opened with ${configured}: ${advice}. ` +
-      'To change the store, replace the node by one with an empty directory, or restore a backup';
+      'To change the store, replace the node with one that has an empty directory, or restore a backup';
     super('STORAGE_FOREIGN', message, { details: { directory, kind, writtenBy, configured } });
   }
 }
@@ -191,7 +191,7 @@ async function refuseHeld(directory: string): Promise<void> {
 
 function otherLog(directory: string, { descriptor }: LogStore): SmaltiError {
   const message =
-    `${directory}: ${descriptor.name} opened another log than the one that this node wrote. Restore the store's files or its ` +
+    `${directory}: ${descriptor.name} opened a different log from the one that this node wrote. Restore the store's files or its ` +
     'configuration, or give the node an empty directory';
   return new SmaltiError('STORAGE_FOREIGN', message, { details: { directory } });
 }

@@ -31,7 +31,7 @@ export async function giveUp(directory: string, { cluster, data }: Successor): P
   } catch (error) {
     const text =
       `${join(directory, GIVEN_UP)}: cannot be written (${(error as NodeJS.ErrnoException).code}), and this ` +
-      'file must stop nodes from starting there: free some space, or copy the directory to another disk, and ' +
+      'file is needed to keep nodes from starting there: free some space, or copy the directory to another disk, and ' +
       'run the same command again';
     throw new SmaltiError('STORAGE_ACCESS', text, { cause: error });
   }

@@ -99,14 +99,14 @@ export class NodeServers {
     access.tickets = this.tickets;
     if (this.tickets !== null && !access.needsPassword && (settings.resp ?? settings.http) !== null) {
       const rule =
-        'is missing: a node that accepts tickets needs a password, or a client without a ticket could do anything';
+        'is missing: a node that accepts tickets needs a password; otherwise clients without a ticket would have full access';
       throw new UsageError(settingName(settings, 'passwordFile'), undefined, rule);
     }
     this.tls = await tlsOf(settings, this.#files, logger);
     const deps = { service, settings, logger, access, tls: this.tls };
     if (settings.resp !== null) {
       if (!usesKeyspace(service)) {
-        const rule = `needs the built-in keyspace, but this node runs the state machine ${service.machine.descriptor.name}: remove it`;
+        const rule = `needs the built-in keyspace, but this node runs the state machine ${service.machine.descriptor.name}: remove this setting`;
         throw new UsageError(settingName(settings, 'resp'), settings.resp, rule);
       }
       const resp = await (await load()).resp({ ...deps, service });

@@ -56,7 +56,7 @@ export async function openTransport(
     });
     if (tls !== null && transport.renewCertificate === undefined) {
       await transport.close();
-      const message = `the transport ${transport.descriptor.name} does not support TLS, so peers would talk unencrypted; use another transport, or remove ${settingName(settings, 'tlsCertFile')}`;
+      const message = `the transport ${transport.descriptor.name} does not support TLS, so traffic between peers would be unencrypted; use another transport, or remove ${settingName(settings, 'tlsCertFile')}`;
       throw new SmaltiError('BAD_OPTION', message);
     }
     tls?.follow((certificate) => transport.renewCertificate?.(certificate));

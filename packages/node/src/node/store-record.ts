@@ -33,7 +33,7 @@ export async function readStoreRecord(directory: string): Promise<StoreRecord | 
       throw new SmaltiError('STORAGE_ACCESS', `${file} cannot be read (${code})`, { cause: error });
   }
   if (typeof record?.format === 'number' && record.format !== FORMAT) {
-    const message = `${file} has format ${record.format}, and this release reads format ${FORMAT}; use the release that wrote it`;
+    const message = `${file} has format ${record.format}, but this release reads format ${FORMAT}; use the release that wrote it`;
     throw new SmaltiError('STORAGE_VERSION', message);
   }
   if (

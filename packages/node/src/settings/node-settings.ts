@@ -115,7 +115,7 @@ function checkDiscovery(source: SettingsSource): void {
     throw source.error('discover', discover, 'cannot be given with plugins.discovery; give only one of them');
   }
   const rule =
-    'cannot be given with discovery, which finds the peers: remove it, and run smalti init once to create the cluster';
+    'cannot be given with discovery, which finds the peers: remove this setting, and run smalti init once to create the cluster';
   if (bootstrap) throw source.error('bootstrap', undefined, rule);
   if (Object.keys(peers).length > 0) throw source.error('peers', undefined, rule);
   if (peerAddresses.length > 0) throw source.error('peerAddresses', undefined, rule);

@@ -126,7 +126,7 @@ export const SETTINGS = {
     type: addressList,
     default: [],
     help:
-      'The addresses of the other processes of a new group, each as that process has it in `listen` or `advertise`. Processes that ' +
+      'The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that ' +
       'name each other bootstrap the group together. Omit it for a group of one, and with `join`.',
   },
   join: {
@@ -156,7 +156,7 @@ export const SETTINGS = {
     flag: 'voters',
     option: 'voters',
     type: valueType(checks.voters, 'count', 'number'),
-    help: 'The odd number of voters that the group aims for. The group stores the first value; smalti voters changes it.',
+    help: 'The odd number of voters that the group aims for. The group stores the initial value; change it later with smalti voters.',
   },
   ephemeral: {
     flag: 'ephemeral',
@@ -265,7 +265,7 @@ export const SETTINGS = {
     server: true,
     secret: true,
     type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
-    help: 'The password for Redis and HTTP clients, or several that are all accepted. Without one, anyone who reaches the ports is served.',
+    help: 'The password for Redis and HTTP clients, or a list of accepted passwords. Without a password, anyone who can reach the ports has access.',
   },
   passwordFile: {
     flag: 'password-file',
@@ -297,7 +297,7 @@ export const SETTINGS = {
     server: true,
     secret: true,
     type: { check: checks.texts, ts: 'string | readonly string[] | undefined' },
-    help: 'Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. Several are all accepted.',
+    help: 'Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted.',
   },
   ticketKeyFile: {
     flag: 'ticket-key-file',
@@ -317,7 +317,7 @@ export const SETTINGS = {
     flag: 'require-join-ticket',
     option: 'requireJoinTicket',
     type: toggle,
-    help: 'Add a process to the group only if its ticket grants join on its id. The leader checks this, so set it on all nodes.',
+    help: 'Add a process to the group only if its ticket has a join grant for its node id. The leader checks this, so set it on all nodes.',
   },
   joinTicket: {
     variable: 'SMALTI_JOIN_TICKET',
@@ -332,7 +332,7 @@ export const SETTINGS = {
     server: true,
     secret: true,
     type: { check: checks.text, ts: 'string | undefined' },
-    help: 'The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused.',
+    help: 'The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without a token, these requests are refused.',
   },
   adminTokenFile: {
     flag: 'admin-token-file',
@@ -347,7 +347,7 @@ export const SETTINGS = {
     server: true,
     type: file,
     default: null,
-    help: 'The certificate and its chain, in PEM. With it, all ports use TLS. It is reloaded when it changes.',
+    help: 'The certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes.',
   },
   tlsKeyFile: {
     flag: 'tls-key-file',
@@ -373,8 +373,9 @@ export const SETTINGS = {
     optionType: valueType(checks.size(32 * MIB, 2 ** 53), 'bytes', 'number'),
     default: null,
     defaultText: 'derived from the heap and the container, which also cap it',
-    help: 'Refuse writes that need memory once the node uses this much, such as 2G. A bare number is MiB.',
-    optionHelp: 'Refuse writes that need memory once this process uses this many bytes.',
+    help: 'The memory limit, such as 2G; a bare number is MiB. At the limit, writes that need more memory are refused.',
+    optionHelp:
+      'The memory limit of this process, in bytes. At the limit, writes that need more memory are refused.',
   },
   notifyKeyspaceEvents: {
     flag: 'notify-keyspace-events',
@@ -423,7 +424,7 @@ export const SETTINGS = {
     option: 'archiveDays',
     type: valueType(checks.wholeNumber(0, 3_650), 'count', 'number'),
     defaultText: '7',
-    help: 'The archive also keeps the last checkpoint of each of this many previous days.',
+    help: 'The number of previous days for which the archive also keeps the last checkpoint of the day.',
   },
   timing: {
     fileKey: 'timing',

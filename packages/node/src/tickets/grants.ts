@@ -35,9 +35,9 @@ export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): Ticke
     }
     if (given === undefined) continue;
     if (GRANTS[name as keyof TicketGrants].kind === 'switch') {
-      if (typeof given !== 'boolean') throw new RangeError(`must have true or false as ${name}`);
+      if (typeof given !== 'boolean') throw new RangeError(`must set ${name} to true or false`);
     } else if (!Array.isArray(given) || !given.every(isPattern)) {
-      throw new RangeError(`must have a list of names as ${name}, with * only at the end of a name`);
+      throw new RangeError(`must set ${name} to a list of names, with * only at the end of a name`);
     }
   }
   return value;

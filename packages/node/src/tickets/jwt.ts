@@ -83,7 +83,7 @@ export async function signTicket(
     .setProtectedHeader({ alg, typ: 'JWT' })
     .sign(key);
   if (ticket.length <= MAX_TICKET_LENGTH) return ticket;
-  const rule = `would have ${ticket.length} characters, and the limit is ${MAX_TICKET_LENGTH}: grant a prefix, such as orders:*, instead of many names`;
+  const rule = `would have ${ticket.length} characters, but the limit is ${MAX_TICKET_LENGTH}: grant a prefix, such as orders:*, instead of many names`;
   throw new UsageError('the ticket', undefined, rule);
 }
 

@@ -48,7 +48,7 @@ export class Ticket {
   static async validate(validator: TicketValidator | null, text: string, now: number): Promise<Ticket> {
     if (validator === null) throw denied('this node accepts no tickets: start it with --ticket-key-file');
     if (text.length > MAX_TICKET_LENGTH)
-      throw denied(`the ticket has ${text.length} characters, and the limit is ${MAX_TICKET_LENGTH}`);
+      throw denied(`the ticket has ${text.length} characters, but the limit is ${MAX_TICKET_LENGTH}`);
     let claims: TicketClaims;
     try {
       claims = await validator.validate(text, now);

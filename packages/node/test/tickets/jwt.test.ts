@@ -117,7 +117,7 @@ describe('issueTicket', () => {
     [{ ttl: 5 }, /ttl: is unknown/],
     [{ ttlMs: 60 }, /must be a duration from 1s/],
     [{ grants: { raed: ['a'] } }, /include raed/],
-    [{ grants: { read: 'a' } }, /a list of names as read/],
+    [{ grants: { read: 'a' } }, /set read to a list of names/],
     [{ grants: { read: ['a*b'] } }, /only at the end/],
     [{ grants: { read: ['a'.repeat(7_000)] } }, /the limit is 8192/],
   ])('refuses invalid options (%#)', async (options, message) => {

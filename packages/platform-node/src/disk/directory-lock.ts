@@ -109,7 +109,7 @@ function heldLock(note: string, socket: SocketLock, releaseFile: () => void): Di
 
 async function locked(folder: string, name: string): Promise<DiskError> {
   const holder = (await noteOf(folder, name)) || UNKNOWN_HOLDER;
-  const hint = ' (this very process; in a module that is hot-reloaded, use sharedSmalti)';
+  const hint = ' (this same process; in a module that is hot-reloaded, use sharedSmalti)';
   return new DiskError('locked', name, `${holder}${holder === thisProcess() ? hint : ''} holds it`);
 }
 

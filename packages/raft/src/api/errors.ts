@@ -90,7 +90,10 @@ export function notYet(timeoutMs: number, why: SmaltiError | null): GroupError {
 }
 
 export function unknownOutcome(id: CommandId | null, why: SmaltiError | null): GroupError {
-  const how = id === null ? 'read the state to find out' : 'call group.outcome to find out';
+  const how =
+    id === null
+      ? 'read the state to check whether it was applied'
+      : 'call group.outcome to check whether it was applied';
   const text = `timed out after the command was sent: it may have been applied, or may still be; ${how}`;
   const reason = why === null ? '' : `; ${why.message}`;
   return commandError('UNKNOWN_OUTCOME', `${text}${reason}`, 'unknown', id, why ?? undefined);
@@ -146,7 +149,7 @@ export function rejected(reason: RejectCommand, refused: readonly number[], of: 
   const whole = refused.length === of;
   const text = whole
     ? reason.message
-    : `${reason.message} (part ${refused.join(', ')} of a run of ${of}; the others took effect)`;
+    : `${reason.message} (part ${refused.join(', ')} of a batch of ${of} commands; the others took effect)`;
   const outcome = whole ? 'not-applied' : 'unknown';
   const code = reason.reason === SKIPPED_REASON ? 'COMMAND_SKIPPED' : 'REJECTED';
   return new GroupError(code, text, { outcome, cause: reason, details: { refused, of } });

@@ -194,7 +194,7 @@ export class HostedProvider {
     const answer: unknown = this.#call('poll', () => this.#provider.poll?.(this.#cx));
     if (answer === 'again') return true;
     if (answer !== 'pending' && answer !== THREW) {
-      this.#threw('poll', new TypeError('it returned neither pending nor again'));
+      this.#threw('poll', new TypeError('it returned an invalid result: expected pending or again'));
     }
     return false;
   }

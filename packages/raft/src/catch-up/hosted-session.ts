@@ -102,7 +102,7 @@ export class HostedSession {
     this.#context = this.#makeContext(writes);
     this.#stall = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
     this.#credit = new StallTimer(clock, creditMs, () => {
-      this.#fail(`reports progress, but has appended no missing entry for ${creditMs} ms`);
+      this.#fail(`reports progress, but has not appended any of the missing entries for ${creditMs} ms`);
     });
   }
 
@@ -266,7 +266,7 @@ export class HostedSession {
     const why = this.#host.gate.call(() => this.#engineSession.finish(at));
     if (this.#over) return;
     if (why !== null) {
-      this.#fail(`it reported done at ${at.index} (term ${at.term}), but is not: ${why}`);
+      this.#fail(`it reported done at ${at.index} (term ${at.term}), but has not finished: ${why}`);
       return;
     }
     this.stop();
@@ -345,5 +345,7 @@ function answerOf(value: unknown): Answer {
   if (failed !== undefined) return { failed };
   const { index, term } = done ?? {};
   if (Number.isSafeInteger(index) && Number.isSafeInteger(term)) return { done: { index, term } as Cursor };
-  throw new TypeError('it returned none of pending, again, done with a cursor, and failed');
+  throw new TypeError(
+    'it returned an invalid result: expected pending, again, done with a cursor, or failed',
+  );
 }

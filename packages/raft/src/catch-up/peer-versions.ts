@@ -157,7 +157,7 @@ export class PeerVersions {
       });
       return;
     }
-    const text = `${strategy}: ${peer} supports versions ${theirs.min} to ${theirs.max}, and this node ${min} to ${max}: upgrade the older one`;
+    const text = `${strategy}: ${peer} supports versions ${theirs.min} to ${theirs.max}, but this node supports ${min} to ${max}: upgrade the older node`;
     this.#warnings.warn(`versions ${strategy} ${peer}`, text, { strategy, peer });
   }
 

@@ -86,7 +86,7 @@ function viewOf(
       const checked = nameOf(name);
       if (typeof done !== 'function') throw new TypeError(`${strategy}: get needs a callback`);
       if (reads >= MAX_PART_READS) {
-        throw refused(strategy, `${MAX_PART_READS} part reads are already in flight`);
+        throw refused(strategy, `${MAX_PART_READS} chunk reads are already in flight`);
       }
       reads += 1;
       const tell: StoreCallback<Uint8Array | null> = (error, bytes) => {
@@ -143,7 +143,7 @@ function putsOf(
       bytes += part.length;
     }
     if (puts >= MAX_PUTS || (puts > 0 && underWay + bytes > MAX_PUT_BYTES)) {
-      throw refused(strategy, `${underWay} bytes of parts are being written: wait until some are stored`);
+      throw refused(strategy, `${underWay} bytes of chunks are being written: wait until some are stored`);
     }
     const isFresh = [...parts.keys()].some((name) => !store.has(name));
     puts += 1;

@@ -67,7 +67,7 @@ export function requireInstalling(strategies: readonly AnyStateSync[]): void {
   if (strategies.some(({ installs }) => installs !== false)) return;
   const names = strategies.map(({ name }) => name);
   bad(
-    `the log is compacted, so ${names.join(', ')} cannot serve a node that lags far behind; keep snapshotSync() in sync`,
+    `the log is compacted, so ${names.join(', ')} cannot serve a node that lags far behind; add snapshotSync() to the option sync`,
     { names },
   );
 }

@@ -153,7 +153,11 @@ export class SyncHost {
       return;
     }
     if (!this.#peers.sharesSignature(sender, provider.offer)) {
-      this.#drop(sender, `${sender} ${strategy}`, `is of a strategy ${strategy} with another signature`);
+      this.#drop(
+        sender,
+        `${sender} ${strategy}`,
+        `is for strategy ${strategy}, whose signature differs on this node`,
+      );
       return;
     }
     const { min, max } = provider.offer;

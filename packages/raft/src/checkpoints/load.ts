@@ -130,6 +130,6 @@ function appendTo(snapshot: Snapshot, { title }: CheckpointReader): (items: read
 function tooNew(title: string, why: string): SmaltiError {
   return new SmaltiError(
     'STORAGE_VERSION',
-    `${title} cannot be read by this version, upgrade this node: ${why}`,
+    `${title} cannot be read by this version, so upgrade this node: ${why}`,
   );
 }

@@ -113,7 +113,7 @@ function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
     return yield* load();
   } catch (error) {
     if (!isDamage(error) || !(yield* putBirth(parts, anchor, error.details.part))) throw error;
-    parts.note(`${error.message}; restoring the missing parts from other sources`);
+    parts.note(`${error.message}; restoring the missing chunks from other sources`);
   }
   return yield* load();
 }

@@ -23,7 +23,7 @@ export function takenName(core: Core, member: Member): ChangeRefusal | null {
   if (isNamed || other === undefined) return null;
   const { id, address } = other;
   const where = address === '' ? '' : ` at ${address}`;
-  const text = `${id} is already a running member${where}: give this node another id, or stop that one so that this node replaces it`;
+  const text = `${id} is already a running member${where}: give this node another id, or stop that member so that this node replaces it`;
   return { reason: 'running', text };
 }
 

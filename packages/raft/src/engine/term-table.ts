@@ -86,12 +86,12 @@ export class TermTable {
       }
       // The first row may continue the term of `since`.
       if (row.term < before.term || (i > 0 && row.term === before.term) || row.term > term) {
-        return `its row at ${row.first} is of term ${row.term}, after ${before.term} and under ${term}`;
+        return `its row at ${row.first} has term ${row.term}, but the previous row has term ${before.term} and the leader has term ${term}`;
       }
       before = row;
     }
     if (this.rows.length === 0 || this.rows.length > MAX_TERM_ROWS) {
-      return `its table has ${this.rows.length} rows, and must have 1 to ${MAX_TERM_ROWS}`;
+      return `its table has ${this.rows.length} rows, but must have 1 to ${MAX_TERM_ROWS}`;
     }
     return this.through < before.first ? `its last row begins after its end at ${this.through}` : null;
   }

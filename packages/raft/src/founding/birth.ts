@@ -232,7 +232,7 @@ export class Birth {
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
       // The sender may not know the newest members, or may run a release that does not report them.
       const unless = isMember ? '' : ', unless it has removed that node';
-      const text = `replacing a node that lost its data: this node catches up, and counts once the group adds it${unless}`;
+      const text = `replacing a node that lost its data: this node catches up, and its votes count once the group adds it${unless}`;
       this.#context.note('warn', text);
     }
     this.#told = born;

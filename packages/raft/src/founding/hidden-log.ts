@@ -59,7 +59,7 @@ export function refuseOtherMachine({ machine }: GroupNames, slot: GroupId, recip
   const writtenBy = recipes.find((recipe) => isRecipeOf(recipe, slot))?.machine;
   if (writtenBy === undefined || writtenBy === machine.signature) return;
   const message =
-    `the log of group ${slot} was written by the state machine ${writtenBy}, and this program has ${machine.signature}; ` +
+    `the log of group ${slot} was written by the state machine ${writtenBy}, but this program has ${machine.signature}; ` +
     'use the state machine that wrote it, or remove the option group';
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { group: slot, machine: writtenBy } });
 }

@@ -129,8 +129,8 @@ export class OwnCluster {
     const wanted = this.#options.cluster;
     if (wanted !== null && cluster !== wanted) {
       const text =
-        `this node is configured for cluster ${wanted}, but its data belongs to cluster ${cluster}: give it its ` +
-        'own directory, or the id of its own cluster';
+        `this node is configured for cluster ${wanted}, but its data belongs to cluster ${cluster}: use the data ` +
+        'directory of the configured cluster, or correct the cluster id';
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { wanted, found: cluster } });
     }
     if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');

@@ -55,7 +55,7 @@ export class Greetings {
     if (machine !== this.#machine) {
       bond.close(
         'UNKNOWN_GROUP',
-        `the state machines differ: ${bond.peer.id} runs ${machine.slice(0, 200)}, and its peer ${this.#machine}`,
+        `the state machines differ: ${bond.peer.id} runs ${machine.slice(0, 200)}, but its peer runs ${this.#machine}`,
       );
       return false;
     }

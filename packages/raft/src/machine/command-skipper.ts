@@ -145,7 +145,7 @@ export class CommandSkipper {
     if (!consensus.leads) {
       const { leader } = consensus;
       const who =
-        leader === null ? 'and no leader is known' : `${memberId(leader)} is: send the request there`;
+        leader === null ? 'and no leader is known' : `so send the request to the leader, ${memberId(leader)}`;
       return skipRefused('not-leader', `this node is not the leader, ${who}`);
     }
     const { failure } = this.#applier;
@@ -153,12 +153,12 @@ export class CommandSkipper {
       const where = failure === null ? 'not failed' : `failed at entry ${failure.at.index}`;
       return skipRefused(
         'not-failed',
-        `entry ${index} is not where the state machine of this node failed: it has ${where}`,
+        `the state machine of this node did not fail at entry ${index}: it has ${where}`,
       );
     }
     const { command } = failure;
     if (command === null) {
-      const text = `entry ${index} is not at fault, or holds no command: restart the nodes with a program that supports it`;
+      const text = `entry ${index} did not cause the failure, or holds no command: restart the nodes with a program that can apply the entry`;
       return skipRefused('not-a-command', text);
     }
     if (consensus.changing) {

@@ -249,7 +249,7 @@ export class ChangePlanner {
     if (!isVoterCount(count)) return { reason: 'invalid', text: `${count} is not a valid number of voters` };
     const older = this.#olderMembers().map(memberId);
     if (older.length > 0) {
-      const text = `voters cannot be stored, because these members are older or absent: ${older.join(', ')}. Upgrade, start or remove them`;
+      const text = `the number of voters cannot be stored, because these members run an older release or are unreachable: ${older.join(', ')}. Upgrade, start or remove them`;
       return { reason: 'older-member', text };
     }
     return this.#extend({
@@ -295,7 +295,7 @@ export class ChangePlanner {
     if (!this.#context.consensus.leads || voters === null || stored === null) return;
     if (stored === voters || stored === this.#warnedTarget) return;
     this.#warnedTarget = stored;
-    const text = `the option voters is ${voters}, but the group's target is ${stored}, which applies: change it with smalti voters or members.setVoters()`;
+    const text = `the option voters is ${voters}, but the group's stored target of ${stored} takes precedence: change the target with smalti voters or members.setVoters()`;
     this.#context.note('warn', text);
   }
 

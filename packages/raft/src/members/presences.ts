@@ -128,7 +128,7 @@ export class Presences {
 
 function closeIfOlder(bond: Bond): boolean {
   if (bond.protocol >= EXTENSION_SINCE) return false;
-  const text = `this group uses voters or ephemeral, which ${bond.peer.id} cannot read: upgrade it to a release after 0.2.0`;
+  const text = `this group uses the option voters or ephemeral, which ${bond.peer.id} does not support: upgrade that node to a release after 0.2.0`;
   bond.close('VERSION_MISMATCH', text);
   return true;
 }

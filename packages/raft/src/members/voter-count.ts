@@ -3,7 +3,7 @@ import { MAX_MEMBERS, SmaltiError } from '@smalti/core';
 /** @throws SmaltiError `BAD_OPTION` if `count` is not a valid target number of voters. */
 export function checkVoters(count: number): void {
   if (isVoterCount(count)) return;
-  const text = `voters is ${count}, and must be an odd number from 1 to ${MAX_MEMBERS - 1}: an even number tolerates no more failures`;
+  const text = `voters is ${count}, but must be an odd number from 1 to ${MAX_MEMBERS - 1}: an even number tolerates no more failures`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option: 'voters' } });
 }
 

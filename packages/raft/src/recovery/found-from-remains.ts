@@ -84,7 +84,7 @@ async function beginWithCheckpoint(
   hardState: HardStateAt,
   hasher: Hasher,
 ): Promise<Cursor> {
-  invariant(old !== null && store !== null, 'a checkpoint is in a store, and goes to one');
+  invariant(old !== null && store !== null, 'a checkpoint has a source store and a target store');
   const bytes = await settled<Uint8Array | null>((done) => old.get(name, done));
   const { manifest, parts, birth } = goOnFrom(
     openRoot(name, bytes ?? new Uint8Array(0), hasher),

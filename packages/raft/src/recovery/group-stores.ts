@@ -62,7 +62,7 @@ async function getAll(
 }
 
 function refuse(part: PartName): never {
-  throw damaged(part, `part ${part}: it is missing`);
+  throw damaged(part, `chunk ${part}: it is missing`);
 }
 
 function damaged(part: PartName, what: string, cause?: unknown): SmaltiError {

@@ -185,9 +185,13 @@ describe('a session that fails', () => {
 
   it.each([
     ['its own verdict', failing(), 'no peer has it'],
-    ['an invalid result', { poll: () => 'maybe' as never }, 'it returned none of'],
-    ['no answer', { poll: () => undefined as never }, 'it returned none of'],
-    ['a done that is not a cursor', { poll: () => ({ done: null }) as never }, 'it returned none of'],
+    ['an invalid result', { poll: () => 'maybe' as never }, 'it returned an invalid result'],
+    ['no answer', { poll: () => undefined as never }, 'it returned an invalid result'],
+    [
+      'a done that is not a cursor',
+      { poll: () => ({ done: null }) as never },
+      'it returned an invalid result',
+    ],
     ['a promise', { poll: () => Promise.reject(new Error('lost')) as never }, 'must be synchronous'],
     ['a false done', { poll: () => ({ done: cursor(2, 6) }) }, 'it reported done at 6 (term 2)'],
     ['a premature done', { poll: (cx: SessionCx) => ({ done: cx.verified }) }, '6 has to be reached'],
@@ -288,7 +292,7 @@ describe('a session without progress', () => {
     }
     sync.cx.report(report(25));
     await world.run(400);
-    expect(world.host.status().failure?.message).toMatch(/no missing entry for 10000 ms/);
+    expect(world.host.status().failure?.message).toMatch(/any of the missing entries for 10000 ms/);
   });
 
   it('is ended even if it always wants to be polled again', async () => {

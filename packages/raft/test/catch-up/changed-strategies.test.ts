@@ -70,7 +70,7 @@ describe('a strategy that not every node has', () => {
       world.host.received(peer(sender), { strategy: 'added', version: 1, bytes: textCodec.encode('1:hi') });
     await world.run();
     expect(added.count('provider receive')).toBe(1);
-    expect(world.texts('warn')).toEqual([expect.stringMatching(/from n2: .*another signature/)]);
+    expect(world.texts('warn')).toEqual([expect.stringMatching(/from n2: .*signature differs/)]);
   });
 });
 

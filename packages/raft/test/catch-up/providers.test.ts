@@ -170,7 +170,7 @@ describe('a provider', () => {
 
   it.each([
     ['poll', { poll: () => Promise.reject(new Error('lost')) as never }, 'must be synchronous'],
-    ['poll', { poll: () => true as never }, 'neither pending nor again'],
+    ['poll', { poll: () => true as never }, 'expected pending or again'],
     ['receive', { receive: () => undefined as never }, 'instead of a boolean'],
     ['receive', { receive: async () => true }, 'must be synchronous'],
   ])('whose %s returns an invalid value is logged', async (method, provider, why) => {

@@ -51,7 +51,9 @@ describe('wire versions', () => {
     expect(send('n2')).toBe(false);
     expect(world.sent).toEqual([]);
     const text =
-      level === 'warn' ? /^replay: n2 supports .*, and this node 2 to 4/ : /^n2 does not serve .* replay/;
+      level === 'warn'
+        ? /^replay: n2 supports .*, but this node supports 2 to 4/
+        : /^n2 does not serve .* replay/;
     expect(world.texts(level)).toEqual([expect.stringMatching(text)]);
   });
 

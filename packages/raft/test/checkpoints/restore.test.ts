@@ -315,7 +315,7 @@ describe('a restart', () => {
     world.store.parts.delete(birth);
     expect(world.restore()).toMatchObject({ type: 'checkpoint', loaded: { anchor: { root: newest?.root } } });
     expect(world.store.parts.get(birth)).toEqual(bytes);
-    expect(world.notes).toEqual([expect.stringContaining('restoring the missing parts')]);
+    expect(world.notes).toEqual([expect.stringContaining('restoring the missing chunks')]);
   });
 
   it('continues without that part if the disk is full, but not if the store has failed', async () => {

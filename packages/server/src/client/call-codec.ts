@@ -50,7 +50,7 @@ export function decodeCommand(service: NodeService, bytes: Uint8Array): unknown 
   return decoded('command', () => {
     if (!usesKeyspace(service)) return service.machine.commands.decode(new Uint8Array(bytes));
     const command = decodePlain(bytes) as KvCommand;
-    if (command.limits !== undefined) throw new RangeError('only a node may set its limits');
+    if (command.limits !== undefined) throw new RangeError('a client may not set the limits of a command');
     return normalized(kvCommands, command);
   });
 }
@@ -87,7 +87,7 @@ export function decodeSubject(bytes: Uint8Array): FeedSubject {
 
 function checkSubscriptionSize({ length }: Uint8Array): void {
   if (length > MAX_SUBSCRIPTION_BYTES)
-    throw new RangeError(`it has ${length} bytes, and the limit is ${MAX_SUBSCRIPTION_BYTES}`);
+    throw new RangeError(`it has ${length} bytes, but the limit is ${MAX_SUBSCRIPTION_BYTES}`);
 }
 
 /**
@@ -98,7 +98,7 @@ export function encodeKvResult(result: KvResult): Uint8Array {
   const bytes =
     result.kind === 'values' ? result.values.reduce((sum, each) => sum + (each?.length ?? 0), 0) : 0;
   if (bytes <= MAX_ANSWER_BYTES) return kvResults.encode(result);
-  const text = `the result has ${bytes} bytes, and the limit is ${MAX_ANSWER_BYTES}: read fewer values at once`;
+  const text = `the result has ${bytes} bytes, but the limit is ${MAX_ANSWER_BYTES}: read fewer values at once`;
   throw new SmaltiError('ENCODING', text, { outcome: 'none' });
 }
 

@@ -124,9 +124,11 @@ export class ClientCalls {
       this.#renew(id, write.command);
       return;
     }
-    if (this.#session === null) throw protocolError('a numbered write has no session');
+    if (this.#session === null) throw protocolError('a write has a sequence number, but no client session');
     if (!Number.isSafeInteger(write.sequence) || write.through >= write.sequence)
-      throw protocolError(`write ${write.sequence} acknowledges the replies through ${write.through}`);
+      throw protocolError(
+        `write ${write.sequence} has an invalid sequence number, or acknowledges replies that were not sent (through ${write.through})`,
+      );
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
     // The bytes are copied because a view would keep its whole frame in memory while the call waits.
@@ -195,7 +197,7 @@ export class ClientCalls {
     }
     if (this.#handle.hasRoom?.(write.command.length) === false) return false;
     if (write.fill)
-      return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has given the write up'));
+      return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     let command: unknown;
     try {
       command = this.#rights.authorized('commands', decodeCommand(service, write.command));

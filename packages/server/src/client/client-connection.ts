@@ -233,12 +233,12 @@ export class ClientConnection implements Outbox {
     const { cluster } = group.status();
     if (cluster === null) throw new SmaltiError('OFFLINE', 'the node belongs to no cluster yet');
     if (hello.cluster !== '' && hello.cluster !== cluster) {
-      const text = `the node belongs to cluster ${cluster}, and this client to ${hello.cluster}: check the addresses, or connect again after a restore`;
+      const text = `the node belongs to cluster ${cluster}, but this client belongs to ${hello.cluster}: check the addresses, or connect again after a restore`;
       throw new SmaltiError('WRONG_CLUSTER', text);
     }
     const { signature } = service.machine;
     if (hello.machine === signature || (hello.machine === '' && usesKeyspace(service))) return;
-    const text = `the node runs the state machine ${signature}, and the client expects ${hello.machine || 'the keyspace'}: pass the same option machine to both`;
+    const text = `the node runs the state machine ${signature}, but the client expects ${hello.machine || 'the keyspace'}: pass the same option machine to both`;
     throw new SmaltiError('VERSION_MISMATCH', text);
   }
 

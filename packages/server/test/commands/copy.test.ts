@@ -154,7 +154,7 @@ it('lists what it could not copy, and leaves no partial key', async () => {
   expect(text).toMatch(/db 0, key "huge": .*maxCommandBytes/);
   expect(text).toMatch(/key "k{1025}": /);
   expect(text).toContain('key "visitors": a HyperLogLog was copied as a string');
-  expect(text).toContain('key "stream": copied without the pending entries');
+  expect(text).toContain('key "stream": copied, except for pending entries');
   expect(text).toContain('the function library mine was not copied');
   expect((await node.keys('*')).sort()).toEqual(['fine', 'stream', 'visitors']);
 });

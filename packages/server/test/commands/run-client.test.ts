@@ -79,12 +79,12 @@ describe('operator output shows', () => {
   });
 
   it.each([
-    [3, ['n3'], '2 of 3 voters are up (not n3): one more failure stops the group'],
-    [5, ['n5'], '4 of 5 voters are up (not n5): the group tolerates 1 more failure'],
+    [3, ['n3'], '2 of 3 voters are up (down: n3): one more failure stops the group'],
+    [5, ['n5'], '4 of 5 voters are up (down: n5): the group tolerates 1 more failure'],
     [
       3,
       ['n2', 'n3'],
-      'n1 can reach 1 of 3 voters (not n2, n3): writes through it fail until it reaches 1 more',
+      'n1 can reach 1 of 3 voters (unreachable: n2, n3): writes through this node fail until it reaches 1 more',
     ],
   ])('the consequence if, of %i voters, %j are unreachable', async (count, silent, line) => {
     group.says.members = Array.from({ length: count }, (_, i) => {

@@ -92,7 +92,7 @@ describe('the commands on queues, schedules and locks', () => {
   });
 
   it.each([
-    ['delete-jobs mails', 2, 'give either it or job ids'],
+    ['delete-jobs mails', 2, 'cannot be combined with job ids'],
     ['jobs mails --state failed', 2, 'must be one of'],
     ['jobs mails 1-0', 1, 'job 1-0 not found in queue mails'],
     ['pause-queue typo', 1, 'queue typo not found'],

@@ -82,7 +82,7 @@ export function* ownerIn(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null> 
 function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: string): void {
   const ours = linesOf(owner);
   if (lines.join('\n') === ours.join('\n')) return;
-  const message = `${location} holds the checkpoints of ${lines.join(', ')}, but was opened for ${ours.join(', ')}: give each its own directory`;
+  const message = `${location} holds the checkpoints of ${lines.join(', ')}, but was opened for ${ours.join(', ')}: use a separate directory for each node and group`;
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { location, found: lines, owner } });
 }
 

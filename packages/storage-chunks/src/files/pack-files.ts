@@ -110,7 +110,7 @@ export class PackFiles {
 
   /** Removes a pack that has no parts left in the index. The removal need not be durable. */
   *remove(pack: Pack): Steps<void> {
-    invariant(pack.parts === 0, `${pack.file.path} is removed, and parts are in it`);
+    invariant(pack.parts === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);
     yield* unlink(this.#env.disk, pack.file.path);
     this.#packs.delete(pack);

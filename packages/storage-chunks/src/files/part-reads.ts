@@ -117,7 +117,7 @@ export class PartReads {
     this.#index.lose(name, pack, at);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };
-    logger.warn('a checkpoint part is damaged, and must be fetched again', { ...where, error });
+    logger.warn('a checkpoint chunk is damaged, and must be fetched again', { ...where, error });
     done(null);
   }
 }

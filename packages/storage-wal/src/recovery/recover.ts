@@ -193,7 +193,7 @@ function* walk(
         const at = { ...start, offset: segment.sectors * SECTOR_BYTES };
         throw damage(
           at,
-          `a batch is damaged, and there is a later one at byte ${tail.sector * SECTOR_BYTES}`,
+          `a batch is damaged, but a later batch exists at byte ${tail.sector * SECTOR_BYTES}`,
         );
       }
       result = { segment, end, tail, lastBatch };
@@ -223,7 +223,7 @@ function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, c
     if (judged.kind === 'corrupt') {
       throw damage(
         where,
-        `the beginning of the segment is damaged, and there is a batch at byte ${judged.sector * SECTOR_BYTES}`,
+        `the beginning of the segment is damaged, but a batch exists at byte ${judged.sector * SECTOR_BYTES}`,
       );
     }
     if (tail.kind !== 'clean' && !noted) {
@@ -246,7 +246,7 @@ function checkComplete(
       env.disk.location,
       name,
       0,
-      `the file is missing, and with it entry ${missing} of group ${state.group}`,
+      `the file that held entry ${missing} of group ${state.group} is missing`,
     );
   }
 }

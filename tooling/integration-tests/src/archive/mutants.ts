@@ -111,6 +111,6 @@ export const MUTANTS: readonly (Mutant & { readonly symptom: RegExp })[] = [
     file: `${FOLDER}/archive-client.ts`,
     find: 'if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;',
     replace: 'if (objects.push(object) < 12) continue;\nbreak;',
-    symptom: /does not keep what is written/,
+    symptom: /did not return the data that was written/,
   },
 ];

@@ -292,7 +292,7 @@ const UPGRADES = {
     await fleet.sim.runFor(3_000);
     check(fleet.view.targetVoters === 5, 'the target was lost');
     check(
-      fleet.warnings.some((text) => text.includes("the group's target is 5")),
+      fleet.warnings.some((text) => text.includes("the group's stored target of 5")),
       'no node warned of the mismatch',
     );
   },

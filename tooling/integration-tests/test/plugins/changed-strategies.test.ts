@@ -119,7 +119,7 @@ describe('a program that changes its state machine', () => {
     await node.count([replay]);
     await expect(
       node.count([replay], { machine: otherMachine(), group: node.groups[0] as GroupId }),
-    ).rejects.toThrow(/written by the state machine .*, and this program has example.com\/other\/1/);
+    ).rejects.toThrow(/written by the state machine .*, but this program has example.com\/other\/1/);
     expect(await node.count([replay])).toBe(2);
   });
 });

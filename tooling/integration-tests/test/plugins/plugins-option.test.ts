@@ -48,7 +48,7 @@ describe('a data directory', () => {
       ],
       [{ logStore: memoryStore }, /cannot be opened with @smalti\/storage-memory/],
       [{ logStore: wrapped }, /written by @smalti\/storage-sqlite/],
-      [{ logStore: elsewhere }, /opened another log than the one that this node wrote/],
+      [{ logStore: elsewhere }, /opened a different log from the one that this node wrote/],
       [
         { logStore: openSqlite, checkpointStore: MemorySnapshotStore },
         /checkpoints was written by @smalti\/storage-chunks/,

@@ -173,7 +173,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
       await flipBit();
       const { code, said } = await restore(leader.place.data);
       await flipBit();
-      expect(said).toMatch(/STORAGE_CORRUPT .*is damaged: part \w+ in pack \w+ is corrupt/);
+      expect(said).toMatch(/STORAGE_CORRUPT .*is damaged: chunk \w+ in pack \w+ is corrupt/);
       expect(code).toBe(1);
     });
 

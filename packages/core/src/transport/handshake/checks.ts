@@ -66,7 +66,7 @@ export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   if (local.cluster === null || peer.cluster === null || local.cluster === peer.cluster) return;
   throw new BondRefused(
     'WRONG_CLUSTER',
-    `${showPeer(peer)} belongs to cluster ${peer.cluster}, but ${showPeer(local)} to ${local.cluster}: ` +
+    `${showPeer(peer)} belongs to cluster ${peer.cluster}, but ${showPeer(local)} belongs to ${local.cluster}: ` +
       'correct the address, or give the node that should move an empty data directory',
   );
 }

@@ -16,7 +16,7 @@ export interface MemberOptions extends ServerOptions {
   readonly listen: string;
   /** The address that peers dial, if it differs from the listen address, as with the published port of a container. */
   readonly advertise?: string;
-  /** The addresses of the other processes of a new group, each as that process has it in `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit it for a group of one, and with `join`. */
+  /** The addresses of the other processes of a new group, exactly as they appear in their `listen` or `advertise`. Processes that name each other bootstrap the group together. Omit it for a group of one, and with `join`. */
   readonly peers?: readonly string[];
   /** Join the group that has a member at one of these addresses. */
   readonly join?: readonly string[];
@@ -24,7 +24,7 @@ export interface MemberOptions extends ServerOptions {
   readonly discover?: string;
   /** With discovery, create a cluster without smalti init. For development only: if all members are missing from discovery, new nodes create a second, empty cluster. */
   readonly autoInit?: boolean;
-  /** The odd number of voters that the group aims for. The group stores the first value; smalti voters changes it. */
+  /** The odd number of voters that the group aims for. The group stores the initial value; change it later with smalti voters. */
   readonly voters?: number;
   /** The data directory does not outlive this process. The node leaves the group when it stops, is replaced and removed soon after a crash, and is ready only when it is safe to stop the next node. */
   readonly ephemeral?: boolean;
@@ -36,11 +36,11 @@ export interface MemberOptions extends ServerOptions {
   readonly group?: string;
   /** One of normal, reluctant (leads only if no other node can) and observer (reads and writes, but never votes). Default: normal. */
   readonly preference?: Preference;
-  /** Add a process to the group only if its ticket grants join on its id. The leader checks this, so set it on all nodes. */
+  /** Add a process to the group only if its ticket has a join grant for its node id. The leader checks this, so set it on all nodes. */
   readonly requireJoinTicket?: boolean;
   /** The ticket with which this node asks to join a group that requires one. A member does not need it again. */
   readonly joinTicket?: string | undefined;
-  /** Refuse writes that need memory once this process uses this many bytes. Default: derived from the heap and the container, which also cap it. */
+  /** The memory limit of this process, in bytes. At the limit, writes that need more memory are refused. Default: derived from the heap and the container, which also cap it. */
   readonly maxMemoryBytes?: number;
   /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
   readonly notifyKeyspaceEvents?: string;
@@ -50,7 +50,7 @@ export interface MemberOptions extends ServerOptions {
   readonly archiveEveryMs?: number | string;
   /** How many of the newest generations the archive keeps. Each is a full copy with its increments. Default: 2. */
   readonly archiveGenerations?: number;
-  /** The archive also keeps the last checkpoint of each of this many previous days. Default: 7. */
+  /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
   /** The heartbeat interval and the election timeouts. */
   readonly timing?: Section<'timing'>;
@@ -78,7 +78,7 @@ export interface ServerOptions {
   readonly redis?: string;
   /** Serve the HTTP API and the dashboard at this address. */
   readonly http?: string;
-  /** The password for Redis and HTTP clients, or several that are all accepted. Without one, anyone who reaches the ports is served. */
+  /** The password for Redis and HTTP clients, or a list of accepted passwords. Without a password, anyone who can reach the ports has access. */
   readonly password?: string | readonly string[] | undefined;
   /** A file with the passwords for Redis and HTTP clients, one on each line. It is reloaded when it changes. */
   readonly passwordFile?: string;
@@ -86,13 +86,13 @@ export interface ServerOptions {
   readonly protectedMode?: boolean;
   /** Let pages from these origins use connectSmalti, such as https://app.example.com. Separate several with commas. */
   readonly allowedOrigins?: string | readonly string[];
-  /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. Several are all accepted. */
+  /** Accept tickets that are signed with this key: a secret of 32 bytes or more, or a public key in PEM or JWK format. If you give several keys, each is accepted. */
   readonly ticketKey?: string | readonly string[] | undefined;
   /** A file with the keys that verify tickets: secrets on one line each, or public keys in PEM or JWK format. It is reloaded when it changes. */
   readonly ticketKeyFile?: string;
   /** Accept only tickets for this audience. Set it if several clusters share a ticket key. */
   readonly ticketAudience?: string;
-  /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without one, both are refused. */
+  /** The token for membership changes and backups over HTTP: 16 or more characters without spaces. Without a token, these requests are refused. */
   readonly adminToken?: string | undefined;
   /** Enables TLS on all ports, including the one for peers. */
   readonly tls?: TlsOptions;
@@ -100,7 +100,7 @@ export interface ServerOptions {
 
 /** The certificate of a process. */
 export interface TlsOptions {
-  /** The certificate and its chain, in PEM. With it, all ports use TLS. It is reloaded when it changes. */
+  /** The certificate and its chain, in PEM. If it is set, all ports use TLS. The file is reloaded when it changes. */
   readonly certFile: string;
   /** The private key of the certificate, without a passphrase. */
   readonly keyFile: string;

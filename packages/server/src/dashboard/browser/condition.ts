@@ -86,7 +86,7 @@ function leaderless({ members }: ClusterView, missing: readonly string[]): Summa
   const more =
     there < needed
       ? `Only ${there} of ${voters.length} voters are up, and a quorum needs ${needed}. Writes fail until more voters return.`
-      : 'The voters are electing one, which takes a second or two.';
+      : 'The voters are electing a leader, which takes a second or two.';
   return { isWell: false, title: 'No leader', more };
 }
 

@@ -55,7 +55,7 @@ export class JobItem {
     const more = this.#link === null ? '' : make('a', { href: this.#link }, 'Show more');
     return [
       ...block(heading, `${text}…`),
-      make('p', { class: 'quiet' }, `This is the start of ${bytes(size)}. `, more),
+      make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
     ];
   }
 }

@@ -143,7 +143,7 @@ export const lockPager = new Pager<LockListing>('locks-view', (page) => {
   say(
     byId('locks-state'),
     page.locks.length === 0
-      ? 'No lock is held or awaited.'
+      ? 'No locks are held, and no process is waiting for one.'
       : 'The locks, semaphores and elections that are held or awaited. A holder is named by its note option.',
   );
 });

@@ -38,7 +38,7 @@ export class QueueActions {
   #ofJobs(state: JobState, subject: string, selection: string, isAll: boolean): Action[] {
     if (knownToken() === null || !['dead', 'delayed', 'waiting'].includes(state)) return [];
     const [all, they] = isAll ? [' all', 'The jobs are'] : ['', 'The job is'];
-    const deleted = `${they} deleted permanently, with the data.`;
+    const deleted = `${they} deleted permanently, including the data.`;
     const remove = this.#confirmed(`Delete${all}`, `Delete ${subject}?`, deleted, 'jobs/delete', selection);
     if (state === 'waiting') return [remove];
     const label = state === 'dead' ? `Retry${all}` : `Run${all} now`;
@@ -64,8 +64,8 @@ export class QueueActions {
     });
     await this.#reload();
     if (!done)
-      throw new Error(`The time ran out after ${counted(changed, 'job')}. Confirm again to continue.`);
+      throw new Error(`The request timed out after ${counted(changed, 'job')}. Confirm again to continue.`);
     if (changed === 0 && selection.startsWith('&id='))
-      throw new Error('The job has started or ended meanwhile.');
+      throw new Error('The job has already started or ended.');
   }
 }
