@@ -18,8 +18,8 @@ await runCommand({
     // Nodes exchange messages over WebSockets.
     transport: wsTransport,
 
-    // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint.
-    // It tries any other strategy in this list first.
+    // A lagging node either replays the missing entries or fetches the changed chunks of a checkpoint. If you add another strategy to
+    // this list, the node tries that strategy first.
     strategies: [logReplay(), snapshotSync()],
   },
 

@@ -1,4 +1,7 @@
-/** The HTTP side of the service. Its sessions, its rate limit and its mails are in Smalti, so any replica can serve any request. */
+/**
+ * The HTTP side of the service. Sessions, rate limit counters and the mail queue are stored in Smalti, so any replica can serve any
+ * request.
+ */
 import { SmaltiRateLimitStore } from '@smalti/adapters/express-rate-limit';
 import { SmaltiSessionStore } from '@smalti/adapters/express-session';
 import express, { type Express, type RequestHandler } from 'express';
@@ -39,7 +42,8 @@ export function createApp(smalti: Collections, sessionSecret: string): Express {
     request.session.regenerate((error) => {
       if (error) return next(error);
       request.session.user = user;
-      // Otherwise the cookie is sent before the session is stored, and the next request may not find it.
+      // Save the session before responding. Otherwise the cookie is sent before the session is stored, and the next request may not find
+      // it.
       request.session.save((error) => (error ? next(error) : response.json({ user })));
     });
   });

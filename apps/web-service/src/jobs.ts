@@ -1,4 +1,4 @@
-/** The background work of the service. Every replica runs it, and Smalti gives each job to one of them. */
+/** The background work of the service. Every replica runs it, and Smalti gives each job to one replica. */
 import { setTimeout } from 'node:timers/promises';
 import type { Collections, Job, WorkQueue } from 'smalti';
 
@@ -7,7 +7,7 @@ interface Mail {
   readonly subject: string;
 }
 
-/** Another replica takes over a job this long after its replica has died. */
+/** When a replica dies, another replica takes over its jobs after this many milliseconds. */
 const leaseMs = 3_000;
 
 export function mailQueue(smalti: Collections): WorkQueue<Mail> {
@@ -21,7 +21,7 @@ export async function runJobs(smalti: Collections, reportCron: string): Promise<
     mails.work(sendMail, { concurrency: 10 }),
     smalti.schedule('report', reportCron, { leaseMs }, async (job) => {
       const subject = `Report of ${job.value.scheduledAt.toISOString()}`;
-      // The mail is enqueued and the cron job is acknowledged in one transaction, so no crash can enqueue it twice.
+      // The mail is enqueued and the cron job is acknowledged in one transaction, so no crash can enqueue the mail twice.
       await smalti.transaction((tx) => {
         tx.on(mails).put({ to: 'admin@example.com', subject });
         tx.done(job);

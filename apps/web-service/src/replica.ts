@@ -24,6 +24,6 @@ const stopped = new Promise<void>((resolve) => process.on('SIGINT', resolve).on(
 const failed = smalti.failed.then((error) => Promise.reject(error));
 await Promise.race([stopped, failed, runJobs(smalti, process.env.REPORT_CRON ?? '* * * * *')]);
 
-// Requests end first, because they need Smalti. Its `close` then waits for the running jobs.
+// Finish the HTTP requests first, because they need Smalti. Smalti's `close` then waits for the running jobs.
 await once(server.close(), 'close');
 await smalti.close();

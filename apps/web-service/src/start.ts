@@ -16,7 +16,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => stopping.ab
 await Promise.all(
   addresses.map(async (address, i) => {
     const env = {
-      // These two suit only a demonstration. Generate real ones with `openssl rand -hex 32`.
+      // These two secrets are only for demonstration. Generate real secrets with `openssl rand -hex 32`.
       CLUSTER_KEY: 'the cluster key of the example service',
       SESSION_SECRET: 'the session secret of the example service',
       ...process.env,

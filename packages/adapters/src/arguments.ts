@@ -14,7 +14,7 @@ export const MILLISECONDS = [
   'a positive whole number of milliseconds',
 ] as const;
 
-/** @throws TypeError if `smalti` lacks the method that the adapter calls, as a promise does that was not awaited. */
+/** @throws TypeError if `smalti` lacks the method that the adapter calls, for example because `smalti` is a promise that was not awaited. */
 export function checkSmalti<Smalti>(adapter: string, smalti: Smalti, method: keyof Smalti & string): void {
   if (typeof smalti?.[method] === 'function') return;
   const given = smalti instanceof Promise ? 'is a promise' : `has no method ${method}`;

@@ -4,7 +4,7 @@ import type { RateLimitState, SmaltiRateLimiter, SmaltiRateLimiters } from './sm
 
 /** The options of {@link SmaltiRateLimitStore}. */
 export interface RateLimitStoreOptions {
-  /** The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its own. */
+  /** The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its own name. */
   readonly name: string;
 }
 
@@ -14,14 +14,17 @@ export interface Hits {
   resetTime: Date;
 }
 
-/** The middleware compares the count with a limit that can differ for each request, so the limiter only counts. */
+/**
+ * The Smalti rate limiter only counts hits and enforces no limit, because express-rate-limit applies its own limit, which can differ for
+ * each request.
+ */
 const MAX_HITS = 2 ** 32 - 1;
 /** The longest key that a rate limiter accepts. */
 const MAX_KEY_BYTES = 1_024;
 
 /** A store for express-rate-limit: `rateLimit({ store: new SmaltiRateLimitStore(smalti, { name: 'api' }), ... })`. */
 export class SmaltiRateLimitStore {
-  /** express-rate-limit uses it to detect a request that is counted twice. */
+  /** express-rate-limit uses this prefix to detect a request that is counted twice. */
   readonly prefix: string;
   readonly localKeys = false;
   readonly #smalti: SmaltiRateLimiters;
@@ -75,7 +78,10 @@ function hitsOf({ used, resetAfterMs }: RateLimitState): Hits {
   return { totalHits: used, resetTime: new Date(Date.now() + resetAfterMs) };
 }
 
-/** A `keyGenerator` may return a numeric id, or a header of any length. A key that the limiter rejected would escape the limit under `passOnStoreError`. */
+/**
+ * Converts a key to a form that the limiter accepts. A `keyGenerator` may return a numeric id, or a header of any length. If the limiter
+ * rejected the key, `passOnStoreError` would let the request bypass the rate limit.
+ */
 function limiterKey(key: string): string {
   const bytes = Buffer.from(String(key));
   return bytes.length <= MAX_KEY_BYTES

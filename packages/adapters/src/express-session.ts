@@ -28,7 +28,7 @@ export class SmaltiSessionStore extends expressSession.Store {
     settleRead(this.#sessions.get(id), callback);
   }
 
-  /** Stores a session. One that a request has loaded is written only if it still exists, so a slow request cannot undo a logout. */
+  /** Stores a session. A session that a request has loaded is written only if it still exists, so a slow request cannot undo a logout. */
   override set(id: string, session: SessionData, callback?: Callback): void {
     const condition = this.#loaded.get(session) === id ? ({ if: 'present' } as const) : {};
     settleWrite(this.#sessions.set(id, session, this.#ttlOf(session), condition), callback);
@@ -43,7 +43,7 @@ export class SmaltiSessionStore extends expressSession.Store {
     settleWrite(this.#sessions.map.delete(id), callback);
   }
 
-  /** Returns all sessions by their ids. */
+  /** Returns all sessions, keyed by session id. */
   override all(callback: Callback<Record<string, SessionData>>): void {
     settleRead(this.#sessions.all(), callback);
   }
@@ -56,7 +56,10 @@ export class SmaltiSessionStore extends expressSession.Store {
     settleWrite(this.#sessions.map.clear(), callback);
   }
 
-  /** `touch` does not rewrite the stored `expires`, so in a loaded session it may have passed, until express-session renews it for the response. */
+  /**
+   * Returns the TTL of a session. For a loaded session it uses `originalMaxAge`, because `touch` does not rewrite the stored `expires`.
+   * That date may therefore be in the past until express-session renews it for the response.
+   */
   #ttlOf(session: SessionData): number {
     const maxAge = this.#loaded.has(session) ? session.cookie.originalMaxAge : null;
     return typeof maxAge === 'number' ? Math.max(0, maxAge) : this.#sessions.ttlOf(session);

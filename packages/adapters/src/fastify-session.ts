@@ -42,8 +42,9 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
   }
 
   /**
-   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. Fastify has no `touch`, and saves a
-   * rolling session with every response. If the request has not modified it, only the cookie is written, so newer data stays.
+   * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. Fastify has no `touch`, and saves
+   * a rolling session with every response. If the request has not modified the session, only the cookie is written, so that newer
+   * session data is not overwritten.
    */
   compareAndSet(id: string, expectedGeneration: string, session: Session, callback?: Callback): void {
     settleWrite(this.#replace(id, expectedGeneration, session), callback);
@@ -53,7 +54,7 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
     settleWrite(this.#sessions.map.delete(id), callback);
   }
 
-  /** Returns all sessions by their ids. */
+  /** Returns all sessions, keyed by session id. */
   all(callback: Callback<Record<string, Session>>): void {
     settleRead(this.#sessions.all(), callback);
   }

@@ -8,16 +8,16 @@ export interface KeyvStoreOptions {
   readonly name?: string;
 }
 
-/** A longer TTL counts as none, because the expiry time must be a safe integer. */
+/** A longer TTL is treated as no TTL, because the expiry time must be a safe integer. */
 const MAX_TTL_MS = 2 ** 52;
 
 type Listener = (...args: unknown[]) => void;
 
 /** The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error` event. */
 abstract class KeyvStore extends EventEmitter {
-  /** Keyv sets it, so each Keyv needs a store of its own. */
+  /** Keyv sets this field, so each Keyv instance needs its own store. */
   namespace: string | undefined = undefined;
-  /** Node.js declares `Function[]` for these two, which the store type of Keyv 6 rejects. */
+  /** Node.js declares `Function[]` as the return type of these two methods, and the store type of Keyv 6 rejects that return type. */
   declare listeners: (event: string | symbol) => Listener[];
   declare rawListeners: (event: string | symbol) => Listener[];
   readonly #smalti: SmaltiMaps;
@@ -77,10 +77,13 @@ abstract class KeyvStore extends EventEmitter {
 
 /** A store for Keyv 6: `new Keyv(new SmaltiKeyvStore(smalti), { namespace: 'users' })`. */
 export class SmaltiKeyvStore extends KeyvStore {
-  /** With this, Keyv passes expiry times instead of TTLs. Its type lists more fields, which Keyv does not read. */
+  /**
+   * This capability makes Keyv pass expiry times instead of TTLs. Keyv's type for `capabilities` lists more fields, but Keyv does not
+   * read them.
+   */
   readonly capabilities = { expires: true } as never;
 
-  /** @param expires is in milliseconds since the epoch. */
+  /** @param expires the expiry time, in milliseconds since the epoch. */
   async set(key: string, value: unknown, expires?: number): Promise<boolean> {
     return await this.write(key, value, typeof expires === 'number' ? expires - Date.now() : undefined);
   }
@@ -93,15 +96,18 @@ export class SmaltiKeyvStore extends KeyvStore {
     return await Promise.all(keys.map((key) => this.delete(key)));
   }
 
-  /** Only Keyv 5 reads this. It would pass TTLs to `set`, and every entry with one would silently expire at once. */
+  /**
+   * Only Keyv 5 reads `opts`, so this getter rejects that version. Keyv 5 would pass TTLs to `set`, and every entry with a TTL would
+   * silently expire at once.
+   */
   protected get opts(): never {
     throw new TypeError('SmaltiKeyvStore needs Keyv 6; with Keyv 5, use SmaltiKeyv5Store');
   }
 }
 
-/** A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which makes the single calls concurrently. */
+/** A store for Keyv 5. It leaves `setMany` and `deleteMany` to Keyv, which calls `set` or `delete` for all keys concurrently. */
 export class SmaltiKeyv5Store extends KeyvStore {
-  /** Keyv 5 offers its iterator only for the dialects on a fixed list. */
+  /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */
   readonly opts = { dialect: 'redis' };
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {

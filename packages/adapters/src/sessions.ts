@@ -16,7 +16,7 @@ export interface SessionWithCookie {
 
 const DEFAULT_TTL_MS = 24 * 60 * 60 * 1_000;
 
-/** The sessions of either framework: one entry of a map for each, as JSON, which expires with its cookie. */
+/** Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its cookie. */
 export class Sessions<Session extends SessionWithCookie> {
   readonly map: SmaltiMap<Session>;
   readonly #defaultTtlMs: number;
@@ -67,7 +67,7 @@ export function settleRead<T>(read: Promise<T>, callback: Callback<T>): void {
   );
 }
 
-/** Passes the outcome of a write to a callback. Without one, a failure becomes a process warning. */
+/** Passes the outcome of a write to a callback. Without a callback, a failure becomes a process warning. */
 export function settleWrite(write: Promise<unknown>, callback: Callback | undefined): void {
   settleRead(write, (error) => {
     if (callback !== undefined) callback(error);

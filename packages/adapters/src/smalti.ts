@@ -1,6 +1,6 @@
 /*
  * The parts of the typed API that the adapters call. They are declared here, because the classes of `@smalti/collections` have private
- * members, and TypeScript would reject the copies of them that the single package `smalti` bundles.
+ * members, and TypeScript would reject the copies of those classes that are bundled in the all-in-one package `smalti`.
  */
 
 /** A member from `openSmalti` or a client from `connectSmalti`, as the session and Keyv stores use it. */

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 
 interface Header {
-  /** A binary value is replaced by this marker and its index. The marker is random, so no string of a user can be mistaken for one. */
+  /** A binary value is replaced by this marker and its index. The marker is random, so no user string can be mistaken for it. */
   readonly marker: string;
   readonly lengths: readonly number[];
 }

@@ -78,16 +78,25 @@ function throttledWarning(): (error: Error) => void {
   };
 }
 
-/** The adapter of one namespace. All servers subscribe to the topic `<name>#<namespace>`, and each to `<name>#<namespace>#<id>` for responses. */
+/**
+ * The adapter of one namespace. All servers subscribe to the topic `<name>#<namespace>`, and each server also subscribes to
+ * `<name>#<namespace>#<id>` for responses.
+ */
 class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
   readonly #smalti: SmaltiTopics;
   readonly #settings: Settings;
   readonly #closed = new AbortController();
-  /** Resolves after the first attempt to subscribe. Messages wait for it, because a response to an earlier one would be lost. */
+  /**
+   * Resolves after the first attempt to subscribe. Outgoing messages wait for this promise, because a response that arrived before the
+   * subscription would be lost.
+   */
   #subscribed: Promise<unknown> = Promise.resolve();
-  /** Resolves when the servers that were running at the start are known. Requests wait for it, or they would miss those servers. */
+  /**
+   * Resolves when the servers that were running at the start are known. Requests wait for this promise, or they would miss those
+   * servers.
+   */
   #discovered: Promise<unknown> = Promise.resolve();
-  /** Resolves with the number of subscribers once the latest message has been published, or with 0 if that has failed. */
+  /** Resolves with the number of subscribers once the latest message has been published, or with 0 if publishing failed. */
   #published = Promise.resolve(0);
   #onReceived = (): void => {};
 
@@ -107,7 +116,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     this.#discovered = this.#published.then((subscribers) => this.#discover(subscribers));
   }
 
-  /** Announces to the other servers that this one has closed, and unsubscribes. */
+  /** Announces to the other servers that this server has closed, and unsubscribes. */
   override async close(): Promise<void> {
     if (this.#closed.signal.aborted) return;
     super.close();
@@ -125,7 +134,10 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     await super.serverSideEmit(packet);
   }
 
-  /** Resolves at once, because the base class delivers to this server's own sockets only afterwards. Topics have no offsets. */
+  /**
+   * Resolves at once, because the base class delivers to this server's own sockets only after this promise resolves. Topics have no
+   * offsets.
+   */
   protected override async doPublish(message: ClusterMessage): Promise<string> {
     this.#send(this.#topic(), message);
     return '';
@@ -151,7 +163,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     });
   }
 
-  /** Receives a topic until the adapter closes, and subscribes again after a failure. Resolves after the first attempt. */
+  /** Receives a topic's messages until the adapter closes, and subscribes again after a failure. Resolves after the first attempt. */
   async #listen(topic: SmaltiTopic<Uint8Array>, receive: (message: unknown) => void): Promise<void> {
     const { signal } = this.#closed;
     const retry = async (cause: unknown): Promise<void> => {
@@ -164,7 +176,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     };
     try {
       const events = await topic.subscribe({ signal });
-      // Without an error, the events end when this adapter or Smalti closes.
+      // The event stream ends without an error when this adapter or Smalti closes.
       void this.#consume(events, receive).then(() => this.close(), retry);
     } catch (cause) {
       void retry(cause);
@@ -178,7 +190,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     for await (const event of events) {
       if (event.type === 'lagged') {
         this.#report('may have missed messages, because it fell behind or has reconnected');
-        // The missed messages may include heartbeats, so all servers are asked for a new one.
+        // The missed messages may include heartbeats, so all servers are asked for a new heartbeat.
         super.init();
         continue;
       }
@@ -191,7 +203,10 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     }
   }
 
-  /** Waits until as many servers are known as the topic has subscribers. A subscriber need not be a server, so the wait is bounded. */
+  /**
+   * Waits until the number of known servers reaches the topic's subscriber count. A subscriber need not be a server, so the wait is
+   * bounded.
+   */
   #discover(subscribers: number): Promise<void> {
     return new Promise((resolve) => {
       const finish = (): void => {

@@ -32,7 +32,10 @@ interface Setup {
   readonly gate: Gate;
 }
 
-/** Both applications do what the query asks for, in this order, and answer with the session's user. */
+/**
+ * The query parameters of the test applications. Both the Express and the Fastify application perform the requested actions in this
+ * order, and respond with the session's user.
+ */
 interface Query {
   wait?: string;
   regenerate?: string;
@@ -104,7 +107,7 @@ describe.each([
   ['@fastify/session', startFastify],
 ] as const)('the store of %s', (_framework, start) => {
   describe.each(sides)('on a %s', (_side, smalti, otherSide) => {
-    /** Starts two replicas of the application, and logs in at the first. */
+    /** Starts two replicas of the application, and logs in at the first replica. */
     async function logIn({ maxAge, ttlMs }: { maxAge?: number; ttlMs?: number } = {}) {
       const [name, gate] = [randomUUID(), new Gate()];
       const setup = { options: { name, ...(ttlMs && { ttlMs }) }, gate, ...(maxAge && { maxAge }) };

@@ -77,7 +77,7 @@ describe.each([
   ['member', second, client],
   ['client', client, second],
 ] as const)('the Socket.IO adapter on a %s', (_side, smalti, otherSide) => {
-  /** Starts three servers, of which `a` runs on the side under test. */
+  /** Starts three servers. Server `a` uses the Smalti API under test (member or client). */
   async function cluster(options: SocketIoAdapterOptions = {}) {
     const named = { name: randomUUID(), ...options };
     const c = await start(first, 'c', named);

@@ -9,7 +9,7 @@ export const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore
 
 type Write = (key: unknown, valueOrTtl: unknown, options?: { ttlMs?: number }) => unknown;
 
-/** Opens a member in memory and a client of it, for the tests of one file. */
+/** Opens an in-memory member and a client that is connected to it, for the tests of one file. */
 export async function openMemberAndClient() {
   const member = await openSmalti({ http: '127.0.0.1:0', logger });
   const client = await connectSmalti(member.servers.http as string, { logger });
@@ -23,12 +23,12 @@ export async function openMemberAndClient() {
     await member.close();
   });
   return {
-    /** The name of a side, its API, and the API of the other side. */
+    /** Each row has the name of a side (member or client), that side's API, and the API of the other side. */
     sides: [
       ['member', member, client],
       ['client', client, member],
     ] as const,
-    /** Returns the TTL that the latest write of a key has given it, in whole minutes, or -1 for none. No read returns an entry's TTL. */
+    /** Returns the TTL set by the latest write to a key, in whole minutes, or -1 for none. No read returns an entry's TTL. */
     ttlMinutes(key: string): number {
       const writes = spies.flatMap(({ mock }) =>
         mock.calls.map((args, i) => ({ args, order: mock.invocationCallOrder[i] ?? 0 })),

@@ -12,7 +12,8 @@ export interface AutoSyncOptions {
   readonly choose?: 'cheapest' | 'first';
   /**
    * The name of the combined strategy, which must be the same on all nodes. Children are addressed by position, so to change them in a
-   * running group, add a second combination under another name, and remove the first in a later rolling restart. Default: `auto-sync`.
+   * running group, add a second `autoSync` strategy under another name, and remove the old strategy in a later rolling restart. Default:
+   * `auto-sync`.
    */
   readonly name?: string;
 }

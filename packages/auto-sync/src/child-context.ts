@@ -1,7 +1,7 @@
 import { behind, SmaltiError, type SyncContext } from '@smalti/core';
 import type { ChildMessage, Machine } from './child.ts';
 
-/** The members of the composite's context that sessions and providers have in common. */
+/** The context members that sync sessions and sync providers have in common. The outer context is the one that auto-sync itself receives. */
 type Outer = Pick<
   SyncContext<Machine, ChildMessage>,
   'sendTo' | 'broadcast' | 'start' | 'log' | 'snapshots' | 'maxMessageBytes'
@@ -17,8 +17,8 @@ export interface Life {
 type Callback = (...args: readonly unknown[]) => void;
 
 /**
- * Derives a child's context from the composite's. It tags messages with the child's index, and is revoked when the child's session or
- * provider ends, even if the composite continues.
+ * Derives a child strategy's context from the context of auto-sync itself. The derived context tags messages with the child's index. It
+ * is revoked when the child's session or provider ends, even if auto-sync continues.
  */
 export function childContext<Cx extends Outer>(outer: Cx, child: number, life: Life): never {
   const alive = (): void => {
@@ -40,7 +40,7 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
     own: Readonly<Record<string, unknown>>,
     calling: readonly string[],
   ): object => {
-    // Cache the wrappers, because some methods are called for every part of a checkpoint.
+    // Cache the wrappers, because some methods are called for every chunk of a checkpoint.
     const methods = new Map<string | symbol, { readonly value: unknown; readonly method: unknown }>();
     return new Proxy(Object.create(null) as object, {
       get: (_, key) => {

@@ -11,7 +11,7 @@ export interface ChildMessage {
   readonly message: unknown;
 }
 
-/** Returns a codec for all children's messages, which prefixes each with one byte for the child's index. */
+/** Returns one codec for the messages of all child strategies. The codec prefixes each message with a byte that holds the child's index. */
 export function childCodec(strategies: readonly AnyStrategy[], version: number): Codec<ChildMessage> {
   const codecs = strategies.map((strategy) => {
     const { min, max } = strategy.wireVersions;

@@ -19,7 +19,7 @@ type AnyProvider = SyncProvider<Machine, unknown>;
 /** Runs the providers of all children. If one throws, the others are still called before the error is rethrown. */
 export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   readonly #providers: readonly AnyProvider[];
-  /** Defined only if a child defines it, because the runtime calls it for every batch of commands. */
+  /** This hook is defined only if a child provider defines it, because the runtime calls the hook for every batch of commands. */
   readonly committed?: (at: Cursor, outer: Context) => void;
   readonly #life = { over: false, installing: false };
   #known: { readonly outer: Context; readonly contexts: readonly never[] } | null = null;
@@ -43,7 +43,7 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
     return atOnce(this.#providers[child]?.receive(message, sender, cx)) ?? false;
   }
 
-  /** Returns the lowest index that any child allows, or null if all abstain. */
+  /** Returns the lowest of the children's log compaction limits, or null if no child sets a limit. */
   safeToPrunePrefix(outer: Context): Index | null {
     const words = this.#each(outer, (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null);
     const said = words.filter((word) => word !== null);

@@ -40,8 +40,8 @@ export interface AutoSessionDeps {
 }
 
 /**
- * Asks each child for its cost and runs the cheapest, or the first possible one. If that child fails before it has requested an install,
- * the session falls back to another.
+ * Asks each child for its cost and runs the cheapest child (or, with `choose: 'first'`, the first child that can run). If that child
+ * fails before it has requested an install, the session falls back to another.
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #parts: AutoSessionDeps;
@@ -183,13 +183,13 @@ function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMe
   }
 }
 
-/** The sort key for `cheapest`: known costs first, then unknown costs, then impossible strategies. */
+/** The sort key for `cheapest`: known costs first, then unknown costs, then strategies that cannot run. */
 function weightOf({ cost }: Way): number {
   if (cost === null) return Number.MAX_SAFE_INTEGER;
   return cost.impossible === null ? cost.bytes : Number.POSITIVE_INFINITY;
 }
 
-/** The sort key for `first`: impossible strategies go last, and the others keep their order. */
+/** The sort key for `first`: strategies that cannot run go last, and the others keep their order. */
 function obstacleOf({ cost }: Way): number {
   return cost === null || cost.impossible === null ? 0 : 1;
 }

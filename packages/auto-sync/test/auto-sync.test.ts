@@ -33,7 +33,7 @@ class Scripted {
   closed = 0;
   cx: Cx | null = null;
   readonly got: string[] = [];
-  /** The last message that its sessions send. */
+  /** The last message that this strategy's sessions send. */
   last: string | null = null;
   throws = false;
   cannotBegin = false;
@@ -293,7 +293,7 @@ describe('a session', () => {
     const { made, cx, sent, started } = session(parts, log);
     log.cx?.sendTo(toPeerId('n2'), 'hi');
     parts.cx?.sendTo(toPeerId('n2'), 'ho');
-    // Positions follow the order of the names, regardless of the local preference.
+    // A child's index follows the order of the strategy names, regardless of the local order of preference.
     expect(sent).toEqual([
       { child: 0, message: 'hi' },
       { child: 1, message: 'ho' },

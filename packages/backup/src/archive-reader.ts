@@ -19,7 +19,7 @@ import { Window } from './window.ts';
 /** The read-ahead for sequential reading, in bytes. */
 const AHEAD_BYTES = 1024 * 1024;
 
-/** A part read from an archive. */
+/** A checkpoint chunk (part) read from an archive. */
 export interface ArchivedPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
@@ -61,7 +61,7 @@ export class ArchiveReader {
     return new ArchiveReader(window, source, hasher, head, MAGIC_BYTES + RECORD_HEAD + head.length);
   }
 
-  /** Yields all parts in file order. After the last one, verifies that none was lost, added or replaced. Call it once. */
+  /** Yields all chunks in file order. After the last chunk, verifies that no chunk was lost, added or replaced. Call it once. */
   async *parts(): AsyncGenerator<ArchivedPart, void> {
     let [records, bytes] = [0, 0];
     for (;;) {

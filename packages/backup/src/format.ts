@@ -27,7 +27,7 @@ const VERSION = 1;
 export const MAGIC_BYTES = MAGIC.length + 2;
 export const RECORD_HEAD = 8;
 export const END_BYTES = RECORD_HEAD + 48;
-/** The maximum size of a record, which is enough for any part in any checkpoint format. */
+/** The maximum size of a record, which is enough for any chunk in any checkpoint format. */
 export const MAX_RECORD_BYTES = 512 * 1024;
 const MAX_MANIFEST_BYTES = 1024;
 

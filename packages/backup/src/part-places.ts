@@ -1,26 +1,29 @@
 import type { PartName } from '@smalti/core';
 
-/** The hex digits kept of each name: 52 bits, which fit in a double. A match is confirmed by reading the part. */
+/** How many hex digits of each chunk name are stored: 52 bits, which fit in a double. A match is confirmed by reading the chunk. */
 const TAG_DIGITS = 13;
 const FIRST_SLOTS = 1024;
 
 /**
- * A hash table from part names to file offsets, at about 24 bytes per part. It stores only a prefix of each name, so a lookup gives
+ * A hash table from chunk names to file offsets, at about 24 bytes per chunk. It stores only a prefix of each name, so a lookup gives
  * candidates, which the caller must read and hash.
  */
 export class PartPlaces {
   #tags = new Float64Array(FIRST_SLOTS);
-  /** The record's offset, which is never 0, negated once the part is marked. 0 is a free slot. */
+  /**
+   * Each slot holds a record's file offset, which is never 0, or 0 if the slot is free. The offset is negated once the chunk is marked
+   * as reachable.
+   */
   #offsets = new Float64Array(FIRST_SLOTS);
   #size = 0;
   #asked = 0;
 
-  /** The number of distinct parts. */
+  /** The number of distinct chunks. */
   get size(): number {
     return this.#size;
   }
 
-  /** The number of marked parts. */
+  /** The number of chunks that are marked as reachable from the root. */
   get marked(): number {
     return this.#asked;
   }
@@ -31,7 +34,7 @@ export class PartPlaces {
     this.#size += 1;
   }
 
-  /** Yields the slots that may hold the part. */
+  /** Yields the slots that may hold the chunk. */
   *slots(name: PartName): Generator<number, void> {
     const tag = tagOf(name);
     const mask = this.#tags.length - 1;
@@ -44,7 +47,7 @@ export class PartPlaces {
     return Math.abs(this.#offsets[slot] as number);
   }
 
-  /** Marks the slot's part as reachable from the root. */
+  /** Marks the slot's chunk as reachable from the root. */
   mark(slot: number): void {
     const offset = this.#offsets[slot] as number;
     if (offset < 0) return;

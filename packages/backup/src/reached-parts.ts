@@ -9,12 +9,12 @@ import {
 } from '@smalti/core';
 import { RecentNames } from './recent-names.ts';
 
-/** The number of parts requested at once. With the maximum part size, this bounds the memory of a walk. */
+/** The number of chunks requested at once. Together with the maximum chunk size, this number bounds the memory of a Merkle tree walk. */
 const MAX_BATCH_PARTS = 64;
 
-/** Where the parts of a checkpoint come from, e.g. a `SnapshotStore` by {@link partsOf}. */
+/** The source of a checkpoint's chunks (parts), e.g. a `SnapshotStore` wrapped by {@link partsOf}. */
 export interface PartSource {
-  /** Returns the bytes of each part in order, with null for a missing or corrupt part. Called with at most 64 names. */
+  /** Returns the bytes of each chunk in order, with null for a missing or corrupt chunk. Called with at most 64 names. */
   get(names: readonly PartName[]): Promise<readonly (Uint8Array | null)[]>;
 }
 
@@ -34,7 +34,8 @@ export function requireAgreed({ agreed, anchor }: Manifest): void {
 }
 
 /**
- * Yields the parts reachable from the root, in batches: the root first, and every other part after one that refers to it. A part that
+ * Yields the chunks reachable from the root, in batches. The root comes first, and every other chunk comes after a chunk that refers to it.
+ * A chunk that
  * `isWanted` rejects is left out, but its descendants are still visited. A batch may be empty.
  *
  * @throws SmaltiError `STORAGE_CORRUPT` with `details.part` if a part is missing or corrupt.
@@ -67,7 +68,7 @@ export async function* reachedParts(
   }
 }
 
-/** @throws SmaltiError `STORAGE_CORRUPT` if a part is missing. */
+/** @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing. */
 export async function readAll(parts: PartSource, names: readonly PartName[]): Promise<readonly Uint8Array[]> {
   const answers = await parts.get(names);
   return names.map((name, i) => answers[i] ?? refuse(name));

@@ -4,8 +4,8 @@ import type { PartName } from '@smalti/core';
 const SLOTS = 16 * 1024;
 
 /**
- * A fixed-size cache of recently written names. It has no false positives, and a forgotten part is merely written again. Duplicate parts
- * are usually close together or rare.
+ * A fixed-size cache of recently written chunk names. It has no false positives, and an evicted chunk is merely written again. Duplicate
+ * chunks are usually close together or rare.
  */
 export class RecentNames {
   readonly #slots: (PartName | undefined)[] = new Array(SLOTS);

@@ -11,13 +11,13 @@ import { ArchiveReader } from './archive-reader.ts';
 import type { ByteSource, ReadOptions } from './source.ts';
 import { verifyArchive } from './verify-archive.ts';
 
-/** The approximate bytes of parts per put. */
+/** The approximate total size of the chunks in one write to the store. */
 const BATCH_BYTES = 1024 * 1024;
 
 /** The checkpoint that a new cluster begins with. */
 export interface NewCheckpoint {
   readonly manifest: Manifest;
-  /** The new root, and any other reachable parts that the archive does not contain. */
+  /** The new root, and any other reachable chunks that the archive does not contain. */
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
@@ -71,7 +71,7 @@ export async function fillTarget(
   }
 }
 
-/** Yields all parts except the root, which belongs to the old cluster and is replaced. */
+/** Yields all chunks except the root, which belongs to the old cluster and is replaced. */
 async function* batchesOf(
   source: ByteSource,
   hasher: Hasher,

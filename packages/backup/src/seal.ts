@@ -1,6 +1,6 @@
 import { fromHex, type Hasher, type PartName } from '@smalti/core';
 
-/** A hash chain over an archive's parts. Adding, removing or reordering a part changes it. */
+/** A hash chain over an archive's chunks. Adding, removing or reordering a chunk changes the hash. */
 export class Seal {
   readonly #hasher: Hasher;
   #hash: Uint8Array;

@@ -11,7 +11,7 @@ export interface ByteSource {
   read(offset: number, length: number): Promise<Uint8Array>;
 }
 
-/** Adapts a store as the source of an archive's parts. */
+/** Adapts a store as the source of an archive's chunks. */
 export function partsOf(store: SnapshotStore): PartSource {
   const get = (name: PartName): Promise<Uint8Array | null> =>
     new Promise((resolve, reject) => {

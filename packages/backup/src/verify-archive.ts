@@ -20,20 +20,20 @@ import { Window } from './window.ts';
 export interface VerifiedArchive {
   readonly manifest: Manifest;
   readonly root: CheckpointRoot;
-  /** The number of distinct parts. */
+  /** The number of distinct chunks. */
   readonly parts: number;
   /** The size of the archive in bytes. */
   readonly bytes: number;
 }
 
-/** The read-ahead in bytes. A walk visits the parts in roughly the order they were written. */
+/** The read-ahead in bytes. A tree walk visits the chunks in roughly the order they were written. */
 const AHEAD_BYTES = 64 * 1024;
-/** The number of parts between progress reports. */
+/** The number of chunks between progress reports. */
 const PROGRESS_EVERY_PARTS = 256;
 
 /**
  * Verifies an archive offline. It must be complete and unmodified, and hold exactly one correctly chunked checkpoint. The archive is read
- * twice. Memory use is 1 MiB, plus the largest item, plus about 32 bytes per part (about 16 MiB for 1 GiB of state).
+ * twice. Memory use is 1 MiB, plus the largest item, plus about 32 bytes per chunk (about 16 MiB for 1 GiB of state).
  *
  * @throws SmaltiError `STORAGE_CORRUPT` with the file and offset in `details`, `STORAGE_FOREIGN` if the source is not an archive, or
  *   `STORAGE_VERSION` if the archive or its checkpoint has an unknown version. Errors of the source are passed on.
@@ -117,7 +117,7 @@ function check(source: ByteSource, manifest: Manifest, root: CheckpointRoot, len
   }
 }
 
-/** Looks up an archive's parts by name. */
+/** Looks up an archive's chunks by name. */
 class PartsAtPlaces {
   readonly #source: ByteSource;
   readonly #places: PartPlaces;
@@ -131,7 +131,7 @@ class PartsAtPlaces {
     this.#window = new Window(source, AHEAD_BYTES);
   }
 
-  /** Returns a part's bytes and marks it as reachable. Returns null if the archive lacks it. */
+  /** Returns a chunk's bytes and marks the chunk as reachable. Returns null if the archive lacks the chunk. */
   async take(name: PartName): Promise<Uint8Array | null> {
     const found = await this.find(name);
     if (found === null) return null;

@@ -7,7 +7,7 @@ export class Window {
   #offset = 0;
   #bytes: Uint8Array = new Uint8Array(0);
 
-  /** @param ahead bytes that are read at once. */
+  /** @param ahead the number of bytes to read at once. */
   constructor(source: ByteSource, ahead: number) {
     this.#source = source;
     this.#ahead = ahead;

@@ -6,10 +6,10 @@ import { Seal } from './seal.ts';
 const PIECE_BYTES = 64 * 1024;
 
 /**
- * Streams an archive in pieces of about 64 KiB, which the caller owns. Parts are read on demand, so the consumer sets the pace and memory
+ * Streams an archive in pieces of about 64 KiB, which the caller owns. Chunks are read on demand, so the consumer sets the pace and memory
  * does not grow with the checkpoint.
  *
- * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with `details.part` if a part is missing or
+ * @throws SmaltiError `STORAGE_RANGE` if the checkpoint is not agreed, or `STORAGE_CORRUPT` with `details.part` if a chunk is missing or
  *   corrupt. The output so far is then not a valid archive. Errors of `parts` are passed on.
  */
 export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uint8Array, void> {

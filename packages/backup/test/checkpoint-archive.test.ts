@@ -132,7 +132,7 @@ describe('an upload', () => {
 });
 
 describe('retention', () => {
-  /** Uploads two checkpoints a day. Each claims a size of one byte, so its predecessor's generation counts as full. */
+  /** Uploads two checkpoints a day. Each checkpoint declares a size of one byte, so the previous checkpoint's generation counts as full. */
   async function keptOf(generations: number, days: number): Promise<number[]> {
     const bench = new Bench({ packBytes: 1, retention: { generations, days } });
     bench.archive.objects.set('v1/notes', Uint8Array.of(1));

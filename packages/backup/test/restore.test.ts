@@ -26,7 +26,7 @@ import { archiveOf, type Checkpoint, cut, hasher, items, sourceOf } from './supp
 
 const CLUSTER = toClusterId('d4'.repeat(16));
 
-/** Returns the same state as the checkpoint of a new cluster. */
+/** Returns the first checkpoint of a new cluster, which holds the same state as `root`. */
 function found(root: CheckpointRoot): NewCheckpoint {
   const anchor = cursor(1, root.anchor.index);
   const bytes = encodeRoot({ ...root, cluster: CLUSTER, anchor });
@@ -42,7 +42,7 @@ function into(store: SnapshotStore): Pick<Restoring, 'begin'> {
 
 interface Place {
   readonly store: SnapshotStore;
-  /** The store with promise-based calls, each of which runs virtual time until it completes. */
+  /** A wrapper of the store. Each call advances virtual time until the call's promise settles. */
   readonly driven: SnapshotStore;
 }
 

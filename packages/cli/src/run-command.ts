@@ -13,8 +13,8 @@ import { lastingOutput, runStart } from './start/index.ts';
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;
 /**
- * The Node.js options for the nodes that `start` runs on one machine. With a larger young generation V8 marks the whole heap more often
- * than necessary, and with more GC threads the nodes compete for the cores.
+ * The Node.js options for the nodes that `start` runs on one host. With a larger young generation V8 runs a full garbage collection more
+ * often than necessary, and with more GC threads the nodes compete for the cores.
  */
 const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
 
@@ -46,7 +46,7 @@ export async function runCommand(parts: NodeParts): Promise<void> {
     },
     output,
   );
-  // The exit code may be set already, because the result could not be written.
+  // Keep an exit code that is already set, which happens if the result could not be written.
   process.exitCode = code === ExitCode.done ? (process.exitCode ?? code) : code;
   // Everything has been closed, and a leaked handle must not keep the process alive.
   if (process.connected === true) process.disconnect();

@@ -6,7 +6,7 @@ import { overlaps } from './overlap.ts';
 import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
 import { MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
 
-/** A call without `timeoutMs` fails when no call of its lane has succeeded for this long. */
+/** A call without `timeoutMs` fails when no call in its lane (the queue for its kind of call) has succeeded for this long. */
 export const DEFAULT_TIMEOUT_MS = 10_000;
 /** Bounds the memory of the calls that wait in one lane. */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
@@ -14,24 +14,24 @@ const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 const CALL_BYTES = 512;
 /** `flush` ends when no call has succeeded for this long, which is enough for an election. */
 const MAX_FLUSH_IDLE_MS = 2_500;
-/** A lease renewal leaves a node that does not answer within this share of its timeout. */
+/** The client switches to another node if a lease renewal is not answered within this fraction of the renewal's timeout. */
 const RENEWAL_PATIENCE_SHARE = 1 / 5;
 
 /**
- * A `write` is numbered in the session. Writes and `strong` reads are sent in call order. A `weak` read and a lease `renewal` may overtake them.
- * A `page` continues a read on the same connection. A `publish` keeps call order too, and is never resent.
+ * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
+ * `renewal` may overtake them. A `page` continues a read on the same connection. A `publish` keeps call order too, and is never resent.
  */
 export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page' | 'publish';
 
 export interface CallSpec {
   readonly kind: CallKind;
-  /** The encoded command, or the encoded part of `request`. */
+  /** The encoded command, or, for other calls, the encoded bytes inside `request`. */
   readonly payload: Uint8Array;
   /** The request of a call that is not a command. */
   readonly request?: OutgoingRequest;
-  /** The keyspace's command or query; null for a custom machine. */
+  /** The keyspace's command or query; null for a custom state machine. */
   readonly operation: object | null;
-  /** Is called instead of resolving, if the answer arrives after the caller has given up. */
+  /** Called instead of resolving the call's promise, if the answer arrives after the caller has given up. */
   readonly orphaned?: (id: number, answer: Answer) => void;
 }
 
@@ -53,10 +53,10 @@ interface Call {
   state: 'waiting' | 'sent' | 'settled';
   /** True once the caller has a result or an error. */
   isTold: boolean;
-  /** A write's number in the session, and the log index at which it was applied. */
+  /** A write's sequence number in the client session, and the log index at which it was applied. */
   sequence: number;
   appliedAt: number;
-  /** The later writes that a resent read must not see. */
+  /** For a resent read: the writes that were called after the read, and whose effects the read must not see. */
   rivals: readonly Call[] | null;
 }
 
@@ -70,10 +70,10 @@ class Lane {
 
 interface Session {
   readonly secret: Uint8Array;
-  /** The last number that was assigned. */
+  /** The last sequence number that was assigned. */
   last: number;
   usedAt: number;
-  /** The writes from the oldest one without a verdict on. */
+  /** The oldest write whose outcome is still unknown, and all later writes. */
   readonly writes: Fifo<Call>;
 }
 
@@ -81,14 +81,15 @@ export interface CallsDeps {
   readonly link: Link;
   readonly clock: Clock;
   readonly nextId: () => number;
-  /** Returns true if every mirror includes the log up to this index. */
+  /** Returns true if every `mirror()` copy has applied the log up to this index. */
   readonly isMirrored: (index: number) => boolean;
 }
 
 /**
- * The pending calls of a client. A write gets its number when it is first sent, and keeps it. After every reconnect all calls without a reply are
- * sent again, in order, and the session table applies each number once. Only that table's verdict settles a number: if the caller gives up
- * first, the write is resent as a fill, so that later numbers can follow.
+ * The pending calls of a client. A write gets its sequence number when it is first sent, and keeps that number. After every reconnect,
+ * all calls without a reply are sent again, in order, and the cluster's session table applies each sequence number once. A write is
+ * settled only when the session table reports its outcome. If the caller gives up before that, the write is resent as a no-op (a fill),
+ * so that writes with later sequence numbers can be applied.
  */
 export class Calls {
   readonly #deps: CallsDeps;
@@ -99,10 +100,13 @@ export class Calls {
   readonly #sent = new Map<number, Call>();
   /** The calls whose callers are waiting. */
   readonly #open = new Set<Call>();
-  /** Answers that wait for a mirror, or for the verdicts of their rivals. */
+  /**
+   * Answers that are held back until a `mirror()` copy has caught up, or until the outcomes of the call's `rivals` (later writes that a
+   * resent read must not see) are known.
+   */
   #held: { readonly call: Call; readonly answer: Answer }[] = [];
   #session: Session | null = null;
-  /** The id of the request that opens a session on this connection; 0 if there is none. */
+  /** The id of the request that opens a client session on this connection; 0 if there is none. */
   #opening = 0;
   #openWrites = 0;
   readonly #writeEnded = new Notifier();
@@ -115,7 +119,7 @@ export class Calls {
     return this.#open.size > 0;
   }
 
-  /** The time after which a pending lease renewal needs another node; infinite without one. */
+  /** How long a pending lease renewal may go unanswered before the client tries another node; infinite if no renewal is pending. */
   get renewalPatienceMs(): number {
     let patienceMs = Number.POSITIVE_INFINITY;
     if (this.#renewals.inFlight === 0) return patienceMs;
@@ -223,7 +227,7 @@ export class Calls {
     return true;
   }
 
-  /** Delivers the answers that need not wait any longer, and sends the calls that there is room for. */
+  /** Delivers the answers that need not wait any longer, and sends as many waiting calls as the in-flight limits allow. */
   pump(): void {
     if (this.#held.length > 0) {
       const now = this.#deps.clock.now();
@@ -272,11 +276,11 @@ export class Calls {
     }
   }
 
-  /** Assigns the next number of the session. Returns false if a session must be opened first. */
+  /** Assigns the next sequence number of the client session. Returns false if a session must be opened first. */
   #number(call: Call): boolean {
     const { clock, link, nextId } = this.#deps;
     const now = clock.now();
-    // The first write in a session that has expired would have an unknown outcome.
+    // Drop an idle client session well before it expires. The first write in an expired session would have an unknown outcome.
     if (this.#session?.writes.size === 0 && now - this.#session.usedAt > SESSION_IDLE_MS / 2)
       this.#session = null;
     const session = this.#session;
@@ -298,7 +302,7 @@ export class Calls {
     this.#session = { secret: secret.slice(), last: 0, usedAt: this.#deps.clock.now(), writes: new Fifo() };
   }
 
-  /** A ticket that grants no write gets no session. This fails the write that has asked for one. */
+  /** Fails the write that asked for a client session. A client whose ticket allows no writes gets no session. */
   #denyWaitingWrite({ message }: SmaltiError): void {
     const call = this.#ordered.waiting.at(0);
     this.#opening = 0;
@@ -306,7 +310,7 @@ export class Calls {
       this.#fail(call, new SmaltiError('DENIED', message, { outcome: 'not-applied' }));
   }
 
-  /** The session has expired or was evicted. Its writes may have been applied before, so they are never sent again. */
+  /** The client session has expired or was evicted. Its writes may have been applied already, so they are never sent again. */
   #loseSession(message: string): never {
     for (const call of this.#sent.values()) {
       if (call.spec.kind !== 'write') continue;
@@ -388,7 +392,7 @@ export class Calls {
     if (call.isTold) return;
     this.#tell(call);
     call.reject(error);
-    // While the link is down, nothing else removes the calls that have given up.
+    // While the link is down, nothing else removes the calls whose callers have given up.
     if (!this.#deps.link.isUp) this.#pump(call.lane);
   }
 
@@ -426,7 +430,7 @@ function lostMessage(): SmaltiError {
   return new SmaltiError('LINK_LOST', text, { outcome: 'unknown' });
 }
 
-/** The snapshot of a paged read is on one node. */
+/** Returns the error for a paged read whose connection was lost. The read cannot continue elsewhere, because its snapshot is on one node. */
 export function lostPages(): SmaltiError {
   const text = 'the connection was lost in the middle of a large read; read again';
   return new SmaltiError('LINK_LOST', text, { retryable: true });

@@ -8,9 +8,12 @@ import { DefinedClient, MachineClient, type MachineCodecs, SmaltiClient } from '
 
 /** The options of `connectSmalti`. `timeoutMs` (default 10,000) and `signal` apply to the first connection only. */
 export interface ConnectOptions extends CallOptions {
-  /** A password of the nodes. It grants access to all data, so do not put it in a page. */
+  /** A password of the nodes. It grants access to all data, so do not put it in a web page. */
   readonly password?: string | undefined;
-  /** A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and renews it in place. */
+  /**
+   * A ticket, or a function that fetches one. The client calls the function again before the ticket expires, and installs the new ticket
+   * without reconnecting.
+   */
   readonly ticket?: string | (() => string | Promise<string>) | undefined;
   /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
   readonly logger?: { warn(message: string, fields?: object): void } | undefined;
@@ -28,7 +31,7 @@ const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
 };
 const ADDRESS = /^(?:(ws|http)(s?):\/\/)?([^\s/?#@]+)(\/[^\s?#]*)?$/;
 
-/** Connects to a cluster that runs a machine from `defineMachine`, with typed commands and queries. */
+/** Connects to a cluster that runs a state machine from `defineMachine`, with typed commands and queries. */
 export function connectSmalti<Commands, Queries>(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine: MachineDefinition<Commands, Queries> },
@@ -112,7 +115,7 @@ function urlsOf(addresses: string | readonly string[]): string[] {
   });
 }
 
-/** The message does not show the value. */
+/** Returns the error for an invalid secret option. The message does not show the secret. */
 function secretError(option: string, expected: string): SmaltiError {
   return new SmaltiError('BAD_OPTION', `${WHERE}: ${option} must be ${expected}`, { details: { option } });
 }

@@ -19,7 +19,7 @@ export class Connection {
   readonly link: Link;
   readonly subscriptions: Subscriptions;
   readonly mirrors: Mirrors;
-  /** Counts the connections to nodes. */
+  /** Increases with each new connection to a node. */
   epoch = 0;
   readonly #calls: Calls;
   readonly #changed = new Notifier();
@@ -87,7 +87,7 @@ export class Connection {
     return this.call({ ...spec, kind: weak ? 'weak' : 'strong', payload: read.query, request }, options);
   }
 
-  /** Resolves when the node of this client, and all mirrors, have applied the log up to `index`. */
+  /** Resolves when the connected node and all `mirror()` copies have applied the log up to `index`. */
   async reaches(index: number, options: CallOptions = {}): Promise<void> {
     const { link, subscriptions, mirrors } = this;
     let failure: SmaltiError | null = null;
@@ -95,7 +95,7 @@ export class Connection {
       failure = error;
       this.#changed.notify();
     };
-    // The answer comes in a frame, and every frame has the applied index.
+    // The reply needs no handler: it arrives in a frame, and every frame carries the node's applied index.
     const isNeeded = index > link.seen && index < Number.MAX_SAFE_INTEGER;
     const id = isNeeded ? subscriptions.add({ request: () => ({ reach: index }), receive() {}, fail }) : 0;
     try {

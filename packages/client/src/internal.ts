@@ -1,4 +1,7 @@
-/* The entry point `@smalti/client/internal`: the protocol for the server, and the parts that the simulator drives. It may change in any release. */
+/*
+ * The entry point `@smalti/client/internal`: the client protocol, which the server imports, and the components that the simulator
+ * drives. It may change in any release.
+ */
 export { Connection } from './connection.ts';
 export { WakefulClock } from './host/host-platform.ts';
 export type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';

@@ -15,7 +15,7 @@ export interface LinkOptions {
   readonly urls: readonly string[];
   readonly password?: string | undefined;
   readonly ticket?: TicketSource | undefined;
-  /** The signature of a custom machine. */
+  /** The signature of a custom state machine. */
   readonly machine?: string | undefined;
 }
 
@@ -23,28 +23,28 @@ export interface LinkOptions {
 export interface Vigilance {
   /** The link pings a node that has been silent for this long. */
   readonly pingMs: number;
-  /** The link leaves a node that does not answer a ping, or has no leader, for this long. */
+  /** The link switches to another node if the current node has not answered a ping, or has had no leader, for this long. */
   readonly patienceMs: number;
 }
 
 export interface LinkEvents {
   connected(): void;
   disconnected(): void;
-  /** If it throws, the link moves to another node. */
+  /** Called for each frame from the node. If this callback throws, the link moves to another node. */
   received(frame: NodeFrame): void;
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
   tick(): void;
   vigilance(): Vigilance;
 }
 
-/** The time for a socket to open and for the node's welcome. */
+/** The time limit for opening a socket and receiving the node's welcome message. */
 const HELLO_MS = 2_000;
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 2_000;
 const MAX_TICK_MS = 1_000;
-/** Each node that was left for its silence doubles the time that the next one gets, up to this factor. A slow network needs that. */
+/** Each time the link leaves a silent node, the next node's timeout doubles, up to this factor. A slow network needs the longer timeouts. */
 const MAX_SLOWNESS = 16;
-/** Another node cannot be expected to accept what one has refused with these codes. */
+/** If one node refuses the client with one of these codes, other nodes are expected to refuse it too. */
 const REFUSALS = new Set(['DENIED', 'VERSION_MISMATCH', 'WRONG_CLUSTER']);
 /** The size of a request besides its payload. */
 const REQUEST_BYTES = 48;
@@ -53,9 +53,9 @@ const REQUEST_BYTES = 48;
 export class Link {
   /** The highest log index that any node has reported. */
   seen = 0;
-  /** The welcome of the current node; null while there is none. */
+  /** The welcome message from the current node; null while there is none. */
   welcome: Welcome | null = null;
-  /** When a node that was online last sent a frame. */
+  /** The time of the last frame that was received from an online node. */
   confirmedAt = Number.NEGATIVE_INFINITY;
   /** Why the last connection ended. */
   trouble = 'no node has answered yet';
@@ -65,11 +65,11 @@ export class Link {
   readonly #events: LinkEvents;
   readonly #end = new AbortController();
   #socket: ClientSocket | null = null;
-  /** Counts the connections, so that the events of an earlier one are ignored. */
+  /** Counts the connections, so that the events of an earlier connection are ignored. */
   #epoch = 0;
   #urlAt: number;
   #cluster = '';
-  /** The ticket in the last hello. */
+  /** The ticket that was sent in the last hello message. */
   #presented = '';
   /** The group time at local time 0; null while it is unknown. */
   #timeOffset: number | null = null;
@@ -77,11 +77,14 @@ export class Link {
   #outboxBytes = 0;
   #failures = 0;
   #refusal: SmaltiError | null = null;
-  /** Waits for the next attempt, or for a welcome. */
+  /** The timer for the next connection attempt, or for the timeout of the node's welcome message. */
   #timer: Timer | null = null;
   #ticker: Timer | null = null;
   #tickMs = Number.POSITIVE_INFINITY;
-  /** Ticks are counted instead of time, so that a blocked event loop does not look like a silent node. */
+  /**
+   * How long the node has been silent. It is counted in ticks instead of clock time, so that a blocked event loop does not look like a
+   * silent node.
+   */
   #silentMs = 0;
   #offlineMs: number | null = null;
   #isPinged = false;
@@ -108,7 +111,7 @@ export class Link {
     return this.#options.urls[this.#urlAt] as string;
   }
 
-  /** Returns the group time, from the last frame and the local time since. */
+  /** Returns the group time, estimated from the time in the last frame plus the local time that has passed since. */
   time(): number | null {
     return this.#timeOffset === null ? null : Math.floor(this.#timeOffset + this.#platform.clock.now());
   }
@@ -118,7 +121,10 @@ export class Link {
     this.#scheduleTick();
   }
 
-  /** Queues a request for the frame of this turn. It is dropped if the link is down, or goes down before the node has it. */
+  /**
+   * Queues a request for the frame that is sent in this event loop turn. The request is dropped if the link is down, or goes down before
+   * the node receives the request.
+   */
   send(request: OutgoingRequest, payloadBytes = 0): void {
     if (!this.isUp) return;
     if (this.#outboxBytes + payloadBytes > FRAME_BYTES) this.#flush();
@@ -127,7 +133,7 @@ export class Link {
     this.#outboxBytes += payloadBytes + REQUEST_BYTES;
   }
 
-  /** Must be called when `pingMs` has become shorter. */
+  /** Must be called when the ping interval (`pingMs`) has been shortened. */
   hurry(pingMs: number): void {
     if (pingMs >= this.#tickMs || this.ended.aborted) return;
     this.#silentMs = 0;
@@ -233,7 +239,7 @@ export class Link {
       if (REFUSALS.has(closing?.code ?? '') && !hasNewTicket) this.#refusal = error as SmaltiError;
       throw error;
     }
-    // A node that installs a checkpoint can move back.
+    // Leave a node that is behind what this client has seen. A node's applied index can go back when the node installs a checkpoint.
     if (frame.applied < this.seen) throw new Error(closing?.message ?? 'the node is behind this client');
     this.seen = frame.applied;
     if (frame.time > 0) this.#timeOffset = frame.time - now;
@@ -262,7 +268,7 @@ export class Link {
   }
 
   #dropSilent(): void {
-    // One silent node says nothing about the network.
+    // One silent node does not prove that the network is slow, so the timeouts double only once per round of all addresses.
     this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness * 2 ** (1 / this.#options.urls.length));
     const waitsForTicket = !this.isUp && this.tickets.isFetching;
     this.drop(waitsForTicket ? 'the ticket function has not returned' : 'the node does not answer');

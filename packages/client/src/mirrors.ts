@@ -19,21 +19,21 @@ class Copy {
   /** The copy includes the log up to this index; -1 until the first content has arrived. */
   at = -1;
   failure: SmaltiError | null = null;
-  /** The number of open mirrors. The copy may be as large as the largest of their limits. */
+  /** The number of open `mirror()` handles that share this copy. The largest of their size limits applies to the copy. */
   users = 0;
   maxBytes = 0;
-  /** When the copy last was as new as a node that was online. */
+  /** The last time at which the copy was as up to date as an online node. */
   confirmedAt = Number.NEGATIVE_INFINITY;
   readonly changed = new Notifier();
   readonly subject: FeedSubject;
   readonly feed: RemoteFeed;
-  /** The stored texts by member. A string is at the member `''`. */
+  /** The stored values, keyed by the collection's member (element or field). The value of a string key is stored under the member `''`. */
   #members = new Map<string, string>();
   #list: string[] = [];
   #bytes = 0;
-  /** The result of the content query if it is an error, because the key holds another type. */
+  /** The error that the content query returned because the key holds another type; null otherwise. */
   #error: KvResult | null = null;
-  /** The changes of a write of which more may follow. */
+  /** The changes received so far from the current write. They are buffered because more changes of that write may follow. */
   #pending = new Fifo<FeedChange>();
 
   constructor(subscriptions: Subscriptions, subject: FeedSubject) {
@@ -41,14 +41,14 @@ class Copy {
     this.feed = new RemoteFeed(subscriptions, {
       ...subject,
       from: { index: 0 },
-      // The changes of a list do not say what has changed.
+      // The change events of a list do not identify the elements that have changed.
       merges: subject.type === 'list',
       contentOnly: subject.type === 'list',
       checkSize: (bytes) => this.#sizeError(bytes),
     });
   }
 
-  /** Applies what the feed has received. */
+  /** Applies the changes that the change feed has received. */
   update(): void {
     if (this.failure !== null) return;
     const { feed } = this;
@@ -126,11 +126,11 @@ class Copy {
   }
 }
 
-/** The mirrors of a client. Mirrors of the same collection share one copy. */
+/** The local copies that a client has opened with `mirror()`. Mirrors of the same collection share one copy. */
 export class Mirrors {
   readonly #subscriptions: Subscriptions;
   readonly #clock: Clock;
-  /** By type and key. */
+  /** The local copies, keyed by collection type and key. */
   readonly #copies = new Map<string, Copy>();
 
   constructor(subscriptions: Subscriptions, clock: Clock) {
@@ -183,7 +183,7 @@ export class Mirrors {
     }
   }
 
-  /** Returns true if every mirror that can be read includes the log up to this index. */
+  /** Returns true if every readable `mirror()` copy has applied the log up to this index. */
   include(index: number): boolean {
     for (const { at, failure } of this.#copies.values())
       if (at >= 0 && at < index && failure === null) return false;

@@ -1,4 +1,4 @@
-/** The fields by which operations of the keyspace name their keys and the fields of a hash. */
+/** The properties in which a keyspace operation lists the keys and the hash fields that it accesses. */
 interface Names {
   readonly op?: string;
   readonly key?: string;
@@ -10,7 +10,7 @@ interface Names {
   readonly steps?: readonly Names[];
 }
 
-/** Returns true if a command of the typed API can change the result of a query. Null stands for a call of a custom machine. */
+/** Returns true if a command of the typed API can change the result of a query. Null stands for a call of a custom state machine. */
 export function overlaps(query: Names | null, command: Names | null): boolean {
   if (query === null || command === null) return true;
   if (command.steps !== undefined) return command.steps.some((step) => overlaps(query, step));

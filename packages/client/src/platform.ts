@@ -6,7 +6,7 @@ export interface ClientSocket {
   close(): void;
 }
 
-/** A socket calls these in later turns. */
+/** The callbacks of a socket. The socket calls them in later event loop turns, never synchronously. */
 export interface SocketEvents {
   opened(): void;
   received(frame: Uint8Array): void;

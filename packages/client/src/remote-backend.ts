@@ -83,7 +83,7 @@ export function remoteBackend(connection: Connection): RemoteBackend {
   };
 }
 
-/** A renewal is idempotent, and a late copy cannot revive a lease that has ended. So it needs no session. */
+/** A renewal is idempotent, and a delayed duplicate cannot revive a lease that has ended. A renewal therefore needs no client session. */
 function isRenewal(command: KvCommand): boolean {
   return (
     (command.op === 'acquire' && command.when === 'held') ||
@@ -107,7 +107,10 @@ function conditionsOf({ conditions }: Answer): readonly KvCondition[] {
   return conditions.length === 0 ? [] : (decodePlain(conditions) as KvCondition[]);
 }
 
-/** Fetches the pages of a result as the loop advances. The node holds their snapshot until the last one, or until the loop is left. */
+/**
+ * Fetches the pages of a result as the loop advances. The node holds the result's snapshot until the last page is fetched or the caller
+ * leaves the loop.
+ */
 async function* pagesOf(
   connection: Connection,
   query: KvQuery,

@@ -2,12 +2,15 @@ import { bytesOf, type TopicPort } from '@smalti/collections/backend';
 import { latin1Of } from '@smalti/keyspace/wire';
 import type { Connection } from './connection.ts';
 
-/** Returns the topics of a client. A subscription is repeated on every new connection, and then reports the gap. */
+/**
+ * Returns the topics of a client. A subscription is renewed on every new connection, and then reports that messages may have been
+ * missed.
+ */
 export function remoteTopics(connection: Connection): TopicPort {
   const { subscriptions } = connection;
   return {
     async publish(name, text, options) {
-      // The call's limits count the name too.
+      // Include the topic name, because it counts towards the size limits of the call.
       const payload = bytesOf(name + text);
       const request = {
         publish: { topic: payload.subarray(0, name.length), payload: payload.subarray(name.length) },

@@ -15,7 +15,7 @@ import type { Connection } from './connection.ts';
 import type { Answer } from './protocol/frames.ts';
 import { remoteBackend } from './remote-backend.ts';
 
-/** A process's connection to a cluster, with the typed API. It stores no data and is no member. */
+/** A process's connection to a cluster, with the typed API. A client stores no data and is not a member of the group. */
 export class SmaltiClient extends Collections implements AsyncDisposable {
   /** Resolves with the reason if the nodes refuse this client for good, for example because its ticket has expired. */
   readonly failed: Promise<SmaltiError>;
@@ -68,7 +68,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Applies a command exactly once, and resolves with its result. Calls take effect in call order.
-   * @throws SmaltiError `REJECTED` if the machine rejects the command. For any error, `outcome` says whether the command was applied.
+   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     const call = readOptions('a command', options, CALL_OPTIONS);
@@ -102,7 +102,7 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
   }
 }
 
-/** A client of a machine from `defineMachine`. It has one typed function for each command and query. */
+/** A client of a state machine from `defineMachine`. It has one typed function for each command and query. */
 export class DefinedClient<Commands, Queries> extends MachineClient<MachineCommand, MachineQuery, unknown> {
   /** Each function validates its input, and then behaves like {@link execute}. */
   readonly commands: CallsOf<Commands, CallOptions>;

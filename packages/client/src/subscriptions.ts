@@ -15,12 +15,12 @@ import { type Answer, type Change, errorOf, type OutgoingRequest, type Reply } f
 import { changeBytes, END_OF_ENTRY, FEED_WINDOW_BYTES, MAX_SUBSCRIPTIONS } from './protocol/limits.ts';
 import { encodePlain } from './protocol/plain-value.ts';
 
-/** A request that lasts, and is repeated on every new connection. */
+/** A long-lived request, which is sent again on every new connection. */
 export interface Subscription {
   /** Returns the request for the current connection. */
   request(): OutgoingRequest;
   receive(reply: Reply): void;
-  /** The node has sent every change up to this log index. */
+  /** Called when the node has sent every change up to this log index. */
   caughtUp?(index: number): void;
   fail(error: SmaltiError): void;
 }
@@ -40,7 +40,7 @@ export class Subscriptions {
     return this.#all.size;
   }
 
-  /** Returns the id. The subscription fails at once if it cannot be made. */
+  /** Adds a subscription and returns its id. A subscription that cannot be added fails at once. */
   add(subscription: Subscription): number {
     const { link } = this;
     const id = this.#nextId();
@@ -96,16 +96,19 @@ interface Content {
   readonly pages: readonly Uint8Array[];
 }
 
-/** Extends a feed request for mirrors. */
+/** A feed request with the extra fields that `mirror()` needs. */
 export interface RemoteFeedRequest extends FeedRequest {
   readonly contentOnly?: boolean;
-  /** Returns the error for a content of this size, or null if it may be that large. */
+  /** Checks the size of a collection's whole content. Returns an error if it is too large, and otherwise null. */
   readonly checkSize?: (bytes: number) => SmaltiError | null;
 }
 
-/** A feed whose cursor is on a node. It buffers a window of changes, and resumes after the last one on any node. */
+/**
+ * A change feed whose cursor is held by a node. The feed buffers a window of changes, and can resume on any node after the last change
+ * received.
+ */
 export class RemoteFeed implements Feed, Subscription {
-  /** The feed has received every change up to here. */
+  /** The feed has received every change up to this position. */
   position: FeedStart;
   readonly #subscriptions: Subscriptions;
   readonly #request: RemoteFeedRequest;
@@ -113,13 +116,16 @@ export class RemoteFeed implements Feed, Subscription {
   readonly #changed = new Notifier();
   readonly #events = new Fifo<FeedChange | Content>();
   readonly #unlisten: () => void;
-  /** True if the node may choose the start. That holds only for a request that is sent in the call itself. */
+  /**
+   * True if the node may choose the start position ("now"). That is allowed only for a request that is sent while the feed is being
+   * created.
+   */
   #startsNow: boolean;
-  /** The pages of a content that is not complete yet. */
+  /** The pages received so far of the collection's whole content. */
   #pages: Uint8Array[] = [];
   #pageBytes = 0;
   #bufferedBytes = 0;
-  /** The credit that the node has left. */
+  /** The flow-control credit that the node has left for sending changes. */
   #credit = 0;
   #failure: SmaltiError | null = null;
 

@@ -4,20 +4,26 @@ import type { ClientPlatform } from './platform.ts';
 /** A ticket, or a function that fetches a new one. */
 export type TicketSource = string | (() => string | Promise<string>);
 
-/** A ticket from a function is replaced when this share of its remaining life has passed. An attempt that fails or hangs is repeated by the same rule. */
+/**
+ * A ticket that was fetched by a function is renewed when this fraction of its remaining lifetime has passed. If the renewal fails or
+ * hangs, it is retried after the same fraction of the lifetime that is then left.
+ */
 const RENEW_SHARE = 2 / 3;
 const MIN_RENEW_MS = 100;
 /** Timers cannot wait much longer than this. */
 const MAX_RENEW_MS = 20 * 86_400_000;
 
-/** The ticket of a client. A ticket that a node has accepted is reused after a failover, which therefore does not depend on the issuer. */
+/**
+ * The ticket of a client. A ticket that a node has accepted is reused after a failover, so a failover does not depend on the ticket
+ * issuer.
+ */
 export class Tickets {
   readonly #platform: ClientPlatform;
   readonly #fetch: Exclude<TicketSource, string> | null;
   /** The ticket for the next connection; null if one must be fetched. */
   #current: string | null;
   #timer: Timer | null = null;
-  /** Counts the renewal plans, so that the failure of an obsolete attempt is ignored. */
+  /** Counts the scheduled renewals, so that the failure of an obsolete attempt is ignored. */
   #plans = 0;
   /** The last call of the ticket function, until it settles. */
   #pending: object | null = null;
@@ -32,7 +38,10 @@ export class Tickets {
     return this.#pending !== null;
   }
 
-  /** Passes the ticket for a hello to `use`, at once unless it must be fetched. It is empty if the client has none. */
+  /**
+   * Calls `use` with the ticket for a hello message, synchronously unless the ticket must be fetched first. The ticket is an empty
+   * string if the client has none.
+   */
   get(use: (ticket: string) => void, failed: (error: unknown) => void): void {
     if (this.#current === null) this.#fetched().then(use, failed);
     else use(this.#current);
@@ -57,7 +66,8 @@ export class Tickets {
     if (this.#fetch === null || delayMs < MIN_RENEW_MS) return;
     this.#timer = clock.setTimer(delayMs, () => {
       if (this.isFetching) logger.warn('the ticket function has not returned, so it is called again', {});
-      // The next attempt is planned first, because this one may never settle. A successful renewal replaces the plan.
+      // Schedule the next renewal attempt first, because the current attempt may never settle. A successful renewal replaces the
+      // scheduled attempt.
       this.planRenewal(lifeMs - delayMs, renew);
       const plan = this.#plans;
       this.#fetched()

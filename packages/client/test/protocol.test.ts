@@ -54,7 +54,7 @@ it('writes the bytes that protobufjs writes, and reads them', () => {
     fc.integer({ min: 1, max: 300 }),
     fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
   );
-  // The length of a message takes one, two or three bytes.
+  // The sizes cover message length prefixes of one, two and three bytes.
   const result = fc
     .constantFrom(0, 100, 120, 16_360, 16_400)
     .chain((least) => fc.nat(30).map((more) => Buffer.alloc(least + more, 'result')));

@@ -10,13 +10,13 @@ export interface BenchMember {
 }
 
 /**
- * The backend under the tests of this package. They run twice: here on members, and in
- * `tooling/integration-tests/test/typed-api/on-clients.test.ts`, which replaces these fields, on clients that connect to those members.
+ * The backend on which this package's tests run. Here they run on group members. They run a second time in
+ * `tooling/integration-tests/test/typed-api/on-clients.test.ts`, which replaces these fields with clients that connect to those members.
  */
 export const backend = {
   isClient: false,
   Collections,
   of: ({ client }: BenchMember): Backend => client,
-  /** The microtask turns that a simulation allows between two events. */
+  /** The number of microtask turns that a simulation allows between two events. */
   microtaskTurns: 32,
 };

@@ -28,13 +28,13 @@ export interface Bugs {
   readonly neverWritable?: boolean;
   /** Emits events after the group was closed. */
   readonly speaksAfterClose?: boolean;
-  /** Reports the end of a bond synchronously, within the call that ended it. */
+  /** Reports the end of a bond (peer connection) synchronously, within the call that ended it. */
   readonly reenters?: boolean;
-  /** Does not report the end of bonds. */
+  /** Does not report the end of bonds (peer connections). */
   readonly hidesEnds?: boolean;
   /** Refuses without a useful reason. */
   readonly refusesWithoutReason?: boolean;
-  /** Describes itself as a store. */
+  /** The transport's descriptor claims that the plugin is a store. */
   readonly liesAboutItself?: boolean;
 }
 

@@ -3,11 +3,11 @@ import type { StateMachineFactory } from '../src/index.ts';
 import { type ShelfCommand, ShelfMachine } from './shelf-machine.ts';
 import { ABILITIES, shelves } from './shelves.ts';
 
-/** The bugs that can be planted in the two-version shelf machine. */
+/** The bugs that can be planted in the shelf state machine that has two versions. */
 export interface VersionBugs {
-  /** Uses the new behaviour before its version is in force. */
+  /** Uses the new behaviour before its version is active. */
   readonly actsAtOnce?: boolean;
-  /** Writes items in the new format before its version is in force. */
+  /** Writes items in the new format before its version is active. */
   readonly writesAtOnce?: boolean;
   /** Reads old-format items as new ones. */
   readonly misreadsOld?: boolean;
@@ -15,7 +15,10 @@ export interface VersionBugs {
   readonly oldestVersion?: number;
 }
 
-/** A shelf machine in which, from version 2, puts count twice and the count is an 8-byte item. */
+/**
+ * A shelf state machine with a second version. From version 2 on, each put counts twice, and the snapshot stores the count in an 8-byte
+ * item.
+ */
 class DatedShelves extends ShelfMachine {
   readonly version = 2;
   readonly oldestVersion: number;
@@ -81,7 +84,7 @@ function inOldWay(value: Uint8Array, key: Uint8Array): Uint8Array {
   return new ByteWriter().varint(new DataView(padded.buffer).getFloat64(0) | 0).finish();
 }
 
-/** Returns a factory for the two-version shelf machine, with the single-version one as its older release. */
+/** Returns a factory for the shelf state machine with two versions. The single-version state machine serves as its older release. */
 export function datedShelves(bugs: VersionBugs = {}): StateMachineFactory<ShelfCommand, string, string> {
   const older = shelves();
   const abilities = [...ABILITIES, 'versions'] as const;

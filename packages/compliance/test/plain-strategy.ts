@@ -22,7 +22,7 @@ import {
 export interface Bugs {
   /** Never retries a request. */
   readonly asksOnce?: boolean;
-  /** Accepts any committed run as the one it requested. */
+  /** Accepts any range of committed entries as the range that it requested. */
   readonly believesAnyRun?: boolean;
   /** Fails at the first rejected entry. */
   readonly diesOfDamage?: boolean;
@@ -41,11 +41,11 @@ export interface Bugs {
   readonly ownRandomness?: boolean;
   /** Reports decreasing progress. */
   readonly countsBackwards?: boolean;
-  /** Requests and accepts entries above the ceiling. */
+  /** Requests and accepts entries above `ceiling`, the highest index that may be fetched. */
   readonly aboveCeiling?: boolean;
   /** Decodes any bytes as a message. */
   readonly readsAnything?: boolean;
-  /** Its provider throws on a request that it cannot serve. */
+  /** The strategy's sync provider throws on a request that it cannot serve. */
   readonly providerThrows?: boolean;
   /** Sends requests as often as it can. */
   readonly floodsPeers?: boolean;
@@ -67,7 +67,7 @@ type ProviderContext = SyncProviderContext<AnyStateMachine, PlainMessage>;
 
 let made = 0;
 
-/** Copies one run at a time, trying the peers in turn and the leader last. */
+/** Returns a strategy that copies one range of entries at a time, trying the peers in turn and the leader last. */
 export function plainStrategy(bugs: Bugs = {}): StateSync<AnyStateMachine, PlainMessage> {
   made += 1;
   return {

@@ -18,19 +18,19 @@ export interface ShelfCommand {
   readonly bytes: Uint8Array;
 }
 
-/** The bugs that can be planted in the shelf machine. */
+/** The bugs that can be planted in the shelf state machine. */
 export interface Bugs {
   readonly ownRandomness?: boolean;
   readonly wallClock?: boolean;
-  /** Counts in a variable that all machines of the process share. */
+  /** Counts in a variable that all state machine instances in the process share. */
   readonly shared?: boolean;
-  /** Snapshots come in the order in which shelves were filled. */
+  /** Snapshot items come in the order in which shelves were filled. */
   readonly leaksOrder?: boolean;
   /** Changes its state before rejecting a command. */
   readonly changesOnReject?: boolean;
   /** Keeps its commands' bytes without copying them. */
   readonly keepsBytes?: boolean;
-  /** Counts queries. */
+  /** Counts the queries in its state, so a query changes the state. */
   readonly countsQueries?: boolean;
   /** Stops a batch at the first rejected command. */
   readonly batchesStop?: boolean;

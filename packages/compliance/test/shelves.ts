@@ -4,7 +4,7 @@ import { type Bugs, type ShelfCommand, ShelfMachine } from './shelf-machine.ts';
 const NAMES = ['a', 'b', 'aa', 'é', ''];
 export const ABILITIES: readonly StateMachineAbility[] = ['rejects', 'batches', 'snapshot'];
 
-/** Returns a factory for shelf machines, optionally with planted bugs. */
+/** Returns a factory for shelf state machines, optionally with planted bugs. */
 export function shelves(
   bugs: Bugs = {},
   abilities = ABILITIES,

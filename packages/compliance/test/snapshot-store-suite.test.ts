@@ -19,7 +19,7 @@ type Make = (ports: SimPorts, data: MemorySnapshots | undefined) => MemorySnapsh
 
 const ABILITIES: readonly SnapshotStoreAbility[] = ['reopen', 'crash', 'full', 'failure', 'damage'];
 
-/** Stores in memory, each on a medium that outlives them. */
+/** Returns a factory for in-memory stores. Each store uses a medium that outlives the store. */
 function inMemory(make: Make, abilities = ABILITIES): SnapshotStoreFactory {
   return {
     abilities,

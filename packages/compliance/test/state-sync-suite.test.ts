@@ -15,7 +15,10 @@ function plain(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMe
   return { abilities, create: () => plainStrategy(bugs), heldBytes: 64 * 1024 };
 }
 
-/** The cases that detect the bugs below, and must pass without them. Other packages run the whole suite on their strategies. */
+/**
+ * The cases that detect the bugs below. These cases must pass when no bug is planted. Other packages run the whole suite on their
+ * strategies.
+ */
 const FINDERS = new Set(
   [
     ...['first-lost', 'lie-first', 'lie-damaged-end', 'lie-garbage', 'gap', 'provider-gone-50', 'bounded'],

@@ -2,7 +2,7 @@ import { CheckpointCutter, itemSource } from '../src/index.ts';
 import { bytesOf, cutTree, header, item, newBytes } from '../test/checkpoint/parties.ts';
 import { nodeHasher } from '../test/node-hasher.ts';
 
-// Measures what share of a checkpoint's bytes a change rewrites. Each item has 100 bytes, key and value together.
+// Measures what fraction of a checkpoint's bytes a change rewrites. Each item has 100 bytes, key and value together.
 const items = Number(process.argv[2] ?? 100_000);
 const base = Array.from({ length: items }, (_, i) => item(i));
 const before = cutTree(base).parts;
@@ -45,7 +45,7 @@ const times = Array.from({ length: 5 }, () => {
 }).sort((a, b) => a - b);
 console.log(`cut at ${Math.round(total / 1000 / (times[2] ?? 1))} MB/s, median of 5`);
 
-// Measures how long one step of 64 KiB blocks the event loop.
+// Measures how long one chunking step of 64 KiB blocks the event loop.
 const cutter = new CheckpointCutter({
   header: header(),
   sections: new Map([['machine', itemSource(base)]]),

@@ -67,7 +67,7 @@ class Driven {
     this.table.close(keyOf(n), this.stamp);
   }
 
-  /** Advances group time in steps small enough to count in full. */
+  /** Advances group time in steps that are small enough for the session expiry clock to follow each step in full. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= SESSION_STEP_MS) {
       this.stamp += Math.min(left, SESSION_STEP_MS);
@@ -175,7 +175,7 @@ describe('the table of client sessions', () => {
     const driven = new Driven();
     const bytes = MAX_SESSION_REPLY_BYTES - REPLY_OVERHEAD;
     const sessions = MAX_REPLY_BYTES / MAX_SESSION_REPLY_BYTES;
-    // The session is the least recently used, and has no replies that could be dropped.
+    // This session will be the least recently used, and has no replies that could be dropped.
     driven.take(10, 0, { opening: 0 });
     for (let n = 1; n <= sessions; n++) driven.take(n, 1, { opening: driven.index, bytes });
     expect(driven.table.replyBytes).toBe(MAX_REPLY_BYTES);
@@ -189,7 +189,7 @@ describe('the table of client sessions', () => {
   });
 });
 
-/** Random operations on a table. The numbers select among the valid choices. */
+/** Random operations on a table. The generated numbers select among the operations and arguments that are valid at each step. */
 const steps = fc.array(
   fc.record({
     kind: fc.constantFrom('next', 'next', 'next', 'copy', 'skip', 'open', 'close', 'time'),
@@ -297,7 +297,7 @@ describe('a table as checkpoint items', () => {
 
   it('returns any range of its items in key order', () => {
     const driven = new Driven();
-    // The first bytes cover the whole range, in no order.
+    // The first bytes of the session names cover the whole byte range, in no particular order.
     const names = Array.from(
       { length: 300 },
       (_, i) => `${((i * 37) % 256).toString(16).padStart(2, '0')}${i}`,

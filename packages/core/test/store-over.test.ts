@@ -31,7 +31,7 @@ function commands(first: number, last: number, term = 1): Entry[] {
   return framer.seal(drafts, first as Index, term as Term, 0);
 }
 
-/** A medium whose calls stay pending until the test completes them. */
+/** A storage backend (`LogMedium`) whose calls stay pending until the test completes them. */
 class HeldMedium implements LogMedium {
   readonly location = 'the medium';
   readonly commits: string[] = [];

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { KINDS, type PluginKind } from './kinds.ts';
 
 const TEMPLATES = fileURLToPath(new URL('../templates', import.meta.url));
-/** Every release that supports version 1 of the contracts has a core in this range. */
+/** Every release that supports version 1 of the plugin contracts has a `@smalti/core` version in this range. */
 const CORE = '^0.1.0';
 
 /** Describes the plugin to create. */

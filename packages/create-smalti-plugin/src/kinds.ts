@@ -80,7 +80,7 @@ export function kindOf(answer: string): PluginKind {
     .trim()
     .toLowerCase()
     .replace(/[\s_]+/g, '-');
-  // This abbreviation is part of the released prompt, although two kinds start with it.
+  // Two kinds start with `t`, but a released version already accepts `t` as the abbreviation of `transport`.
   if (said === 't') return 'transport';
   const meant = kinds.filter((kind) => said !== '' && kind.startsWith(said));
   if (meant[0] === undefined || meant.length > 1)

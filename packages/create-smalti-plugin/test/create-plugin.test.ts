@@ -19,7 +19,7 @@ it.each(kinds)('creates a %s that passes its suite', async (kind) => {
     test,
     readFileSync(test, 'utf8').replace('logStoreSuite(store)', 'logStoreSuite(store, { seeds: 2 })'),
   );
-  // Run only one case, because that suite is long and also runs in another test file.
+  // Run only one case, because the state sync suite is long and also runs in another test file.
   const some = kind === 'state-sync' ? ['--test-name-pattern', 'fetches 3,000'] : [];
   const args = ['--test', '--test-reporter=tap', ...some, test];
   const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder });

@@ -12,7 +12,7 @@ import type { AnyStateSync } from '@smalti/raft';
 import { describe, expect, it } from 'vitest';
 import { type MirrorMessage, mirror, mirrorCodec } from '../templates/state-sync/src/index.ts';
 
-/** Keeps a follower down while more is written than its leader holds in memory. */
+/** Keeps a follower down while more entries are written than the leader holds in memory. */
 async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
   const cluster = await new CatchUpCluster({ seed: 7, sync, windowBytes: 2048 }).ready();
   const leader = await cluster.untilLeader();
@@ -20,7 +20,7 @@ async function lagging(sync: (id: string) => readonly AnyStateSync[]) {
   await cluster.grow(leader, 20);
   await cluster.converge();
   cluster.kill(laggard);
-  // Write more than one run, in steps because a handle accepts no more at once.
+  // Write more entries than fit in one reply. Do it in steps, because a group handle accepts only a limited number of commands at once.
   for (let i = 0; i < 8; i++) await cluster.grow(leader, 1_000);
   await cluster.boot(laggard);
   return { cluster, leader, laggard, source };
@@ -37,7 +37,7 @@ type Pull = MirrorMessage & { readonly kind: 'pull' | 'nothing' };
 type Context = SyncProviderContext<AnyStateMachine, MirrorMessage>;
 type Serve = (pull: Pull, send: (answer: MirrorMessage) => void, cx: Context) => void;
 
-/** Returns the strategy with a misbehaving provider, on every node or only on followers. */
+/** Returns the strategy with a misbehaving sync provider, on every node or only on followers. */
 function broken(where: 'everywhere' | 'followers', serve: Serve): AnyStateSync {
   const strategy = mirror();
   const createProvider: AnyStateSync['createProvider'] = (context) => {

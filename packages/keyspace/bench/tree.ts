@@ -1,7 +1,7 @@
 /**
- * What the ordered tree takes for a key, beside the library `sorted-btree`: time of its thread for each operation, and
- * memory. Run it with `node packages/collections/bench/tree.ts [keys…]`, by default for 1,000 and 1,000,000. Each line is a
- * process of its own. Not a test: figures depend on the machine, compare those of one run.
+ * Compares the ordered tree with the library `sorted-btree`: thread time per operation, and memory per key. Run it with `node
+ * packages/keyspace/bench/tree.ts [keys…]`. The default is 1,000 and 1,000,000 keys. Each line of the output is measured in its own
+ * process. This is not a test: the figures depend on the machine, so compare only figures from the same run.
  */
 import { spawnSync } from 'node:child_process';
 import { createRequire } from 'node:module';
@@ -23,20 +23,23 @@ const MAKERS: Record<string, () => Tree> = {
   'with a comparator': () => new OrderedTree<string, string>(orderBy((a, b) => a < b)),
 };
 
-/** Operations between two looks at the clock; their keys are made before. */
+/** The number of operations between two clock readings. Their keys are generated before the timing starts. */
 const BATCH = 50_000;
-/** Small trees are made again and again, until there are so many operations. */
+/** Small trees are rebuilt repeatedly, until at least this many operations have run. */
 const MIN_OPERATIONS = 1_000_000;
 
 interface Figures {
   readonly insert: number;
   readonly get: number;
   readonly replace: number;
-  /** Bytes a key, strings included. */
+  /** The memory per key in bytes, including the strings. */
   readonly bytes: number;
 }
 
-/** Keys of 48 bytes by their numbers, and values of 16: each time another string, as commands have them. */
+/**
+ * Returns a function that creates the 48-byte key and the 16-byte value for an index. Every call allocates new strings, as decoding a
+ * command does.
+ */
 function textsOf(kind: string): (index: number) => [string, string] {
   const bytes = Buffer.alloc(48, 'user:');
   return (index) => {

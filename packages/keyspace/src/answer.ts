@@ -3,7 +3,7 @@ import { type KvError, type KvResult, type KvScored, TOO_MUCH } from './machine/
 import { itemBytes, type Listing, type Steps } from './reads/listing.ts';
 import { pageOf } from './reads/stream.ts';
 
-/** Returns the values as a result. As soon as they exceed what the entry may answer with, it stops and returns `TOO_MUCH`. */
+/** Returns the values as a result. As soon as they exceed the size limit for one log entry's answer, it stops and returns `TOO_MUCH`. */
 export function answerWith(database: Database, values: Steps<string | null>): KvResult {
   const found = collect(database, values);
   return found === null ? TOO_MUCH : { kind: 'values', values: found };

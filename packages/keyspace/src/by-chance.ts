@@ -7,8 +7,8 @@ import { MAX_DIRECT_STEPS } from './reads/stream.ts';
 import { Draw } from './sets/draw.ts';
 
 /**
- * Chooses random members, as determined by `seed`: `count` distinct ones in byte order, or, if `count` is negative, `-count` with
- * repetitions. Returns null if the result would exceed the log entry's answer limit.
+ * Chooses random members, as determined by `seed`: `count` distinct members, in byte order. If `count` is negative, chooses `-count`
+ * members and allows repetitions. Returns null if the result would exceed the log entry's answer limit.
  */
 export function byChance(
   database: Database,
@@ -30,7 +30,10 @@ export interface Sample {
   steps(): Steps<Entry>;
 }
 
-/** Chooses entries as {@link byChance} does, in steps and with bounded memory. The same seed may choose other entries here. */
+/**
+ * Chooses entries as {@link byChance} does, in steps and with bounded memory. For the same seed, the two functions may choose different
+ * entries.
+ */
 export function sample(
   database: Database,
   found: Content | null,
@@ -38,7 +41,7 @@ export function sample(
   count: number,
 ): Sample | KvError {
   if (found === null) return { kind: 'sample', length: 0, steps: () => [] };
-  // Only the request bounds a sample with repetitions.
+  // With repetitions, the size of the sample is bounded only by the requested count, not by the collection.
   if (count < 0 && !database.mayAnswer(-count, 0)) return TOO_MUCH;
   const { time } = database;
   const length = count < 0 ? -count : Math.min(count, found.size);

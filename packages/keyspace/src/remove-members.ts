@@ -1,6 +1,9 @@
 import type { Draft } from './entries/types.ts';
 
-/** Watchers get no single changes for a removal of more members than this, if they are also a large share of the collection. */
+/**
+ * If a removal covers more members than this, and also a large share of the collection, watchers get one change for the whole key
+ * instead of one per member.
+ */
 const MAX_REPORTED_MEMBERS = 1_000;
 const MAX_REPORTED_SHARE = 1 / 8;
 

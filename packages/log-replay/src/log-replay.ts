@@ -40,14 +40,14 @@ export function logReplay(options: LogReplayOptions = {}): StateSync<AnyStateMac
 
 /** Serves committed entries from the log, in their stored encoding. */
 class LogReplayProvider extends EntryServer {
-  /** Abstains, which leaves log compaction to strategies that have checkpoints. */
+  /** Returns null (no opinion), which leaves log compaction to strategies that have checkpoints. */
   safeToPrunePrefix(): Index | null {
     return null;
   }
 }
 
 /**
- * Fetches the entries after `verified`, up to the ceiling, from all peers that have them, and appends them in order. Verified entries stay
- * valid across leader changes.
+ * Fetches the entries after `verified`, up to `ceiling` (the highest index that may be fetched), from all peers that have them, and
+ * appends them in order. Verified entries stay valid across leader changes.
  */
 class LogReplaySession extends EntrySession {}

@@ -1,6 +1,6 @@
 import { type EntrySettings, type OptionBounds, wholeOptions } from '@smalti/sync-kit';
 
-/** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may differ in them. */
+/** Limits and timeouts for fetching and serving. They do not affect the group id, so the nodes of a group may use different values. */
 export interface LogReplayOptions {
   /** The maximum number of entries per request. Default: 2,000. Range: 1 to 65,536. */
   readonly batchEntries?: number;
@@ -10,8 +10,8 @@ export interface LogReplayOptions {
    */
   readonly batchBytes?: number;
   /**
-   * The memory limit in bytes for entries that are verified but not yet durable, including a few hundred bytes of overhead each. A single
-   * entry is accepted whatever its size. Default: 16 MiB. Range: 64 KiB to 1 GiB.
+   * The memory limit in bytes for entries that are verified but not yet durable, including a few hundred bytes of overhead per entry. A
+   * single entry is accepted whatever its size. Default: 16 MiB. Range: 64 KiB to 1 GiB.
    */
   readonly windowBytes?: number;
   /** The maximum number of requests in flight per peer. Default: 4. Range: 1 to 64. */
@@ -22,8 +22,8 @@ export interface LogReplayOptions {
    */
   readonly fetchTimeoutMs?: number;
   /**
-   * A cap on the fetch rate while the group is committing, in bytes per second, for a network that catch-up must not fill. It rises to four
-   * times the group's commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
+   * A cap on the fetch rate while the group is committing, in bytes per second. Set it if catch-up must not saturate the network. The
+   * cap rises to four times the group's commit rate if that is higher. Default: 0, which means no cap. Range: up to 1 GiB.
    */
   readonly busyBytesPerSecond?: number;
   /** The memory limit in bytes for entries read for peers but not yet sent. Default: 8 MiB. Range: 64 KiB to 1 GiB. */

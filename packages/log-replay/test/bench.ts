@@ -18,7 +18,7 @@ export class Bench extends SyncBench<LogReplayMessage> {
 
   constructor(options: BenchOptions) {
     super(options);
-    // A quiet group, unless a test is about a busy one.
+    // The catch-up throttle is off by default. Tests of a busy group turn it on.
     this.options = { busyBytesPerSecond: 0, ...options.options };
     this.joiner = new BenchJoiner(this, options);
   }
@@ -27,7 +27,7 @@ export class Bench extends SyncBench<LogReplayMessage> {
     return logReplay(this.options);
   }
 
-  /** Creates a provider that has committed the source up to `last` and pruned it before `first`. */
+  /** Creates a sync provider whose log holds the source entries: committed up to `last`, and pruned before `first`. */
   protected make(name: string, part: ProviderPart = {}): BenchProvider<LogReplayMessage> {
     return new BenchProvider(this, name, part);
   }

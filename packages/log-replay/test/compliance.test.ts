@@ -20,7 +20,7 @@ const factory: StateSyncFactory<LogReplayMessage> = {
   },
 };
 
-/** Changes each message of one type, and leaves the others. */
+/** Modifies each message of the given type, and passes the others through unchanged. */
 function output<T extends LogReplayMessage['type']>(
   type: T,
   change: (message: Extract<LogReplayMessage, { type: T }>) => LogReplayMessage,

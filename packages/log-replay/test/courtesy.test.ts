@@ -6,7 +6,10 @@ import { Bench } from './bench.ts';
 
 const MIB = 1024 * 1024;
 
-/** A joiner that lacks 10,000 entries of about a kilobyte, while the leader announces more every 20 ms, or nothing. */
+/**
+ * Returns a joining node that lacks 10,000 entries of about a kilobyte each. Meanwhile the leader announces one new entry every 20 ms,
+ * `commits` times in all.
+ */
 function lacking(commits: number, busyBytesPerSecond: number): Bench {
   const length = 10_000 + commits;
   const bench = new Bench({

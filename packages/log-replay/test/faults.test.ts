@@ -10,7 +10,7 @@ function bench() {
   return new Bench({ source: makeLog(LENGTH, { 1: 1, 2500: 2, 7500: 4 }), options: { batchEntries: 100 } });
 }
 
-/** The faults of a provider. Only a lying provider keeps causing harm. */
+/** The faults that can be injected into a sync provider. Only a provider that sends false data keeps causing harm. */
 const FAULTS: Readonly<Record<string, (provider: BenchProvider<LogReplayMessage>) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -41,7 +41,7 @@ describe.each(Object.keys(FAULTS))('with a provider that is %s', (fault) => {
     world.run();
     expect(world.joiner.end).toEqual({ done: { index: LENGTH, term: 4 } });
     expect(world.joiner.appended).toHaveLength(LENGTH);
-    // A peer that leaves loses its runs immediately, so other peers need not wait for hedging.
+    // The ranges assigned to a peer that leaves are reassigned immediately, without waiting for a hedged request.
     const left = fault === 'killed' || fault === 'restarted';
     const soon = left && percent === 90 ? 2 * TIMING.heartbeatMs : TIMING.electionMs;
     expect(world.sim.now - since).toBeLessThan(soon);
@@ -197,7 +197,7 @@ describe('a session', () => {
     world.joiner.toldFrom = 100;
     world.joiner.start();
     world.run(1_000);
-    // A leader may still provide them.
+    // A leader may still announce the missing terms.
     expect(world.joiner.end).toBeNull();
     world.joiner.mustInstall = true;
     world.run(3_000);

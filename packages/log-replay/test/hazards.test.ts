@@ -60,7 +60,8 @@ describe('responses', () => {
     bench.run(5_000);
     expect(bench.joiner.end).toMatchObject({ done: { index: 5_000 } });
     expect(bench.joiner.sources()).toEqual({ b: 5_000 });
-    // After three faults, only the requests already in flight are added.
+    // After three faults the peer gets no new requests, so the count includes only those three and the requests that were already in
+    // flight.
     expect(bench.fetches('a')).toBeLessThanOrEqual(6);
   });
 
@@ -80,7 +81,7 @@ describe('responses', () => {
       bench.joiner.start();
       bench.run(5_000);
       expect(bench.joiner.end).toMatchObject({ done: { index: 1_000 } });
-      // At the end of the log, even the longer run has the requested length.
+      // At the end of the log, even a reply that is meant to be too long has only the requested number of entries.
       expect(bench.joiner.sources().a ?? 0).toBeLessThanOrEqual(shift === 'longer' ? 100 : 0);
     }
   });
@@ -137,7 +138,7 @@ describe('responses', () => {
     const a = bench.add('a');
     bench.add('b');
     const c = bench.add('c');
-    // One run lacks its last 50 entries.
+    // One reply (a run of log entries) lacks its last 50 entries.
     let shortened = false;
     a.lie = (m) => {
       if (m.type !== 'run' || shortened) return m;
@@ -156,7 +157,7 @@ describe('responses', () => {
   });
 
   it('H17: a response to an older session is never accepted', () => {
-    // When the second session begins, the first session's replies, requests or runs are still in flight.
+    // When the second session begins, the first session's replies, requests or batches of entries are still in flight.
     for (const at of [7, 12, 17]) {
       const bench = new Bench({ source: makeLog(3_000), options: { batchEntries: 100 } });
       bench.add('a');
@@ -290,7 +291,7 @@ describe('leaders', () => {
     bench.joiner.start();
     bench.run(10_000);
     expect(bench.joiner.end).toMatchObject({ done: { index: 5_000 } });
-    // Hedged after two heartbeats, long before the slow peer has answered.
+    // The request was also sent to another peer after two heartbeats, long before the slow peer has answered.
     expect(bench.sim.now).toBeLessThan(400);
   });
 

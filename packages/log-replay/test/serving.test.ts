@@ -5,7 +5,7 @@ import { logReplay } from '../src/index.ts';
 import type { Fetch, LogReplayMessage } from '../src/messages.ts';
 import { Bench } from './bench.ts';
 
-/** Returns a provider for which the test plays the joiner. */
+/** Returns a sync provider. The test acts as the joining node that sends it requests. */
 function guest(source: readonly Entry[], options = {}, lane: number | null = null) {
   const bench = new Bench({ source, options, maxMessageBytes: 100_000 });
   const provider = bench.add('a');
@@ -97,7 +97,7 @@ describe('a provider', () => {
     ask(...Array.from({ length: 40 }, (_, i) => fetch(i + 1, i + 1, i + 1)));
     provider.resume();
     const types = answers().map(({ type }) => type);
-    // Two are read at once, and sixteen wait.
+    // Two requests are served at once, and sixteen are queued.
     expect(types.filter((type) => type === 'run')).toHaveLength(18);
     expect(types.filter((type) => type === 'unavailable')).toHaveLength(22);
   });
@@ -126,7 +126,7 @@ describe('a provider', () => {
     provider.writable();
     const runs = answers().filter(({ type }) => type === 'run');
     expect(runs.map(({ nonce }) => nonce)).toEqual([2]);
-    // Two reads were in flight when the new session announced itself, and its own read is the third.
+    // Two reads were in flight when the new sync session announced itself. The third read is for the new session.
     expect(provider.reads).toBe(3);
   });
 

@@ -60,7 +60,7 @@ export function decodeText(binary: string): string {
     units[length++] = point;
   }
   const text = stringOf(units.subarray(0, length));
-  // One comparison finds truncated and overlong sequences, and surrogate pairs that were encoded separately.
+  // Re-encoding and comparing detects truncated and overlong sequences, and surrogate pairs that were encoded separately.
   if (encodeText(text) !== binary) throw new RangeError('the text is not valid WTF-8');
   return text;
 }

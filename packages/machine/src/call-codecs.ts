@@ -38,8 +38,9 @@ function readInput(reader: ByteReader): Uint8Array {
 }
 
 /**
- * A command from a version newer than this code is valid, because every replica rejects it until that version is in force. Any other command
- * needs a handler here. Rejecting it instead would let this replica diverge from those that have the handler.
+ * A command from a version newer than this code is valid, because every replica rejects it until that version is active. Any other
+ * command needs a handler here. Treating a missing handler as an ordinary rejection would let this replica diverge from those that have
+ * the handler.
  */
 function checkKnown(table: HandlerTable, { name, since, input }: MachineCommand): void {
   if (typeof name !== 'string' || !ArrayBuffer.isView(input))
@@ -63,7 +64,7 @@ export function operationNamed(table: HandlerTable, kind: 'command' | 'query', n
   throw new SmaltiError('BAD_OPTION', text, { outcome: outcomeOf(kind) });
 }
 
-/** Validates and encodes the input of a call. The schema never runs on logged commands, so a stricter one cannot stop a replay. */
+/** Validates and encodes the input of a call. The schema never runs on logged commands, so a stricter schema cannot stop a replay. */
 export function encodeCall(
   table: HandlerTable,
   kind: 'command' | 'query',

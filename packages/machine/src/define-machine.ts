@@ -11,7 +11,7 @@ import type {
   StateDeclaration,
 } from './types.ts';
 
-/** Names the encoding of values, commands and snapshot items in the signature. */
+/** Identifies the encoding of values, commands and snapshot items. It is part of the machine's signature. */
 const FORMAT = 'defined/1';
 
 /** Declares a sorted map from strings to values of the type `V`, for the `state` of {@link defineMachine}. */
@@ -42,7 +42,7 @@ export function defineMachine<State extends StateDeclaration, Commands, Queries 
   declaration: MachineDeclaration<State, Commands, Queries>,
 ): MachineDefinition<Commands, Queries> {
   const table = handlerTable(declaration as MachineDeclaration<unknown, unknown, unknown>);
-  // The signature is part of the group id, so it names neither the version nor the handlers.
+  // The signature is part of the group id, so it includes neither the version nor the handlers.
   const signature = `${table.name}/${FORMAT}`;
   const codecs = codecsOf(table);
   return Object.assign(() => new HandlerMachine(table, signature, codecs), {

@@ -52,7 +52,7 @@ export class HandlerMachine implements DefinedMachine {
   }
 
   apply({ name, since, input }: MachineCommand, { time, at, version }: ApplyContext): unknown {
-    // This comes before the lookup, so that code with and without the command gives the same result.
+    // Check the version before looking up the handler, so that replicas give the same result whether or not their code has the command.
     if (since > version) throw new RejectCommand('version', NEEDS_VERSION);
     const run = this.#handlerOf('command', name, version);
     const scope = new HandlerScope(this.#store);

@@ -3,9 +3,9 @@ import type { CommandContext, InputSchema, MachineDeclaration } from './types.ts
 
 export type Handler = (state: object, input: unknown, context?: CommandContext) => unknown;
 
-/** A declared command or query, checked. */
+/** A command or query whose declaration has been validated. */
 export interface Operation {
-  /** The handlers, newest first, each with the machine version from which it runs. */
+  /** The handlers, newest first, each with the first machine version in which it applies. */
   readonly handlers: readonly { readonly since: number; readonly run: Handler }[];
   /** The version of the oldest handler. */
   readonly since: number;
@@ -72,7 +72,7 @@ function operationOf(
   newest: number,
 ): Operation {
   const path = `${kind}.${name}`;
-  // `await` would call a `then` method of the object of typed calls.
+  // The typed calls are methods of one object. If that object had a method named `then`, `await` would call it.
   if (name === 'then') throw invalid(`${path} is a reserved name`);
   const options = isObject(declared) ? declared : { run: declared };
   checkKeys(path, options, kind === 'commands' ? ['run', 'schema', 'grows'] : ['run', 'schema']);

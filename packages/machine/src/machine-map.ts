@@ -19,7 +19,7 @@ export interface KeyRange {
   readonly reverse?: boolean;
 }
 
-/** A sorted map in the state of a machine, as a query sees it. It and its iterators are valid only until the handler returns. */
+/** A sorted map in the state of a machine, as a query sees it. The map and its iterators are valid only until the handler returns. */
 export interface ReadonlyMachineMap<V> extends Iterable<[key: string, value: Immutable<V>]> {
   readonly size: number;
   has(key: string): boolean;
@@ -42,7 +42,7 @@ export interface MachineMap<V> extends ReadonlyMachineMap<V> {
   clear(): void;
 }
 
-/** The access of one handler call to the store. It records writes, so that they can be rolled back. */
+/** Gives one handler call access to the store. It records writes, so that they can be rolled back. */
 export class HandlerScope {
   #store: Store | null;
   readonly #undo: [key: string, previous: string | undefined][] = [];
@@ -165,7 +165,10 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
   }
 }
 
-/** Values are never cached: a handler could detect a cache with `===`, and a replica that installed a checkpoint would lack it. */
+/**
+ * Values are never cached: a handler could detect a cache with `===`, and a replica that installed a checkpoint would not have the
+ * cached values.
+ */
 function decodeValue(stored: string): unknown {
   return valueCodec.decode(bytesOf(stored));
 }

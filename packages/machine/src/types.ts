@@ -27,7 +27,7 @@ export interface CommandContext {
   readonly time: number;
   /** The log position of the command. Its `index` is unique, so it can serve as an id. */
   readonly at: Cursor;
-  /** The machine version in force. */
+  /** The active state machine version. */
   readonly version: number;
   /**
    * Rolls back all writes of the command, even if the handler catches the exception that this throws. The caller gets the error `REJECTED`,
@@ -62,7 +62,7 @@ export type CommandDeclaration<State> =
   | CommandHandler<State>
   | {
       /**
-       * The handler, or one handler for each machine version that changed the command. The newest handler at or below the version in force
+       * The handler, or one handler for each machine version that changed the command. The newest handler at or below the active version
        * runs, so all of them take the same input. The command does not exist before the lowest version.
        */
       readonly run: CommandHandler<State> | { readonly [version: number]: CommandHandler<State> };
@@ -117,7 +117,7 @@ export type InputOf<Declared> = Declared extends { readonly schema: InputSchema<
       : unknown
     : HandlerInput<Declared>;
 
-/** Makes an async handler, or a schema whose output does not fit the handler, a type error. */
+/** Causes a type error for an async handler, and for a schema whose output does not fit the handler. */
 type Checked<Declarations> = NoInfer<{
   readonly [Name in keyof Declarations]: [
     Extract<ResultOf<Declarations[Name]>, PromiseLike<unknown>>,

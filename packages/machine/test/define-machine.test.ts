@@ -244,7 +244,7 @@ type Notes = {
   readonly counts: MachineMap<number>;
 };
 
-/** The suite also sends damaged inputs, which no schema has seen. */
+/** The compliance suite also sends corrupted inputs, which bypass schema validation. */
 function keyed(run: (state: Notes, key: string, context: CommandContext) => unknown) {
   return (state: Notes, key: string, context: CommandContext) =>
     typeof key === 'string' ? run(state, key, context) : context.reject('INVALID');

@@ -1,4 +1,4 @@
-/** Measures what a sync costs here, on the main thread and through the thread pool: node bench/sync-cost.ts [folder] */
+/** Measures what an fsync costs on this machine, on the main thread and through the thread pool: node bench/sync-cost.ts [folder] */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -6,7 +6,7 @@ import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
 
 const SEGMENT = /^[\w-]+$/;
-/** The folder for objects that are being written. No key can name it. */
+/** The folder for objects that are being written. No object key can refer to this folder. */
 const TEMPORARY = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_MS = 86_400_000;
@@ -99,7 +99,7 @@ class DirectoryArchive implements CheckpointArchive {
     const path = this.#pathOf(key);
     try {
       await rm(path, { force: true });
-      // The caller relies on the order of its deletions, also after a crash.
+      // Sync each deletion, because the caller relies on the order of deletions even after a crash.
       await syncFolder(dirname(path)).catch(nullIfAbsent);
     } catch (error) {
       throw this.#failure(`deleting ${key}`, error);
@@ -108,7 +108,10 @@ class DirectoryArchive implements CheckpointArchive {
     for (const folder of this.#foldersOf(key)) await rmdir(folder).catch(() => {});
   }
 
-  /** Reads the folder again when its entries are done, so that an entry that replaces a deleted one during the listing is found. */
+  /**
+   * Lists a folder. After the last entry it reads the folder again, in case an entry was deleted and replaced by another during the
+   * listing.
+   */
   async *#listFolder(
     folder: string,
     prefix: string,
@@ -172,8 +175,8 @@ class DirectoryArchive implements CheckpointArchive {
 }
 
 /**
- * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four threads that the node's own disk
- * also needs, so the next task starts only when the previous one has really returned.
+ * Runs one task at a time. A call to a hung network mount cannot be aborted, and blocks one of the four libuv threads, which the node's
+ * own disk also needs. So the next task starts only when the previous one has really returned.
  */
 class SerialQueue {
   readonly #waiting = new Set<() => void>();

@@ -11,7 +11,7 @@ const SERVER = /^(?:\[(.+)\]|([^:]+))(?::(\d{1,5}))?$/;
 
 /** The parts of a `dns:` target. */
 interface DnsTarget {
-  /** The DNS server, or null for those of the system. */
+  /** The DNS server, or null to use the system's servers. */
   readonly server: string | null;
   readonly name: string;
   /** The port of the nodes, or null to read it from SRV records. */
@@ -81,7 +81,7 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
     );
     const all = services.map(async (service) => {
       const hosts = await hostsOf(service.name);
-      // A target without an address stays in the list, so that the other nodes do not bootstrap without it.
+      // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without it.
       return (hosts.length > 0 ? hosts : [service.name]).map((host) => addressOf(host, service.port));
     });
     return (await Promise.all(all)).flat();
@@ -98,7 +98,10 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
   });
 }
 
-/** Returns the A and AAAA records of a name. One failed query is tolerated if the other has records: some servers refuse AAAA queries. */
+/**
+ * Returns the A and AAAA records of a name. One of the two queries may fail if the other returns records, because some servers refuse
+ * AAAA queries.
+ */
 async function queryHosts(resolver: Resolver, name: string): Promise<string[]> {
   const queries = [recordsOf(resolver.resolve4(name)), recordsOf(resolver.resolve6(name))];
   const results = await Promise.allSettled(queries);

@@ -12,7 +12,7 @@ export const nodeHasher: Hasher = Object.freeze({
     bytes.length > SHORT_BYTES ? crc32(bytes, seed) : shortCrc32(bytes, seed),
   sha256: (...parts: readonly Uint8Array[]) => {
     const [only] = parts;
-    // Use the one-shot API: checkpoint parts are hashed one by one, and creating a Hash object costs as much as hashing a part.
+    // Use the one-shot API: checkpoint chunks are hashed one by one, and creating a Hash object costs as much as hashing a chunk.
     if (parts.length === 1 && only !== undefined) return new Uint8Array(hashAtOnce('sha256', only, 'buffer'));
     const hash = createHash('sha256');
     for (const part of parts) hash.update(part);

@@ -4,11 +4,14 @@ import { type Pacer, SmaltiError } from '@smalti/core';
 const DEFAULT_BACKGROUND_SHARE = 0.25;
 /** The foreground load is measured over at least this many milliseconds. */
 const WINDOW_MS = 100;
-/** This multiple of the foreground load is reserved for it. A factor above 1 lets the foreground grow at the background's expense. */
+/**
+ * The event loop time reserved for foreground work is its measured load times this factor. A factor above 1 lets the foreground grow at
+ * the background's expense.
+ */
 const FOREGROUND_RESERVE = 1.5;
-/** Timers fire late. Background work may make up for this many milliseconds of a pause that was too long. */
+/** Timers fire late, so a pause can be too long. Background work may make up for at most this many milliseconds of the excess. */
 const MAX_CREDIT_MS = 2;
-/** The longest pause. It bounds the debt that one slow slice, or a suspended process, can cause. */
+/** The longest pause. It bounds the debt (the pause time still owed) that one slow time slice, or a suspended process, can cause. */
 const MAX_PAUSE_MS = 250;
 
 /** The event loop's times, in milliseconds since any fixed moment. */
@@ -37,7 +40,10 @@ export class IdlePacer implements Pacer {
     this.#window = { at: loop.now(), idleMs: loop.idleMs(), workedMs: 0 };
   }
 
-  /** Sets the share that background work gets however busy the process is. @throws SmaltiError `BAD_OPTION` unless 0 < share <= 1. */
+  /**
+   * Sets the minimum share of the event loop that background work gets, even in a busy process. @throws SmaltiError `BAD_OPTION` unless
+   * 0 < share <= 1.
+   */
   setMinShare(share: number): void {
     if (!(share > 0 && share <= 1)) {
       const text = `option backgroundShare is ${String(share)}, but must be above 0 and at most 1`;
@@ -57,7 +63,7 @@ export class IdlePacer implements Pacer {
 
   waitMs(): number {
     const ms = this.#resumeAt - this.#loop.now();
-    // A timer cannot wait for less than a millisecond, so a smaller debt is carried over.
+    // A timer cannot wait for less than a millisecond, so a shorter pause is carried over to the next one.
     return ms < 1 ? 0 : ms;
   }
 

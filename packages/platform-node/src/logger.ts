@@ -57,7 +57,7 @@ export interface MessageFirstLogger {
   info?(message: string, fields?: LogFields): unknown;
   warn?(message: string, fields?: LogFields): unknown;
   error?(message: string, fields?: LogFields): unknown;
-  /** Stands in for `info` if that is missing. */
+  /** Stands in for `info` if the logger has no `info` method. */
   log?(message: string, fields?: LogFields): unknown;
   with?(fields: LogFields): LoggerLike;
 }
@@ -68,7 +68,10 @@ export type LoggerLike = Logger | MessageFirstLogger | { child(...args: never[])
 type Level = 'debug' | 'info' | 'warn' | 'error';
 type Methods = Readonly<Record<string, unknown>>;
 
-/** The methods that can write a level, best first. A line whose level has none of them is dropped. */
+/**
+ * The logger methods that can write each level, in order of preference. A line is dropped if the logger has none of the methods for its
+ * level.
+ */
 const METHODS: Readonly<Record<Level, readonly string[]>> = {
   debug: ['debug'],
   info: ['info', 'log'],
@@ -103,7 +106,7 @@ function has(target: Methods, method: string): boolean {
   return typeof target[method] === 'function';
 }
 
-/** @param bound fields for every line, if `target` cannot bind them itself. */
+/** @param bound fields to add to every line, used if `target` cannot create a child logger with them. */
 function wrap(target: Methods, bound: LogFields): Logger {
   const toArguments = argumentsFor(target);
   const writer = (level: Level) => (message: string, fields?: LogFields) => {
@@ -127,7 +130,7 @@ function wrap(target: Methods, bound: LogFields): Logger {
         const child = (target as MessageFirstLogger).with?.(fields);
         if (child) return wrap(Object(child) as Methods, bound);
       } catch {
-        // The fields are added to each line instead.
+        // If no child logger can be created, the fields are added to each line instead.
       }
       return wrap(target, { ...bound, ...fields });
     },

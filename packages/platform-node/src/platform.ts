@@ -13,7 +13,7 @@ import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
 import { NodeScheduler } from './scheduler.ts';
 
-/** Every port except the disk, which belongs to a directory: see `openDisk`. */
+/** All platform ports (interfaces to the host) except the disk, which is opened per directory: see `openDisk`. */
 export interface NodePlatform {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -30,13 +30,16 @@ export interface NodePlatformOptions {
   /** Receives metrics. By default they are discarded. */
   readonly meter?: Meter;
   /**
-   * The share of the event loop that checkpoints and serving catch-up get while the process is busy. They also use whatever time is idle.
-   * Above 0 and at most 1. Default 0.25.
+   * The share of the event loop that background work (taking checkpoints and serving lagging peers) gets while the process is busy. This
+   * work also uses any idle time. Above 0 and at most 1. Default 0.25.
    */
   readonly backgroundShare?: number;
 }
 
-/** Creates the ports for Node.js. Call it once per process, so that all components share one scheduler and its turns. */
+/**
+ * Creates the platform ports (clock, scheduler and so on) for Node.js. Call it once per process, so that all components share one
+ * scheduler and therefore the same event loop turns.
+ */
 export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
   const { meter = silentMeter, backgroundShare } = options;
   const scheduler = new NodeScheduler();

@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { IdlePacer } from '../src/idle-pacer.ts';
 import { nodePlatform } from '../src/index.ts';
 
-/** Runs background work in slices of 1 ms beside clients that need `load` of the loop's time. Returns the share that it got. */
+/**
+ * Runs background work in slices of 1 ms, competing with clients that need the fraction `load` of the event loop's time. Returns the
+ * share that the background work got.
+ */
 function backgroundShare(load: number, minShare?: number): number {
   const loop = { now: 0, idleMs: 0 };
   const pacer = new IdlePacer({ now: () => loop.now, idleMs: () => loop.idleMs });
@@ -12,7 +15,7 @@ function backgroundShare(load: number, minShare?: number): number {
     loop.now += 1;
     workedMs += 1;
     pacer.worked(1);
-    // Clients get at most one slice's time per turn, and all of a pause.
+    // In each event loop turn, clients run for at most one time slice, plus the whole of any pause in the background work.
     const pauseMs = Math.ceil(pacer.waitMs());
     const clientMs = Math.min(load * (loop.now + pauseMs) - servedMs, Math.max(0.25, pauseMs));
     servedMs += clientMs;

@@ -6,7 +6,10 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { untilGranted } from '../src/disk/until-granted.ts';
 import { openDisk } from '../src/index.ts';
 
-/** The next call of each function in `refusals` fails with that code. Like Deno, all report success with undefined. */
+/**
+ * The next call of each function in `refusals` fails with the error code stored there. As in Deno, the mocked functions report success
+ * with undefined instead of null.
+ */
 const refusals = vi.hoisted(() => new Map<string, string>());
 
 vi.mock('node:fs', async (original) => {

@@ -18,7 +18,7 @@ const batch = (i: number): Promise<string | null> =>
   codeOf((done) => file.writeAndSync(8 * i, Buffer.from(`batch ${i} `), done));
 const syncs = (): number => vi.mocked(fs.fdatasync).mock.calls.length;
 
-// Elsewhere a log is written and synced in two calls, as the tests of the disk show.
+// On other systems a log is written and synced in two calls, as the tests of the disk show.
 describe.skipIf(process.platform !== 'linux')('a file that is written and synced repeatedly', () => {
   beforeEach(async () => {
     folder = fs.mkdtempSync(join(tmpdir(), 'smalti-synced-'));

@@ -40,7 +40,7 @@ import { DirectoryMarks } from './marks/directory-marks.ts';
 import { autopilot } from './members/policy.ts';
 import { checkVoters } from './members/voter-count.ts';
 
-/** The default interval between rollback marks while the data directory is being written, in milliseconds. */
+/** The default interval between two rollback-detection marks while the data directory is being written, in milliseconds. */
 const MARK_EVERY_MS = 60_000;
 
 const LOG_STAYS =
@@ -71,7 +71,7 @@ class Node implements SmaltiNode {
   readonly #runtimes = new Set<{ fail(error: SmaltiError): void }>();
   readonly #clusters: StoredClusters;
   readonly #marks: DirectoryMarks;
-  /** Resolves when the rollback mark for this start is on disk, or could not be written. */
+  /** Resolves when the rollback-detection mark for this start of the node is on disk, or could not be written. */
   #marked: Promise<void> | null = null;
   #hasWarnedOfOtherLog = false;
   /** Serializes the opening and closing of logs. */
@@ -111,7 +111,7 @@ class Node implements SmaltiNode {
     return groupsOf(join, this.#options.network, this.#options.platform.hasher);
   }
 
-  /** Returns the candidate group id under which the store has a log, or else the first one. */
+  /** Returns the first of the candidate group ids for which the store has a log. If there is no such log, returns the first candidate. */
   #slotOf(groups: readonly GroupId[]): GroupId {
     return groups.find((id) => this.#options.store.groups.includes(id)) ?? (groups[0] as GroupId);
   }
@@ -163,7 +163,8 @@ class Node implements SmaltiNode {
     refuseOtherMachine(join, slot, this.#marks.recipes);
     const isNew = !store.groups.includes(slot);
     if (isNew) await this.#checkOtherLogs(join, slot);
-    // The `group` option proves nothing about the signatures, but a derived id does.
+    // Record the signatures only if the group id was derived from them. An id given by the `group` option proves nothing about the
+    // signatures.
     const { group: _, ...derivedOnly } = join;
     const signatures = { machine: join.machine.signature, strategies: namingSignatures(join) };
     if (this.#groupsOf(derivedOnly).includes(slot)) this.#marks.derived(slot, signatures);
@@ -171,7 +172,8 @@ class Node implements SmaltiNode {
     const log = await settled<GroupLog>((done) => store.openGroup(slot, done));
     let restored: Restored;
     try {
-      // An earlier start may have created the empty log, and then stopped because of another log.
+      // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
+      // again.
       if (!isNew && log.last.index === 0) await this.#clusters.look((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireInstalling(join.sync);
       restored = await this.#restore(log, checkpoints, join.machine);

@@ -40,7 +40,7 @@ export class KvNode extends BaseNode {
 /**
  * Joins a group as a member, opens the requested ports, and waits until the group accepts reads and writes.
  *
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open.
  */
 export function openMember(options: MemberOptions): Promise<Member> {
   return openMemberWith(options, SERVED);
@@ -50,7 +50,7 @@ export function openMember(options: MemberOptions): Promise<Member> {
  * Opens Redis and HTTP ports for a group that the caller has joined. Backups are refused, because they need the checkpoint
  * store of a full node.
  *
- * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open then.
+ * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. After an error, nothing is left open.
  */
 export function openServers(held: HeldGroup, options: LoggedServers): Promise<OpenServers> {
   return openServersWith(held, options, SERVED);

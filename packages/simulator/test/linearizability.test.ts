@@ -25,7 +25,7 @@ function did(call: number, end: number | undefined, input: KvInput, output?: KvO
 
 const outcomeOf = (history: readonly KvOperation[]): string => checkLinearizability(kvModel, history).outcome;
 
-/** The model without its optimization hints, which must not change any verdict. */
+/** The model without its optimization hints. Removing the hints must not change any verdict. */
 const bareModel: typeof kvModel = {
   initial: kvModel.initial,
   step: kvModel.step,
@@ -335,7 +335,10 @@ interface Observed {
   readonly kinds?: readonly ('get' | 'set' | 'cas' | 'append' | 'incr' | 'delete')[];
 }
 
-/** Generates the history of a correct register. Each operation takes effect between its call and return; open ones late, or never. */
+/**
+ * Generates the history of a correct register. Each operation takes effect between its call and its return. An open operation takes
+ * effect late, or never.
+ */
 function observed(seed: number, { operations, clients, open, kinds }: Observed): KvOperation[] {
   const random = new SimRandom(seed);
   const free = Array.from({ length: clients }, () => random.next());

@@ -1,2 +1,2 @@
-/* The entry point `smalti/client`. It loads no member, so it also runs in browsers. */
+/* The entry point `smalti/client`. It loads none of a member's code, so it also runs in browsers. */
 export * from '@smalti/client';

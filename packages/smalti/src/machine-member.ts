@@ -30,7 +30,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
 
   /**
    * Applies a command exactly once, and resolves with its result. Calls take effect in call order, and a burst waits for capacity.
-   * @throws SmaltiError `REJECTED` if the machine rejects the command. For any error, `outcome` says whether the command was applied.
+   * @throws SmaltiError `REJECTED` if the state machine rejects the command. For any error, `outcome` says whether the command was applied.
    */
   async execute(command: Command, options: CallOptions = {}): Promise<Result> {
     checkOptions(options, ['signal', 'timeoutMs']);
@@ -53,8 +53,8 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for one unless the group has more
-   * voters than its target. To return, the process needs an empty directory.
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for such a learner unless the
+   * group has more voters than its target. To rejoin, the process needs an empty directory.
    *
    * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
    */
@@ -67,7 +67,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
     await this.close();
   }
 
-  /** Returns the name of the span of a call. */
+  /** Returns the name of a call's tracing span. */
   protected spanName(kind: 'command' | 'query', _call: Command | Query): string {
     return kind;
   }
@@ -82,7 +82,7 @@ export class MachineMember<Command, Query, Result> implements AsyncDisposable {
   }
 }
 
-/** A member whose machine comes from `defineMachine`. It has one typed function for each command and query. */
+/** A member whose state machine comes from `defineMachine`. It has one typed function for each command and query. */
 export class DefinedMember<Commands, Queries> extends MachineMember<MachineCommand, MachineQuery, unknown> {
   /** Each function validates its input, and then behaves like {@link execute}. */
   readonly commands: CallsOf<Commands, CallOptions>;

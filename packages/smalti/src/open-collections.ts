@@ -15,8 +15,8 @@ export interface CollectionsPlatform {
 }
 
 /**
- * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that it
- * joined with. Most programs use `openSmalti` instead.
+ * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that the
+ * program joined with. Most programs use `openSmalti` instead.
  */
 export function openCollections(
   group: KvGroup,
@@ -33,7 +33,7 @@ export function openCollections(
 /** How long an iterator, together with the loop that consumes it, may hold the event loop, in milliseconds. */
 const SLICE_MS = 4;
 
-/** The parts of a member that the typed API runs on. */
+/** The parts of a member that the typed API depends on. */
 interface ClientDeps {
   readonly group: KvGroup;
   readonly machine: KvMachine;
@@ -79,7 +79,7 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
   };
 }
 
-/** Yields the pages of a result, and lets the event loop run after each time slice: awaiting a promise alone does not. */
+/** Yields the pages of a result, and lets the event loop run after each time slice. Merely awaiting a promise would not let it run. */
 async function* pagesOf(result: ReturnType<KvMachine['read']>, clock: Clock): AsyncIterable<KvResult> {
   if (result.kind !== 'stream') return yield result;
   try {

@@ -10,17 +10,17 @@ import { Smalti } from './smalti.ts';
 /** The import is dynamic, so a program that opens no client port loads no server code. */
 const loadProtocols = async () => (await import('@smalti/server')).protocols;
 
-// This overload comes first, because TypeScript picks the first one for options of the type `any`.
+// This overload comes first, because TypeScript picks the first overload for options of the type `any`.
 /**
  * Starts this process as a member of a Raft group, and resolves when it can read and write. That needs a majority of the group's
  * processes.
  *
- * Without `listen` the process is a group of one that opens no port and needs no key. Without `data` too, everything is in memory.
+ * Without `listen` the process is a group of one that opens no port and needs no key. If `data` is also omitted, everything is in memory.
  *
- * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open then.
+ * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. After an error, nothing is left open.
  */
 export function openSmalti(options?: Partial<MemberOptions> & { readonly machine?: never }): Promise<Smalti>;
-/** Starts this process as a member of a group that runs a machine from `defineMachine`, with typed commands and queries. */
+/** Starts this process as a member of a group that runs a state machine from `defineMachine`, with typed commands and queries. */
 export function openSmalti<Commands, Queries>(
   options: Partial<MemberOptions> & { readonly machine: MachineDefinition<Commands, Queries> },
 ): Promise<DefinedMember<Commands, Queries>>;
@@ -28,13 +28,13 @@ export function openSmalti<Commands, Queries>(
 export function openSmalti<Command, Query, Result>(
   options: Partial<MemberOptions> & { readonly machine: () => NodeMachine<Command, Query, Result> },
 ): Promise<MachineMember<Command, Query, Result>>;
-/** Takes options of the type `SmaltiOptions`, which are assumed to name no machine. */
+/** This overload takes options of the type `SmaltiOptions`, and assumes that they specify no state machine. */
 export function openSmalti(options: Partial<MemberOptions>): Promise<Smalti>;
 export async function openSmalti(options: Partial<MemberOptions> = {}): Promise<AsyncDisposable> {
   return (await open(options)).api;
 }
 
-/** The members that the APIs of all machines share. */
+/** The properties and methods that every member has, whichever state machine it runs. */
 export interface MemberApi extends AsyncDisposable {
   close(options?: CloseOptions): Promise<void>;
 }
@@ -49,7 +49,7 @@ async function open(options: Partial<MemberOptions>): Promise<Opened> {
   return { member, api: apiOf(member, options, toLogger(options.logger)) };
 }
 
-/** Returns the API of the machine that the member runs. */
+/** Returns the API of the state machine that the member runs. */
 export function apiOf(
   member: Member<AnyStateMachine>,
   { machine }: Pick<MemberOptions, 'machine'>,
@@ -59,13 +59,16 @@ export function apiOf(
   return isMachineDefinition(machine) ? new DefinedMember(member, machine) : new MachineMember(member);
 }
 
-/** The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may evaluate this module again too. */
+/**
+ * The instances of `sharedSmalti`, by directory. They are kept in a global, because a hot reload may re-evaluate this module as well as
+ * the application's.
+ */
 const SHARED = Symbol.for('smalti.shared');
 
 /**
- * Works like `openSmalti`, but returns the instance that an earlier call in this process opened with the same `data`, and then ignores the
- * other options. Use it in a module that a development server evaluates again on each change. Once the instance has been closed, or has
- * failed to open, the next call opens a new one.
+ * Works like `openSmalti`, but reuses instances. If an earlier call in this process opened the same `data`, that instance is returned
+ * and the other options are ignored. Use it in a module that a development server evaluates again on each change. Once the instance has
+ * been closed, or has failed to open, the next call opens a new one.
  */
 export const sharedSmalti = openShared as typeof openSmalti;
 

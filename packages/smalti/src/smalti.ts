@@ -4,7 +4,7 @@ import type { KvGroup, Member } from '@smalti/node';
 import { gatewayOf, guardedGroup } from '@smalti/node/internal';
 import { clientOf } from './open-collections.ts';
 
-/** The addresses of this process's servers, with the actual port where port 0 was given. Null if a server is not open. */
+/** The addresses of this process's servers, with the actual port if port 0 was requested. Null if a server is not open. */
 export interface SmaltiServers {
   readonly redis: string | null;
   readonly http: string | null;
@@ -17,7 +17,7 @@ export interface LeaveOptions {
   /** Leaves without a replacement if none is ready, so that the group has one voter fewer. Default false. */
   readonly force?: boolean;
   readonly signal?: AbortSignal;
-  /** How long locks and jobs may then take to drain, as `timeoutMs` of `close`. */
+  /** How long locks and jobs may take to drain after leaving, like the `timeoutMs` option of `close`. */
   readonly drainMs?: number;
 }
 
@@ -30,7 +30,7 @@ export class Smalti extends Collections implements AsyncDisposable {
   readonly failed: Promise<SmaltiError>;
   readonly #member: Member;
 
-  /** `openSmalti` creates it. */
+  /** Use `openSmalti` to create an instance. */
   constructor(member: Member, logger: Logger) {
     const { clock, random } = member.ports;
     super(clientOf(member, { clock, random, logger }));
@@ -42,9 +42,9 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the pending
-   * requests of its servers, and closes all ports and files. If a caught-up learner is there, it takes over this process's vote. The
-   * process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
+   * Drains locks and jobs as {@link Collections.close} describes. It then transfers leadership if this process leads, answers the
+   * pending requests of its servers, and closes all ports and files. If there is a caught-up learner, that learner takes over this
+   * process's vote. The process stays a member unless it is `ephemeral`, and acknowledged writes are kept.
    */
   override async close(options?: CloseOptions): Promise<void> {
     await super.close(options);
@@ -52,8 +52,9 @@ export class Smalti extends Collections implements AsyncDisposable {
   }
 
   /**
-   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for one unless the group has more
-   * voters than its target. Locks and jobs then drain as for `close`. To return, the process needs an empty directory.
+   * Leaves the group for good, and closes. A voter first hands its vote to a caught-up learner, and waits for such a learner unless the
+   * group has more
+   * voters than its target. Locks and jobs then drain as for `close`. To rejoin, the process needs an empty directory.
    *
    * @throws SmaltiError `TIMEOUT` if no replacement was ready in time. The process then stays a member, and stays open.
    */

@@ -16,7 +16,10 @@ process.send(smalti.servers.http);
 `;
 /** This is more than a client keeps in flight, so some writes are pending when the first one completes. */
 const WRITES = 1_200;
-/** A thorough run outlasts the first lease. A busy machine can take longer than a short lease to elect a leader. */
+/**
+ * A thorough run uses a short lock TTL, so that the test outlasts the lock's first lease. Other runs use a long TTL, because on a busy
+ * host an election can take longer than a short lease.
+ */
 const IS_THOROUGH = process.env.SMALTI_THOROUGH === '1';
 const LOCK_TTL_MS = IS_THOROUGH ? 10_000 : 120_000;
 
@@ -54,7 +57,7 @@ it('a client keeps its writes, its lock and its watch when the leader is killed'
     return at;
   }, 30_000);
 
-  // A client starts at a random address, and this one must start at the leader.
+  // A client starts at a random address, and this client must start at the leader.
   const random = vi.spyOn(Math, 'random').mockReturnValue((leader + 0.5) / addresses.length);
   await using client = await connectSmalti(addresses).finally(() => random.mockRestore());
   await using rival = await connectSmalti(addresses);

@@ -60,7 +60,7 @@ describe.each<[string, Collections]>([
     const [tooLarge, next] = [cell.set('x'.repeat(5 * 1024 * 1024)), cell.set('small')];
     await expect(tooLarge).rejects.toMatchObject({ code: 'COMMAND_TOO_LARGE', outcome: 'not-applied' });
     await next;
-    // The gateway refuses a command with this many members.
+    // The gateway refuses a command with this many set members.
     const [tooMany, last] = [smalti.set(`${side} many`).add(range(100_001).map(String)), cell.set('last')];
     await expect(tooMany).rejects.toMatchObject({ code: 'COMMAND_TOO_LARGE', outcome: 'not-applied' });
     await last;

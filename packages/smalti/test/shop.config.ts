@@ -1,4 +1,4 @@
-/** Two releases of one machine. This file is also the config module of the commands in `machine.test.ts`. */
+/** Two releases of one state machine. This file is also the config module for the CLI commands in `machine.test.ts`. */
 import { type CommandContext, defineMachine, type MachineMap, mapOf } from '@smalti/machine';
 
 interface Shop {

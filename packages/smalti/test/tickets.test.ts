@@ -245,7 +245,7 @@ describe('the other entry points', PATIENT, async () => {
       socket.addEventListener('message', received);
       socket.send(new Uint8Array(bytes));
       await new Promise((resolve) => socket.addEventListener('close', resolve));
-      // A message that was decoded would get a reply with the reason.
+      // If the node had decoded the message, it would have replied with the reason for refusing it.
       expect(received).not.toHaveBeenCalled();
     }
   });

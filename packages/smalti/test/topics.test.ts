@@ -52,7 +52,7 @@ async function take<T>(from: AsyncIterator<T>, count: number): Promise<T[]> {
   return found;
 }
 
-/** Returns a function that sends inline commands to a member's Redis port, and waits until its output ends with a text. */
+/** Returns a function that sends inline commands to a member's Redis port, and waits until the port's output ends with `end`. */
 function redisOf({ servers }: Smalti): (commands: string, end: string) => Promise<void> {
   const socket = connect(Number(servers.redis?.split(':')[1]), '127.0.0.1').setEncoding('latin1');
   onTestFinished(() => void socket.destroy());
@@ -213,7 +213,7 @@ it(
   'a member sends its last message before it closes, and its client subscribes on another node',
   PATIENT,
   async () => {
-    // A client starts at a random address, and this one must start at the last.
+    // A client starts at a random address, and this client must start at the last address.
     const random = vi.spyOn(Math, 'random').mockReturnValue(0.99);
     const addresses = members.map(({ servers }) => servers.http as string);
     await using moving = await connectSmalti(addresses, { password, logger }).finally(() =>

@@ -13,7 +13,7 @@ const logger = { error: () => {} };
 /** With this timing, a node that waits for an election timeout does not open within the test. */
 const NEVER = { electionMinMs: 600_000 };
 
-/** Returns whether the node opens without an election timeout, given that a real open takes well under `waitMs`. */
+/** Returns whether the node opens without waiting for an election timeout. It assumes that such an open takes well under `waitMs`. */
 async function opensAtOnce(options: Parameters<typeof openSmalti>[0], waitMs: number): Promise<boolean> {
   const smalti = await openSmalti({ ...options, timing: NEVER, signal: AbortSignal.timeout(waitMs) }).catch(
     (error) => {
@@ -75,7 +75,7 @@ describe('with only a directory', () => {
     cpSync(data, `${data}-copy`, { recursive: true });
     expect(await opensAtOnce({ data, listen, key }, 10_000)).toBe(true);
     expect(await opensAtOnce({ data: `${data}-copy`, listen, key }, 700)).toBe(false);
-    // That start was aborted before any member could have reached it, so the copy is still not trusted.
+    // The previous start was aborted before any member could have reached the node, so the copied directory is still not trusted.
     expect(await opensAtOnce({ data: `${data}-copy`, listen, key }, 700)).toBe(false);
   });
 

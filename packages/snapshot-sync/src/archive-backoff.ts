@@ -3,7 +3,10 @@ const MAX_BACKOFF_MS = 300_000;
 /** The archive is suspended after this many failures in a row. */
 const MAX_FAILURES = 3;
 
-/** Suspends the use of a failing archive, for longer each time. All sessions of a node share one, so a new session does not start over. */
+/**
+ * Suspends the use of a failing archive, for longer each time. All sync sessions of a node share one instance, so a new session does not
+ * reset the backoff.
+ */
 export class ArchiveBackoff {
   #failures = 0;
   #backoffMs = MIN_BACKOFF_MS;

@@ -12,9 +12,12 @@ import type { MissingParts } from './missing-parts.ts';
 
 const MAX_READS = 8;
 const MAX_READ_BYTES = 1024 * 1024;
-/** Parts go to peers after this long without a response, or after two election timeouts if that is longer. */
+/**
+ * If the archive does not respond for this long, its chunks are requested from peers instead. The timeout is at least two election
+ * timeouts.
+ */
 const MIN_TIMEOUT_MS = 2_000;
-/** Peers are held back for at most this long while the index loads, even if it makes progress. */
+/** Requests to peers are held back for at most this long while the archive's index loads, even if the loading makes progress. */
 const MAX_HOLD_MS = 10_000;
 /** An archive that delivers less than this during `RATE_PERIOD_MS` of reading is suspended. */
 const MIN_BYTES_PER_SECOND = 1024 * 1024;
@@ -28,37 +31,40 @@ interface Task<T> {
 }
 
 /**
- * Fetches parts from the checkpoint archive. It is polled before the `PartFetcher` and takes every wanted part that the archive has, so
- * peers are asked only for the rest. A part that the archive fails to deliver in time goes back to the peers.
+ * Fetches chunks from the checkpoint archive. It is polled before the `PartFetcher` and takes every wanted chunk that the archive has,
+ * so peers are asked only for the rest. A chunk that the archive fails to deliver in time is requested from the peers instead.
  */
 export class ArchiveFetcher {
   readonly #archive: PartArchive;
   readonly #backoff: ArchiveBackoff;
   readonly #readBytes: number;
-  /** The checkpoint for which the index was requested. */
+  /** The checkpoint for which the archive's index was requested. */
   #root: PartName | null = null;
   #opening: Task<ArchivedParts> | null = null;
-  /** When the index last made progress, or null if it has since the last poll. */
+  /** When the loading of the archive's index last made progress, or null if it has made progress since the last poll. */
   #openingProgressAt: number | null = null;
   #parts: ArchivedParts | null = null;
-  /** The parts that were taken from the plan, but not requested yet. */
+  /** The chunks that were taken from the fetch plan, but not requested yet. */
   readonly #queue = new Set<PartName>();
   readonly #reads = new Map<PartRead, Task<readonly (Uint8Array | null)[]>>();
-  /** The parts that the archive failed to deliver. Only peers are asked for them. */
+  /** The chunks that the archive failed to deliver. Only peers are asked for them. */
   readonly #failed = new Set<PartName>();
   #deliveredAt = Number.NEGATIVE_INFINITY;
   #polledAt = 0;
-  /** The time with reads in flight in the current rate period, and the bytes that they delivered. */
+  /** For the current rate period: how long reads were in flight, and how many bytes they delivered. */
   #period = { ms: 0, bytes: 0 };
 
-  /** @param windowBytes the session's memory limit. The responses in flight, gaps included, use at most a quarter of it. */
+  /**
+   * @param windowBytes the session's memory limit. The responses in flight, including the unneeded bytes between chunks, use at most a
+   * quarter of it.
+   */
   constructor(archive: PartArchive, backoff: ArchiveBackoff, windowBytes: number) {
     this.#archive = archive;
     this.#backoff = backoff;
     this.#readBytes = Math.min(MAX_READ_BYTES, windowBytes / 4 / MAX_READS);
   }
 
-  /** Returns the milliseconds since the archive last delivered a part. */
+  /** Returns the milliseconds since the archive last delivered a chunk. */
   idleMs(now: number): number {
     return now - this.#deliveredAt;
   }
@@ -72,7 +78,7 @@ export class ArchiveFetcher {
     }
     this.#finishOpening(missingParts, cx);
     this.#finishReads(missingParts, cx);
-    // The root comes from a peer, and names the cluster.
+    // Wait for the checkpoint's root chunk, which comes from a peer and identifies the cluster.
     if (missingParts.root === null || this.#backoff.isSuspended(now)) return;
     for (const name of this.#failed) if (!missingParts.needs(name)) this.#failed.delete(name);
     if (this.#parts === null) this.#open(missingParts.root.cluster, missingParts, cx);
@@ -87,7 +93,7 @@ export class ArchiveFetcher {
     this.#queue.clear();
   }
 
-  /** Loads the index, and withholds all wanted parts from peers while that makes progress. */
+  /** Loads the archive's index. While the loading makes progress, no chunk is requested from peers. */
   #open(cluster: ClusterId, missingParts: MissingParts, cx: SessionContext): void {
     const now = cx.clock.now();
     if (this.#opening === null) {
@@ -199,7 +205,10 @@ export class ArchiveFetcher {
   }
 }
 
-/** Starts a task. It ends when it is aborted, even if `work` ignores the signal, because the runtime limits a session's pending tasks. */
+/**
+ * Starts a task. The task ends as soon as it is aborted, even if `work` ignores the signal, because the runtime limits a session's
+ * pending tasks.
+ */
 function start<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
   const task: Task<T> = { startedAt: cx.clock.now(), abort: new AbortController(), outcome: null };
   const { signal } = task.abort;

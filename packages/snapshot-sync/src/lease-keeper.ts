@@ -6,7 +6,7 @@ import type { SnapshotSyncMessage } from './messages.ts';
 const RENEW_EVERY_MS = 5_000;
 const RENEWALS_PER_LEASE = 4;
 
-/** Renews the leases that make peers keep a checkpoint and the log after it, for as long as the session makes progress. */
+/** Renews the leases that make peers keep a checkpoint and the log after it, for as long as the sync session makes progress. */
 export class LeaseKeeper {
   readonly #nonce: number;
   readonly #everyMs: number;

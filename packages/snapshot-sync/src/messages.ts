@@ -19,12 +19,12 @@ const { SnapshotSyncMessage: Schema } = smalti.snapshotsync.v1;
 const encoded = reusedWriter(() => protobuf.Writer.create());
 type Decoded = InstanceType<typeof Schema>;
 
-/** Bytes of a part's name on the wire. */
+/** Bytes of a chunk's name on the wire. */
 export const NAME_BYTES = 32;
-/** The maximum encoding overhead of a `parts` message, and of each part in it, in bytes. */
+/** The maximum encoding overhead of a `parts` message, and of each chunk in it, in bytes. */
 export const PARTS_OVERHEAD_BYTES = 64;
 export const PART_OVERHEAD_BYTES = 8;
-/** The maximum number of parts per request. */
+/** The maximum number of chunks per request. */
 export const MAX_NAMES = 4096;
 /** The maximum number of checkpoints per offer. */
 export const MAX_OFFERED = 16;
@@ -51,7 +51,7 @@ export interface Offer {
   readonly checkpoints: readonly Offered[];
 }
 
-/** Requests parts. The response holds as many as fit in `maxBytes`, starting with the first, and at least one. */
+/** Requests chunks. The response holds as many as fit in `maxBytes`, starting with the first, and at least one. */
 export interface Fetch {
   readonly type: 'fetch';
   readonly nonce: number;
@@ -60,7 +60,7 @@ export interface Fetch {
   readonly maxBytes: number;
 }
 
-/** A prefix of the requested parts, in request order. An empty array means that the peer lacks that part. */
+/** A prefix of the requested chunks, in request order. An empty byte array in place of a chunk means that the peer lacks that chunk. */
 export interface Parts {
   readonly type: 'parts';
   readonly nonce: number;
@@ -83,7 +83,7 @@ export interface Entries {
   readonly message: EntryMessage;
 }
 
-/** The messages between sessions and providers. */
+/** The messages between sync sessions and sync providers. */
 export type SnapshotSyncMessage = Ask | Offer | Fetch | Parts | Lease | Entries;
 
 /** The codec of wire version 1. Decoded byte fields are views into the input. */
@@ -109,7 +109,7 @@ const NONCE = 8;
 const ID = 16;
 const PART = 26;
 
-/** Encodes by hand, so that the parts, which make up nearly all of the message, are copied only once. */
+/** Encodes by hand, so that the chunks, which make up nearly all of the message, are copied only once. */
 function encodeParts({ nonce, id, parts }: Parts): Uint8Array {
   const writer = new ByteWriter(40 + PART_OVERHEAD_BYTES * parts.length);
   const heads = parts.map(({ length }) => writer.u8(PART).varint(length).cut());
@@ -209,7 +209,7 @@ function bodyOf(message: Decoded): SnapshotSyncMessage {
   }
 }
 
-/** Pass the decoded message itself: fields that were not sent are zero on it, but missing from a copy. */
+/** Pass the decoded message itself: fields that were not sent are zero on the message, but would be missing from a copy. */
 function ids({ nonce, id }: { readonly nonce: number; readonly id: number }): { nonce: number; id: number } {
   return { nonce: positive(nonce, 'nonce'), id: positive(id, 'id') };
 }

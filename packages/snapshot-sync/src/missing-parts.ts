@@ -18,66 +18,69 @@ import type { Settings } from './options.ts';
 import { WantedParts } from './wanted-parts.ts';
 import { WholeParts } from './whole-parts.ts';
 
-/** The window space reserved for a part that may have children, as a multiple of the format's `maxBytes`. */
+/** The memory budget reserved for a Merkle tree chunk that may have children, as a multiple of the format's `maxBytes`. */
 const COST_OF_NODE = SEGMENT_BOUNDS;
-/** The bookkeeping overhead of a part in flight, in bytes. */
+/** The bookkeeping overhead of a chunk in flight, in bytes. */
 const COST_OF_NAME = 512;
 /** The maximum number of concurrent local reads, kept below the runtime's limit per session. */
 const MAX_LOCAL_READS = 32;
-/** While a put is in flight, the next one waits until it has this many bytes. */
+/** While a put is in flight, the next put waits until this many bytes have accumulated. */
 const PUT_BYTES = 256 * 1024;
-/** The runtime rejects more bytes in flight than this, unless they are a single put. */
+/** The maximum bytes of puts in flight. The runtime rejects more, unless they belong to a single put. */
 const MAX_PUT_BYTES = 16 * 1024 * 1024;
-/** The share of the window that may be received but not yet durable. A crash loses this data. */
+/** The share of the memory limit (`windowBytes`) that may hold data which is received but not yet durable. A crash loses this data. */
 const UNSYNCED_SHARE = 1 / 4;
-/** After installs have reported this many missing parts, the whole checkpoint is checked again. */
+/** After installs have reported this many missing chunks, the whole checkpoint is checked again. */
 const MAX_REPAIRS = 16;
 /** The duration of leases on the local store, in milliseconds: just below the runtime's maximum. */
 const LEASE_MS = 110_000;
 /** How many of the most recently fetched checkpoints stay leased. The runtime allows only a few leases. */
 const MAX_ROOTS = 8;
 
-/** The result of receiving a part. */
+/** The result of receiving a chunk. */
 export type Arrival = 'good' | 'unneeded' | 'damaged';
 
 /**
- * Tracks the parts of one checkpoint that this node lacks. It descends the Merkle tree where hashes differ, reuses parts that an earlier
- * session stored, and stores new parts as they arrive.
+ * Tracks the chunks of one checkpoint that this node lacks. It descends the Merkle tree where hashes differ, reuses chunks that an
+ * earlier session stored, and stores new chunks as they arrive.
  */
 export class MissingParts {
   readonly #settings: Settings;
   readonly #cx: SessionContext;
-  /** Cached, because it is needed for every part and each access to the context runs a revocation check. */
+  /** Cached, because it is needed for every chunk and each access to the context runs a revocation check. */
   readonly #hasher: Hasher;
   readonly #view: SnapshotWriter;
   readonly #whole: WholeParts;
-  /** Protects every part that this session stores. */
+  /** The lease that protects every chunk that this session stores from garbage collection. */
   readonly #lease: SnapshotLease;
-  /** Protects the parts that earlier sessions stored, one lease per checkpoint. The current checkpoint's is last. */
+  /**
+   * The leases that protect the chunks of earlier sessions from garbage collection, one per checkpoint. The current checkpoint's lease
+   * is last.
+   */
   readonly #rootLeases: SnapshotLease[] = [];
   #anchor: Anchor;
   #plan: PartPlan;
-  /** True once local checkpoints are not trusted to be complete, so that every part is checked. */
+  /** True once local checkpoints are no longer trusted to be complete. Every chunk is then checked. */
   #everything = false;
   #repairs = 0;
-  /** The parts taken from the plan but not yet obtained, with the window space reserved for each. */
+  /** The chunks taken from the fetch plan but not yet obtained, with the memory reserved for each. */
   readonly #needed = new Map<PartName, number>();
   #neededBytes = 0;
-  /** The needed parts that have not been requested from a peer. */
+  /** The needed chunks that have not been requested from a peer. */
   readonly #wanted = new WantedParts();
-  /** The needed parts that may be in the local store. */
+  /** The needed chunks that may be in the local store. */
   #looks: PartName[] = [];
   #looking = 0;
-  /** The parts that an install reported missing. They are verified only by their hash. */
+  /** The chunks that an install reported missing. They are verified only by their hash. */
   readonly #missed = new Set<PartName>();
   #batch = new Map<PartName, Uint8Array>();
   #batchBytes = 0;
   #puttingBytes = 0;
-  /** The total bytes of valid parts received from peers. It never decreases. */
+  /** The total bytes of valid chunks received from peers. It never decreases. */
   fetchedBytes = 0;
-  /** The peak bytes of parts that were fetched but not yet stored. */
+  /** The peak bytes of chunks that were fetched but not yet stored. */
   mostHeldBytes = 0;
-  /** The number of parts and subtrees found locally. */
+  /** The number of chunks and subtrees found locally. */
   reused = 0;
   /** The error that ends the session, or null. */
   failure: SmaltiError | null = null;
@@ -113,7 +116,7 @@ export class MissingParts {
     return total - added - reused;
   }
 
-  /** The number of parts that have not been requested. */
+  /** The number of chunks that have not been requested. */
   get wanted(): number {
     return this.#wanted.size;
   }
@@ -123,7 +126,7 @@ export class MissingParts {
     return this.#puttingBytes + this.#batchBytes >= this.#settings.windowBytes * UNSYNCED_SHARE;
   }
 
-  /** True when all parts are in the store. */
+  /** True when all chunks are in the store. */
   get done(): boolean {
     const idle = this.#looking === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
     return idle && this.#whole.done && this.#plan.done && this.#missed.size === 0;
@@ -133,7 +136,7 @@ export class MissingParts {
     return this.#needed.has(name) || this.#missed.has(name);
   }
 
-  /** Switches to another checkpoint. Parts already stored are kept. */
+  /** Switches to another checkpoint. Chunks already stored are kept. */
   moveTo(anchor: Anchor): void {
     this.#anchor = anchor;
     this.#everything = false;
@@ -150,13 +153,13 @@ export class MissingParts {
     this.#rootLeases.at(-1)?.renew(until);
   }
 
-  /** Releases the local leases, once a committed checkpoint protects the parts. */
+  /** Releases the local leases, once a committed checkpoint protects the chunks. */
   release(): void {
     this.#lease.release();
     for (const lease of this.#rootLeases.splice(0)) lease.release();
   }
 
-  /** Finds more missing parts while the window has space. Called on each poll. */
+  /** Finds more missing chunks while the memory window has space. Called on each poll. */
   fill(): void {
     if (!this.#whole.done) return;
     while (this.#hasRoom) {
@@ -171,7 +174,7 @@ export class MissingParts {
     while (this.#looking < MAX_LOCAL_READS && this.#look());
   }
 
-  /** True if the window has space for any one part. An empty window always admits one, whatever its size. */
+  /** True if the memory window has space for any one chunk. An empty window always admits one, whatever its size. */
   get #hasRoom(): boolean {
     const held = this.#puttingBytes + this.#batchBytes + this.#neededBytes;
     return held === 0 || held + this.#maxCost <= this.#settings.windowBytes;
@@ -186,7 +189,10 @@ export class MissingParts {
     return isKnown ? this.#plan.likelyBytes(name) + COST_OF_NAME : this.#maxCost;
   }
 
-  /** Takes up to `most` unrequested parts totalling about `bytes`, and at least one if any qualifies. Takes none while `full`. */
+  /**
+   * Takes up to `most` unrequested chunks totalling about `bytes`, among those that `may` accepts. Takes at least one such chunk if
+   * there is any, but none while `full` is true.
+   */
   pick(most: number, bytes: number, may: (name: PartName) => boolean): readonly PartName[] {
     const names: PartName[] = [];
     if (this.full) return names;
@@ -202,12 +208,12 @@ export class MissingParts {
     return names;
   }
 
-  /** Requeues a part whose request failed. */
+  /** Requeues a chunk whose request failed. */
   back(name: PartName): void {
     if (this.needs(name)) this.#wanted.back(name);
   }
 
-  /** Verifies a received part and queues it for storing. */
+  /** Verifies a received chunk and queues it for storing. */
   arrived(name: PartName, bytes: Uint8Array): Arrival {
     if (!this.needs(name)) return 'unneeded';
     if (this.#missed.has(name) && !isNameOf(name, bytes, this.#hasher)) return 'damaged';
@@ -221,7 +227,7 @@ export class MissingParts {
     return 'good';
   }
 
-  /** Stores the received parts. Called on each poll. */
+  /** Stores the received chunks. Called on each poll. */
   flush(): void {
     if (this.#batch.size === 0) return;
     const bytes = this.#batchBytes;
@@ -236,7 +242,7 @@ export class MissingParts {
     });
   }
 
-  /** Fetches a part that an install reported missing, even if the store claims to have it. */
+  /** Fetches a chunk that an install reported missing, even if the store claims to have it. */
   repair(part: PartName): void {
     this.#repairs += 1;
     if (this.#repairs <= MAX_REPAIRS) {
@@ -271,7 +277,7 @@ export class MissingParts {
     return new PartPlan({ root: this.#anchor.root, hasher: this.#hasher, whole });
   }
 
-  /** Starts reading the next part that should be in the store. Returns false if there is none. */
+  /** Starts reading the next chunk that should be in the store. Returns false if there is none. */
   #look(): boolean {
     const name = this.#looks.shift();
     if (name === undefined) return false;
@@ -286,13 +292,14 @@ export class MissingParts {
     return true;
   }
 
-  /** Adds a part to the plan. Returns false if it fails verification. */
+  /** Adds a chunk to the fetch plan. Returns false if the chunk fails verification. */
   #add(name: PartName, bytes: Uint8Array): boolean {
     try {
       this.#plan.add(name, bytes);
     } catch (error) {
       if (!(error instanceof DamagedPart)) throw error;
-      // If the hash matches, no peer can send better bytes. The parent's description is wrong, in a checkpoint that a majority agreed on.
+      // If the hash matches, no peer can send better bytes. The parent chunk then describes this chunk wrongly, although a majority
+      // agreed on the checkpoint.
       if (isNameOf(name, bytes, this.#hasher))
         this.#fail(`the checkpoint is invalid: ${error.message}`, error);
       return false;

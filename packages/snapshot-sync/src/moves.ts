@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 
-/** The session fails after this many consecutive switches that did not reduce the missing bytes. */
+/** The session fails after this many consecutive switches to a newer checkpoint that did not reduce the missing bytes. */
 const MAX_FUTILE_MOVES = 3;
 
 /** Detects when switching to newer checkpoints does not converge. */

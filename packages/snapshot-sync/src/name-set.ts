@@ -3,8 +3,8 @@ import type { PartName } from '@smalti/core';
 const FIRST_SLOTS = 1024;
 
 /**
- * A compact set of part names that keeps only the first 64 bits of each, in about 16 bytes per name. Names with the same prefix collide,
- * and a name that starts with 64 zero bits is never found. For hashes, both are negligibly unlikely.
+ * A compact set of chunk names that keeps only the first 64 bits of each, in about 16 bytes per name. Names with the same prefix
+ * collide, and a name that starts with 64 zero bits is never found. For hashes, both are negligibly unlikely.
  */
 export class NameSet {
   /** Two numbers for each slot; a slot of zeros is empty. */

@@ -5,33 +5,36 @@ import { MAX_NAMES, type Offer, type Offered, PARTS_OVERHEAD_BYTES, type Parts }
 import type { MissingParts } from './missing-parts.ts';
 import { entrySettings, type Settings } from './options.ts';
 
-/** A peer either has the checkpoint or not, so all parts are modelled as one position. */
+/**
+ * The log range that every chunk request uses. A peer has either the whole checkpoint or none of it, so all chunks are modelled as one
+ * log position.
+ */
 const HERE = { first: 0, last: 0 };
 /** The smallest request to a slow peer, and the first request to any peer, as fractions of the maximum batch size. */
 const MIN_BATCH_SHARE = 1 / 32;
 const FIRST_SHARE = 1 / 8;
-/** The remaining parts are divided among all peers, but not into batches smaller than this. */
+/** The remaining chunks are divided among all peers, but not into batches smaller than this. */
 const MIN_BATCH_PARTS = 16;
 
-/** Requests parts while some are missing, a peer can serve them, and the window has space for the responses. */
+/** Requests chunks while some are missing, a peer can serve them, and the memory window has space for the responses. */
 export class PartFetcher {
   readonly #settings: Settings;
   readonly #nonce: number;
   readonly #peers: KnownPeers;
   readonly #requests: RequestTable;
   readonly #throttle: Courtesy;
-  /** The parts of each request that may still be answered, by request id. */
+  /** The chunks of each request that may still be answered, by request id. */
   readonly #names = new Map<number, readonly PartName[]>();
-  /** The number of live requests that include each part. */
+  /** The number of live requests that include each chunk. */
   readonly #asked = new Map<PartName, number>();
-  /** The parts that each peer reported missing, with the time until which they are not requested from it again. */
+  /** The chunks that each peer reported missing, with the time until which they are not requested from it again. */
   readonly #lacks = new Map<PeerId, Map<PartName, number>>();
   readonly #offers = new Map<PeerId, readonly Offered[]>();
-  /** The number of parts received from each peer. */
+  /** The number of chunks received from each peer. */
   readonly sources = new Map<PeerId, number>();
-  /** The rounds of `ask` messages since a peer last had the checkpoint. */
+  /** The number of rounds of `ask` messages since a peer last had the checkpoint. */
   #rounds = 0;
-  /** Since when peers have been responding without any of them having the missing parts, or null. */
+  /** The time since which no responding peer has had the missing chunks, or null. */
   #unservedSince: number | null = null;
 
   constructor(settings: Settings, nonce: number, cx: SessionContext) {
@@ -70,7 +73,7 @@ export class PartFetcher {
     return [...this.#offers.values()].flat().find((each) => each.root === root) ?? null;
   }
 
-  /** Returns for how many milliseconds all responding peers have lacked the missing parts. */
+  /** Returns for how many milliseconds all responding peers have lacked the missing chunks. */
   unservedMs(now: number): number {
     return this.#unservedSince === null ? 0 : now - this.#unservedSince;
   }
@@ -129,14 +132,15 @@ export class PartFetcher {
     if (inTime) for (const name of names) this.#uncover(name);
     const wrong = this.#keep(names, message.parts, request, missingParts, cx);
     for (const name of names) if (!this.#asked.has(name)) missingParts.back(name);
-    // Double the batch size only if that stays well within the silence timeout. A small response says nothing about speed.
+    // Double the batch size only if the response time would stay well within the silence timeout. A small response says nothing about
+    // speed.
     const bytes = message.parts.reduce((sum, { length }) => sum + length, 0);
     const quick = inTime && 2 * bytes >= request.bytes && now - request.sentAt <= cx.timing.electionMs / 4;
     if (wrong === null) this.#peers.good(sender, quick);
     else this.blame(sender, wrong, missingParts, cx);
   }
 
-  /** Logs an invalid response and backs off from the peer. After several, all its requests are reassigned. */
+  /** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
   blame(peer: PeerId, reason: string, missingParts: MissingParts, cx: SessionContext): void {
     cx.logger.warn('a peer gave a wrong answer', { peer, reason });
     if (!this.#peers.wrong(peer, cx.clock.now())) return;
@@ -149,7 +153,7 @@ export class PartFetcher {
     for (const request of this.#requests.giveUp(peer)) this.#giveBack(request, missingParts);
   }
 
-  /** Keeps the valid parts of a response. Returns a description of what was invalid, or null. */
+  /** Keeps the valid chunks of a response. Returns a description of what was invalid, or null. */
   #keep(
     names: readonly PartName[],
     parts: readonly Uint8Array[],
@@ -195,7 +199,7 @@ export class PartFetcher {
     }
   }
 
-  /** Divides the missing parts among the peers. */
+  /** Divides the missing chunks among the peers. */
   #plan(missingParts: MissingParts, cx: SessionContext): void {
     const now = cx.clock.now();
     const full = new Set<PeerId>();
@@ -248,7 +252,7 @@ export class PartFetcher {
     return true;
   }
 
-  /** Asks peers which checkpoints they have. While no peer can serve parts, repeats this with exponential backoff. */
+  /** Asks peers which checkpoints they have. While no peer can serve chunks, repeats this with exponential backoff. */
   #ask(cx: SessionContext): void {
     const now = cx.clock.now();
     const { heartbeatMs, electionMs } = cx.timing;
@@ -276,7 +280,7 @@ export class PartFetcher {
     this.#unservedSince = unserved ? (this.#unservedSince ?? now) : null;
   }
 
-  /** Returns true if the peer has already reported that it lacks every part of the request. */
+  /** Returns true if the peer has already reported that it lacks every chunk of the request. */
   #isVain({ id, peer }: Request): boolean {
     const lacks = this.#lacks.get(peer);
     return this.#names.get(id)?.every((name) => lacks?.has(name)) ?? true;
@@ -310,7 +314,7 @@ export class PartFetcher {
     this.#offers.delete(peer);
   }
 
-  /** Requeues a request's parts, unless another live request includes them. */
+  /** Requeues a request's chunks, unless another live request includes them. */
   #giveBack({ id }: Request, missingParts: MissingParts): void {
     for (const name of this.#names.get(id) ?? []) {
       this.#uncover(name);

@@ -14,7 +14,7 @@ type Context = SyncProviderContext<AnyStateMachine, SnapshotSyncMessage>;
 const MAX_QUEUED = 16;
 /** The maximum number of responses per peer that are being read or waiting to be sent. */
 const MAX_OPEN = 2;
-/** The maximum number of concurrent reads for all peers, kept below the runtime's limit per provider. */
+/** The maximum number of concurrent reads for all peers, kept below the runtime's limit per sync provider. */
 const MAX_READS = 240;
 /** The maximum number of concurrent reads for one response. */
 const READS_EACH = 120;
@@ -27,11 +27,11 @@ interface PeerState {
   kept: { readonly message: SnapshotSyncMessage; readonly bytes: number; readonly since: number }[];
 }
 
-/** A response whose parts are being read. */
+/** A response whose chunks are being read. */
 interface Job {
   readonly state: PeerState;
   readonly fetch: Fetch;
-  /** The maximum size of the response, which is reserved until its real size is known. */
+  /** The maximum size of the response. This much memory is reserved until the real size is known. */
   readonly bound: number;
   readonly parts: (Uint8Array | null)[];
   at: number;
@@ -39,7 +39,7 @@ interface Job {
   bytes: number;
 }
 
-/** Serves parts by name, whichever checkpoint they belong to. Memory and rate are bounded, and peers are served round-robin. */
+/** Serves chunks by name, whichever checkpoint they belong to. Memory and rate are bounded, and peers are served round-robin. */
 export class PartServer {
   readonly #settings: Settings;
   /** The peers, in round-robin order. */
@@ -97,7 +97,7 @@ export class PartServer {
 
   #send(peer: PeerId, state: PeerState, cx: Context): void {
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
-      // Drop a response that has been blocked for this long: the peer has asked elsewhere, and other peers need the memory.
+      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message) && cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
       state.kept.shift();
       this.#bytes -= reply.bytes;
@@ -171,13 +171,13 @@ export class PartServer {
   }
 }
 
-/** Returns the leading parts that fit in both the request's byte limit and one message, and always the first part. */
+/** Returns the leading chunks that fit in both the request's byte limit and one message, and always the first chunk. */
 function fitting({ parts, bound }: Job, mostOfMessage: number): { parts: Uint8Array[]; bytes: number } {
   const fit: Uint8Array[] = [];
   let bytes = 0;
   let weight = 0;
   for (const part of parts) {
-    // A part too large for any message is reported as missing.
+    // A chunk too large for any message is reported as missing.
     const next = part === null || part.length + PART_OVERHEAD_BYTES > mostOfMessage ? NOTHING : part;
     if (fit.length > 0 && bytes + next.length > bound) break;
     if (weight + next.length + PART_OVERHEAD_BYTES > mostOfMessage) break;

@@ -50,7 +50,8 @@ export class PeerLeases {
     const manifests = cx.snapshots?.manifests() ?? [];
     const newest = manifests.at(-1)?.root ?? null;
     if (held !== undefined && same) {
-      // The checkpoint may have been superseded since it was leased, and then counts against the limit. Earlier leases have priority.
+      // The checkpoint may have been superseded since it was leased, and then counts against the limit on leased bytes. Earlier leases
+      // have priority.
       if (this.#bytesUpTo(sender, newest) > this.#maxBytes(cx)) {
         this.#refuse(sender, held.offered, cx);
         return;
@@ -95,8 +96,8 @@ export class PeerLeases {
   }
 
   /**
-   * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival up to that
-   * of `last`, or all of them if `last` is null, and adds `besides`.
+   * Returns the bytes of leased checkpoints, excluding the newest and counting each once. It sums the leases in order of arrival, up to
+   * the lease of the peer `last`, or all leases if `last` is null. It also counts the checkpoint `besides`.
    */
   #bytesUpTo(last: PeerId | null, newest: PartName | null, besides: Offered | null = null): number {
     const kept = new Map<PartName, number>();
@@ -109,7 +110,10 @@ export class PeerLeases {
     return [...kept.values()].reduce((sum, bytes) => sum + bytes, 0);
   }
 
-  /** Returns the limit on leased bytes. A fixed default would deny a lease to every join of a larger state. */
+  /**
+   * Returns the limit on leased bytes. The default grows with the state: with a fixed default, no joining node would get a lease once
+   * the state was larger than the default.
+   */
   #maxBytes({ snapshots }: Context): number {
     const { leasedBytes, scalesLeasedBytes } = this.#settings;
     const newestBytes = snapshots?.manifests().at(-1)?.bytes ?? 0;

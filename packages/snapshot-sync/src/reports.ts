@@ -27,7 +27,7 @@ export class Reports {
     cx: SessionContext,
   ): void {
     const { total, added, reused } = missingParts.bytes;
-    // The first requests each fetch one level of the tree. Their rate says nothing about the transfer.
+    // The first requests each fetch one level of the tree. Their rate does not predict the rate of the whole transfer.
     if (total > 0 && missingParts.fetchedBytes >= (total - reused) * WARM_UP_SHARE)
       this.#rate.record(missingParts.fetchedBytes, cx.clock.now());
     this.#partsReused = missingParts.reused;

@@ -7,7 +7,7 @@ import { SnapshotSyncProvider } from './provider.ts';
 import { SnapshotSyncSession } from './session.ts';
 
 /**
- * Creates a sync strategy that fetches the missing parts of a checkpoint, installs it, and fetches the entries after it. It fetches from
+ * Creates a sync strategy that fetches the missing chunks of a checkpoint, installs it, and fetches the entries after it. It fetches from
  * all peers in parallel, and prefers followers to the leader.
  *
  * It requires a `SnapshotStateMachine` and a group with checkpoints. It allows log compaction up to the newest agreed checkpoint, and

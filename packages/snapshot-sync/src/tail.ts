@@ -10,7 +10,7 @@ type EntryContext = SyncSessionContext<AnyStateMachine, EntryMessage>;
 export class Tail {
   readonly #session: EntrySession;
   readonly #reports: Reports;
-  /** The size of the checkpoint, which progress reports count as done. */
+  /** The size of the checkpoint. Progress reports count these bytes as already fetched. */
   readonly #before: number;
 
   constructor(settings: Settings, cx: SessionContext, before: number, reports: Reports) {

@@ -1,6 +1,6 @@
 import type { PartName } from '@smalti/core';
 
-/** The queue of parts that have not been requested yet. */
+/** The queue of chunks that have not been requested yet. */
 export class WantedParts {
   /** Retries go first, because a reader that streams the checkpoint is blocked on them. */
   readonly #again = new Set<PartName>();
@@ -14,7 +14,7 @@ export class WantedParts {
     if (!this.#again.has(name)) this.#fresh.add(name);
   }
 
-  /** Requeues a part whose request failed. */
+  /** Requeues a chunk whose request failed. */
   back(name: PartName): void {
     this.#fresh.delete(name);
     this.#again.add(name);

@@ -13,8 +13,8 @@ import { NameSet } from './name-set.ts';
 const MAX_BATCH_PARTS = 32;
 
 /**
- * The set of parts reachable from complete local checkpoints. When another checkpoint refers to one of them, that whole subtree can be
- * skipped. Building the set reads only the parts that have children, a few percent of the total.
+ * The set of chunks reachable from complete local checkpoints. When another checkpoint refers to one of them, that whole subtree can be
+ * skipped. Building the set reads only the chunks that have children, a few percent of the total.
  */
 export class WholeParts {
   readonly #view: SnapshotView;
@@ -66,7 +66,7 @@ export class WholeParts {
           this.#read(step.value.get, (parts) => this.#go(search, found, parts));
           return;
         }
-        // Skip an incomplete checkpoint. Its remaining parts can still be reused individually.
+        // Skip an incomplete checkpoint. Its remaining chunks can still be reused individually.
         if (step.value.names.some((name) => !this.#view.has(name))) break;
         for (const name of step.value.names) found.add(name);
       }
@@ -76,7 +76,7 @@ export class WholeParts {
     this.#next();
   }
 
-  /** Reads parts in batches. If one is missing, skips the whole checkpoint. */
+  /** Reads chunks in batches. If one is missing, skips the whole checkpoint. */
   #read(names: readonly PartName[], then: (parts: readonly Uint8Array[]) => void): void {
     const parts: (Uint8Array | null)[] = [];
     let at = 0;

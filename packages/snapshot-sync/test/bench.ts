@@ -30,7 +30,7 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
     this.checkpoints = options.checkpoints ?? [];
     const newest = this.checkpoints.at(-1);
     this.anchor = newest === undefined ? null : { at: newest.at, root: newest.root };
-    // A quiet group, unless a test is about a busy one.
+    // Fetching has no rate limit, unless a test is about a busy group.
     this.options = { busyBytesPerSecond: 0, ...options.options };
     this.joiner = new Joiner(this, { mustInstall: true, ...options });
   }
@@ -39,7 +39,7 @@ export class Bench extends SyncBench<SnapshotSyncMessage, Provider, ProviderPart
     return snapshotSync(this.options);
   }
 
-  /** By default, a provider has all checkpoints, and the source pruned up to the last one's anchor. */
+  /** By default, a sync provider has all checkpoints and the source log. Its log is pruned up to the last checkpoint. */
   protected make(name: string, part: ProviderPart = {}): Provider {
     return new Provider(this, name, part);
   }

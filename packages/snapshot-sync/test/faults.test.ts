@@ -7,7 +7,7 @@ import type { Provider } from './provider.ts';
 const SOURCE = makeLog(1_000);
 const CHECKPOINT = checkpointAt(SOURCE[499], 15_000);
 
-/** Three providers on links of 5 MB/s each, so that a fetch takes some time. */
+/** Three sync providers on links of 5 MB/s each, so that a fetch takes some time. */
 function world(): { readonly bench: Bench; readonly a: Provider } {
   const bench = new Bench({ source: SOURCE, checkpoints: [CHECKPOINT] });
   const a = bench.add('a');
@@ -22,7 +22,7 @@ function damaged(bytes: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The faults of a provider. Only a lying provider keeps causing harm. */
+/** The faults to inject into a sync provider. Only a provider that sends false data keeps causing harm afterwards. */
 const FAULTS: Readonly<Record<string, (provider: Provider) => void>> = {
   killed: (provider) => provider.leave(),
   restarted: (provider) => {
@@ -82,7 +82,7 @@ describe('a joining node', () => {
       const stored = bench.joiner.storedBytes;
       const before = bench.partBytes();
       bench.joiner.crash();
-      // Messages in flight to the old process are lost with its bonds.
+      // Messages in flight to the old process are lost with its peer connections.
       for (const provider of bench.providers.values()) {
         provider.leave();
         provider.restart();
@@ -242,7 +242,8 @@ describe('a session', () => {
     }
     bench.runTo(0.4);
     expect([a.lie, b.lie]).toEqual([null, null]);
-    // The received chunks are not durable yet, so no requests are sent for much longer than the timeout for an unavailable chunk.
+    // The received chunks are slow to become durable, so requests pause. The pause is much longer than the timeout for an unavailable
+    // chunk.
     bench.joiner.putMs = 20 * TIMING.electionMs;
     bench.pass(15 * TIMING.electionMs);
     expect(bench.joiner.end).toBe(null);

@@ -207,7 +207,7 @@ describe('peers', () => {
     const world = bench({ checkpoints: [checkpointAt(SOURCE[499], 100)] });
     world.add('slow').extraMs = 50;
     world.joiner.start();
-    // The provider is asked for the root at 110 ms, and replies at 220 ms.
+    // The provider is asked for the root chunk at 110 ms, and replies at 220 ms.
     world.pass(140);
     world.joiner.stop();
     world.add('b').extraMs = 20;
@@ -298,7 +298,7 @@ describe('memory', () => {
     world.joiner.start();
     world.run();
     expect(world.joiner.end).toEqual(DONE);
-    // The test joiner enforces the same limits as a real host.
+    // The test joiner enforces the same limits as the real runtime.
     expect(world.joiner.maxConcurrentPuts).toBeGreaterThan(8 * MIB);
   });
 

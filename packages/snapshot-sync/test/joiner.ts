@@ -56,7 +56,7 @@ export class Joiner extends BenchJoiner<SnapshotSyncMessage> {
     return Math.min(...this.#leases.values());
   }
 
-  /** Loses all data that was not durable. A new process opens the rest. */
+  /** Loses all data that was not durable. A new process opens the remaining data. */
   override crash(): void {
     super.crash();
     this.store.crash();

@@ -140,7 +140,7 @@ describe('a checkpoint', () => {
     const third = checkpointAt(SOURCE[799], 2_000, (i) => i < 500);
     lease(NEW, 'j2');
     bench.keep(provider.store, third.parts, third.manifest);
-    // Each checkpoint was the newest when it was requested. The earlier requester is served.
+    // Each checkpoint was the newest when it was leased. Now both count against the limit, and the earlier lease has priority.
     bench.pass(6_000);
     lease(OLD, 'j1');
     lease(NEW, 'j2');

@@ -10,7 +10,7 @@ const OLD = checkpointAt(SOURCE[299], 500);
 const NEW = checkpointAt(SOURCE[499], 500, (i) => i < 100);
 const NAMES = [...NEW.parts.keys()];
 
-/** Returns a provider for which the test plays the joiner. */
+/** Returns a sync provider. The test itself plays the joining node. */
 function guest(options: SnapshotSyncOptions = {}, maxMessageBytes = 100_000) {
   const bench = new Bench({ source: SOURCE, checkpoints: [OLD, NEW], options, maxMessageBytes });
   const provider = bench.add('a');
@@ -120,7 +120,7 @@ describe('a provider', () => {
     bench.pass(1_000);
     provider.lane = null;
     provider.writable();
-    // Two that were read, and sixteen that waited.
+    // Two responses had already been read, and sixteen requests were queued.
     expect(answers().filter(({ type }) => type === 'parts')).toHaveLength(18);
   });
 

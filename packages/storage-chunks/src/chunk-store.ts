@@ -24,7 +24,7 @@ import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
 import type { PartIndex, Row } from './part-index.ts';
 
-/** The maximum number of parts checked in one turn of the event loop. */
+/** The maximum number of chunks checked in one turn of the event loop. */
 const SLICE = 5000;
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
@@ -45,7 +45,7 @@ export interface ChunkStoreDeps {
   readonly unreadable: readonly Index[];
 }
 
-/** A snapshot store that keeps parts in pack files, and each manifest in its own file. */
+/** A snapshot store that keeps chunks in pack files, and each manifest in its own file. */
 export class ChunkStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = true;
@@ -54,7 +54,10 @@ export class ChunkStore implements SnapshotStore {
   readonly #leases: Leases;
   readonly #collector: Collector;
   #manifests: readonly Manifest[];
-  /** Unreadable manifests suspend garbage collection, because the parts that they reference are unknown. */
+  /**
+   * The indices of unreadable manifests. Any such manifest suspends garbage collection, because the chunks that it references are
+   * unknown.
+   */
   #unreadable: readonly Index[];
   /** A manifest whose file exists but whose directory entry is not synced yet. It suspends garbage collection. */
   #unsettled: Manifest | null = null;
@@ -135,7 +138,7 @@ export class ChunkStore implements SnapshotStore {
 
   *#commit(manifest: Manifest): Steps<void> {
     const { disk, hasher } = this.#deps.env;
-    // A collection round in progress has not marked this checkpoint's parts.
+    // Interrupt any garbage collection round in progress, because it has not marked this checkpoint's chunks as live.
     this.#collector.interrupt();
     yield* this.#settle();
     yield* this.#checkWhole(manifest);
@@ -143,7 +146,8 @@ export class ChunkStore implements SnapshotStore {
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     this.#unsettled = manifest;
     yield* this.#settle();
-    // Neither has a round that started meanwhile, and the caller may release its lease as soon as this commit completes.
+    // Interrupt garbage collection again: a round that started during this commit has not marked the checkpoint's chunks as live. The
+    // caller may release its lease as soon as the commit completes.
     this.#collector.interrupt();
   }
 
@@ -163,8 +167,8 @@ export class ChunkStore implements SnapshotStore {
     yield* this.#settle();
     if (!this.#manifests.some((manifest) => sameCursor(manifest.anchor, anchor))) return;
     const kept = this.#manifests.filter((manifest) => !sameCursor(manifest.anchor, anchor));
-    // Callers cannot drop unreadable manifests. They become obsolete once a newer checkpoint is dropped and an agreed one
-    // remains.
+    // Callers cannot drop unreadable manifests. Such manifests become obsolete once a newer checkpoint is dropped, provided that an
+    // agreed checkpoint remains.
     const outlived = kept.some(({ agreed }) => agreed)
       ? this.#unreadable.filter((index) => index < anchor.index)
       : [];
@@ -175,12 +179,13 @@ export class ChunkStore implements SnapshotStore {
     this.#collector.wake();
   }
 
-  /** Checks that every part reachable from the root is stored. Skips subtrees that an earlier commit has checked. */
+  /** Checks that every chunk reachable from the root is stored. Skips subtrees that an earlier commit has checked. */
   *#checkWhole({ anchor, root }: Manifest): Steps<void> {
     const { env, index, files } = this.#deps;
     const { generation } = index;
     const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
-    // Keep rows rather than names: there can be hundreds of thousands. No row is reused meanwhile, because no put can run.
+    // Keep index rows rather than names, because there can be hundreds of thousands of chunks. No row is reused meanwhile, because no
+    // put can run.
     const named: Row[] = [];
     try {
       const search = reach(root, env.hasher, (name) => index.isWhole(name, generation));
@@ -198,7 +203,7 @@ export class ChunkStore implements SnapshotStore {
           const answers: readonly (Uint8Array | null)[] = yield* files.read(get);
           const missing = get[answers.indexOf(null)];
           if (missing !== undefined) throw notWhole(anchor, missing, 'is damaged');
-          // Verifying the parts just read has already used up this turn.
+          // Verifying the chunks just read has already used up this time slice.
           yield* timeSlice.rest();
           step = search.next(answers);
         }

@@ -13,7 +13,7 @@ const SLICE = 5000;
 /** The number of index rows removed in one journal job. */
 const FORGOTTEN = 512;
 const DAY_MS = 86_400_000;
-/** The delay before retrying a round that ran out of disk space. */
+/** The delay before retrying a collection round that ran out of disk space. */
 const FULL_MS = 10_000;
 /** The bytes copied in one journal job. Puts wait while a job runs. */
 const COPY_BYTES = 256 * 1024;
@@ -29,28 +29,28 @@ export interface CollectorDeps {
   readonly roots: () => readonly PartName[] | null;
 }
 
-/** The live and dead parts of a pack. */
+/** The live and dead chunks of a pack. */
 interface Content {
   readonly unneeded: Row[];
   readonly needed: Row[];
-  /** The size that the live parts would have in a single batch. */
+  /** The size that the live chunks would take if they were rewritten as a single batch. */
   neededBytes: number;
 }
 
 /**
- * A mark-and-sweep garbage collector for parts. It removes packs that are less than half live, after copying their live parts. It
- * is background work, which the scheduler's pacer limits. If more parts may have become live during a round, it abandons the round and
+ * A mark-and-sweep garbage collector for chunks. It removes packs that are less than half live, after copying their live chunks. It is
+ * background work, which the scheduler's pacer limits. If more chunks may have become live during a round, it abandons the round and
  * starts another later.
  */
 export class Collector {
   readonly #deps: CollectorDeps;
   #round = 0;
-  /** Incremented whenever parts that the current round has not marked may have become live. */
+  /** Incremented whenever chunks may have become live without being marked by the current collection round. */
   #changes = 0;
-  /** No round starts before this time. */
+  /** No collection round starts before this time. */
   readonly #notBefore: number;
   #wanted = false;
-  /** True if a job of this round ran out of disk space. */
+  /** True if a job of this collection round ran out of disk space. */
   #lacksRoom = false;
   #running = false;
   #stopped = false;
@@ -62,13 +62,13 @@ export class Collector {
     this.#notBefore = clock.now() + options.graceMs;
   }
 
-  /** Schedules a round, because some parts may have become garbage. */
+  /** Schedules a collection round, because some chunks may have become garbage. */
   wake(): void {
     this.#wanted = true;
     this.#schedule(this.#deps.env.options.collectAfterMs);
   }
 
-  /** Abandons the current round and schedules another, because more parts may have become live. */
+  /** Abandons the current round and schedules another, because more chunks may have become live. */
   interrupt(): void {
     this.#changes += 1;
     this.wake();
@@ -79,7 +79,7 @@ export class Collector {
     this.#timer?.cancel();
   }
 
-  /** Schedules a round in `afterMs`, unless an earlier one is already scheduled. */
+  /** Schedules a collection round in `afterMs`, unless an earlier one is already scheduled. */
   #schedule(afterMs: number): void {
     const { clock } = this.#deps.env;
     const due = Math.max(clock.now() + afterMs, this.#notBefore);
@@ -123,7 +123,7 @@ export class Collector {
     const emptied = new Set(
       [...contents.keys()].filter((pack) => isHalfEmpty(pack, contents.get(pack) as Content)),
     );
-    // Seal them all before copying, or parts could be copied into a pack that is about to be emptied.
+    // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
       if (isStale()) return;
@@ -132,14 +132,14 @@ export class Collector {
     }
   }
 
-  /** Marks the live parts. Returns false if they could not all be determined. */
+  /** Marks the live chunks. Returns false if they could not all be determined. */
   *#mark(isStale: () => boolean): Steps<boolean> {
     const { roots, leases } = this.#deps;
     const kept = roots();
     if (kept === null) return false;
     for (const root of kept) {
       if (!(yield* this.#markTree(root, isStale))) {
-        // The children of a missing part are unknown, and may still be needed.
+        // The children of a missing chunk are unknown, and may still be needed.
         this.#deps.env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', {
           root,
         });
@@ -150,7 +150,7 @@ export class Collector {
     return !isStale();
   }
 
-  /** Marks the tree below `root`. Returns false if a part is missing. */
+  /** Marks the tree below `root`. Returns false if a chunk is missing. */
   *#markTree(root: PartName, isStale: () => boolean): Steps<boolean> {
     const { env, index, files } = this.#deps;
     const search = reach(root, env.hasher, (name) => index.isMarked(name, this.#round));
@@ -199,7 +199,7 @@ export class Collector {
         content.neededBytes += bytesInBatch(index.lengthOf(row));
       } else {
         content?.unneeded.push(row);
-        // A commit during this round must not assume that this part's subtree is complete.
+        // A commit during this round must not assume that this chunk's subtree is complete.
         index.setWhole(row, 0);
       }
       if (timeSlice.did(1)) yield* this.#pause(timeSlice);
@@ -207,7 +207,7 @@ export class Collector {
     return contents;
   }
 
-  /** Copies the live parts of a pack, then removes the pack. */
+  /** Copies the live chunks of a pack, then removes the pack. */
   *#empty(pack: Pack, content: Content, since: number, isStale: () => boolean): Steps<void> {
     const { index, env } = this.#deps;
     const { needed } = content;
@@ -222,7 +222,8 @@ export class Collector {
       if (!(yield* this.#inJournal(() => this.#copy(pack, some), isStale))) return;
       yield* this.#pauseAfterIo(COPY_BYTES);
     }
-    // The live parts have been copied, unless they were damaged. A part that was put again meanwhile is live, and keeps the pack.
+    // The live chunks have been copied, unless they were damaged. A chunk that was put again meanwhile is live, and prevents the pack's
+    // removal.
     yield* this.#forget(pack, [...needed, ...content.unneeded], since, isStale);
     yield* this.#inJournal(() => this.#remove(pack), isStale);
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
@@ -232,13 +233,13 @@ export class Collector {
   // biome-ignore lint/correctness/useYield: a job of the journal, and it need not wait
   *#forgetNow(pack: Pack, rows: readonly Row[], since: number): Steps<void> {
     const { index } = this.#deps;
-    // A row may have been reused meanwhile. The check then applies to its new part.
+    // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, since)) index.forget(row);
     }
   }
 
-  /** Removes dead parts from the index. Their bytes stay in the pack, but the store treats them as missing. */
+  /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
   *#forget(pack: Pack, rows: readonly Row[], since: number, isStale: () => boolean): Steps<void> {
     for (let at = 0; at < rows.length; at += FORGOTTEN) {
       const some = rows.slice(at, at + FORGOTTEN);
@@ -258,7 +259,7 @@ export class Collector {
   }
 
   *#remove(pack: Pack): Steps<void> {
-    // If parts were put into the pack, or put again, since it was examined, it stays until the next round.
+    // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }
 
@@ -292,7 +293,10 @@ export class Collector {
     timeSlice.begin();
   }
 
-  /** Waits as long as the pacer and `collectBytesPerSecond` require after a read or copy, which reports its own time to the pacer. */
+  /**
+   * After a read or a copy, waits as long as the pacer and `collectBytesPerSecond` require. The read or copy reports its own duration to
+   * the pacer.
+   */
   *#pauseAfterIo(bytes: number): Steps<void> {
     const { clock, scheduler, options } = this.#deps.env;
     yield* yieldToForeground(clock, scheduler, 0);

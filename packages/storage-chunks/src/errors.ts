@@ -24,7 +24,7 @@ export function closed(location: string): SmaltiError {
   return new SmaltiError('STORAGE_CLOSED', `the checkpoints at ${location} are closed`);
 }
 
-/** Creates the error `STORAGE_CORRUPT` for a part whose name is not the hash of its bytes. Nothing was stored. */
+/** Creates the error `STORAGE_CORRUPT` for a chunk whose name is not the hash of its bytes. Nothing was stored. */
 export function misnamed(name: PartName, actual: PartName): SmaltiError {
   const message = `a chunk was put as ${name}, but its content hashes to ${actual}: nothing was stored`;
   return new SmaltiError('STORAGE_CORRUPT', message, { details: { name, actual } });

@@ -16,7 +16,7 @@ import type { PartIndex } from './part-index.ts';
 interface Put {
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
   readonly done: StoreCallback;
-  /** The error for which the whole put is refused, or null. */
+  /** The error with which the whole put is refused, or null. */
   refusal: SmaltiError | null;
 }
 
@@ -25,12 +25,12 @@ interface Job {
   readonly done: StoreCallback;
 }
 
-/** The maximum bytes of parts verified in one turn of the event loop. */
+/** The maximum bytes of chunks verified in one turn of the event loop. */
 const TURN_BYTES = 256 * 1024;
 
 /**
- * Serializes all changes to the directory, and batches puts that are queued together. After a disk failure it writes nothing
- * more. A job may run out of space at any step, and must then leave a state from which it or another job can continue.
+ * Serializes all changes to the directory, and batches puts that are queued together. After a disk failure it writes nothing more. A job
+ * may run out of space at any step, and must then leave a state from which the same job or another job can continue.
  */
 export class Journal {
   readonly #env: Environment;
@@ -54,13 +54,13 @@ export class Journal {
     return this.#fault;
   }
 
-  /** Sets the listener for a fatal error. It is called once, after the callbacks of all pending operations. */
+  /** Sets the listener for a fatal error. The listener is called once, after the callbacks of all pending operations. */
   onFault(listener: (error: SmaltiError) => void): void {
     this.#onFault = listener;
     if (this.#fault !== null) this.#env.scheduler.endOfTurn(() => this.#reportFault());
   }
 
-  /** Stores parts. If any name is not the hash of its bytes, none of the parts is stored. */
+  /** Stores chunks. If any name is not the hash of its bytes, none of the chunks is stored. */
   put(parts: ReadonlyMap<PartName, Uint8Array>, done: StoreCallback): void {
     this.#submit({ parts, done, refusal: null });
   }
@@ -87,7 +87,7 @@ export class Journal {
     this.#queue.push(job);
     if (this.#working) return;
     this.#working = true;
-    // Wait until the end of this turn, so that puts submitted meanwhile share a batch.
+    // Wait until the end of this event loop turn, so that puts submitted meanwhile share a batch.
     this.#env.scheduler.endOfTurn(() => this.#next());
   }
 
@@ -154,7 +154,10 @@ export class Journal {
     if (parts.length > 0) yield* this.#files.write(parts);
   }
 
-  /** Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread over several turns. */
+  /**
+   * Returns false if a name is not the hash of its bytes. Hashing a batch takes milliseconds, so it is spread over several event loop
+   * turns.
+   */
   *#verify(put: Put): Steps<boolean> {
     const { clock, scheduler, hasher } = this.#env;
     const timeSlice = new Stint(clock, scheduler, { ms: TURN_MS, most: TURN_BYTES });

@@ -3,12 +3,12 @@ import type { PartIndex } from './part-index.ts';
 
 interface Held {
   readonly root: PartName | null;
-  /** The value of the index's logical clock when the lease was taken. */
+  /** The value of the chunk index's logical clock when the lease was taken. */
   readonly since: number;
   until: number;
 }
 
-/** The leases that protect parts which no manifest references. */
+/** The leases that protect chunks which no manifest references. */
 export class Leases {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #index: PartIndex;
@@ -45,10 +45,10 @@ export class Leases {
     return [...this.#held].flatMap(({ root }) => root ?? []);
   }
 
-  /** Parts put at or after this logical time are protected by a lease without a root. Infinity if there is no such lease. */
+  /** Chunks put at or after this logical time are protected by a lease that names no root. It is Infinity if there is no such lease. */
   get since(): number {
     this.#dropEnded();
-    // This runs for every part in the store, so it avoids building arrays.
+    // This runs for every chunk in the store, so it avoids building arrays.
     let least = Number.POSITIVE_INFINITY;
     for (const { root, since } of this.#held) if (root === null) least = Math.min(least, since);
     return least;

@@ -47,7 +47,7 @@ export interface OpenChunks {
  * Opens the checkpoint store of one group on a node and verifies all of it, or creates the store if the directory is empty. Call
  * it once each time the node starts. The directory stays locked until the store is closed or the process exits.
  *
- * Damaged parts do not prevent opening. They count as missing, as does a checkpoint whose manifest is damaged or unreadable.
+ * Damaged chunks do not prevent opening. They count as missing, as does a checkpoint whose manifest is damaged or unreadable.
  *
  * It fails with one of these codes:
  * - `STORAGE_FOREIGN`: the directory belongs to another owner or another program.

@@ -4,16 +4,16 @@ import { SmaltiError } from '@smalti/core';
 export interface ChunksOptions {
   /** The size at which a new pack is started: 64 KiB to 256 MiB. The default is 16 MiB. */
   readonly packBytes?: number;
-  /** The approximate maximum written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
+  /** The approximate maximum number of bytes written with one fsync: 4 KiB to 16 MiB. The default is 4 MiB. */
   readonly batchBytes?: number;
-  /** The delay between parts possibly becoming garbage and the next garbage collection. The default is 1,000 ms. */
+  /** How long garbage collection waits after some chunks may have become garbage. The default is 1,000 ms. */
   readonly collectAfterMs?: number;
   /**
    * The time after opening during which no garbage is collected, so that a checkpoint download interrupted by a restart can
    * resume. The range is 0 to one day, and the default is 60,000 ms.
    */
   readonly graceMs?: number;
-  /** A cap on the rate at which garbage collection reads and copies parts. By default only the scheduler's pacer limits it. */
+  /** A cap on the rate at which garbage collection reads and copies chunks. By default only the scheduler's pacer limits it. */
   readonly collectBytesPerSecond?: number;
 }
 

@@ -4,36 +4,36 @@ import { PartTable, type Row } from './part-table.ts';
 
 export type { Row } from './part-table.ts';
 
-/** The location of a part. */
+/** The location of a chunk. */
 export interface Place {
   readonly pack: Pack;
   readonly at: number;
   readonly length: number;
 }
 
-/** The columns of a part's row. */
+/** The column numbers within a chunk's index row. */
 const PACK = 0;
 const AT = 1;
 const LENGTH = 2;
-/** The logical time of the part's latest put: see {@link PartIndex.clock}. */
+/** The logical time of the chunk's latest put: see {@link PartIndex.clock}. */
 const TOUCHED = 3;
-/** The last collection round that marked the part as live. */
+/** The last collection round that marked the chunk as live. */
 const MARK = 4;
-/** The index generation in which the part's subtree was found complete. */
+/** The index generation in which the chunk's subtree was found complete. */
 const WHOLE = 5;
 const COLUMNS = 6;
 
 /** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
 
-/** The index of all durable parts in the store. */
+/** The index of all durable chunks in the store. */
 export class PartIndex {
   readonly #table = new PartTable(COLUMNS);
-  /** The packs that hold indexed parts, by number. */
+  /** The packs that hold indexed chunks, by number. */
   readonly #packs = new Map<number, Pack>();
   /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
-  /** Incremented when a part is lost, which invalidates every record that a subtree is complete. */
+  /** Incremented when a chunk is lost, which invalidates all earlier findings that a subtree is complete. */
   generation = 1;
 
   has(name: PartName): boolean {
@@ -51,7 +51,7 @@ export class PartIndex {
     return { pack, at: this.#table.get(row, AT), length: this.lengthOf(row) };
   }
 
-  /** Records the location of a durable part. */
+  /** Records the location of a durable chunk. */
   set(name: PartName, pack: Pack, at: number, length: number): void {
     const found = this.find(name);
     if (found !== null) this.#leave(found);
@@ -64,17 +64,17 @@ export class PartIndex {
     this.#table.set(row, TOUCHED, this.clock);
   }
 
-  /** Records that a part was put again. Returns false if it is not stored. */
+  /** Records that a chunk was put again. Returns false if it is not stored. */
   touch(name: PartName): boolean {
     const row = this.find(name);
     if (row === null) return false;
     this.#table.set(row, TOUCHED, this.clock);
-    // Its children may have been collected while it was unreferenced.
+    // Clear the flag that the subtree is complete: the chunk's children may have been collected while the chunk was unreferenced.
     this.#table.set(row, WHOLE, 0);
     return true;
   }
 
-  /** Removes a damaged part. Does nothing if the part has moved meanwhile. */
+  /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
   lose(name: PartName, pack: Pack, at: number): void {
     const row = this.find(name);
     if (row === null || this.packOf(row) !== pack || this.#table.get(row, AT) !== at) return;
@@ -82,19 +82,19 @@ export class PartIndex {
     this.generation += 1;
   }
 
-  /** Returns true if the part's subtree was found complete in `generation`. */
+  /** Returns true if the chunk's subtree was found complete in `generation`. */
   isWhole(name: PartName, generation: number): boolean {
     const row = this.find(name);
     return row !== null && this.#table.get(row, WHOLE) === generation;
   }
 
-  /** Returns true if collection round `round` has marked the part as live. */
+  /** Returns true if collection round `round` has marked the chunk as live. */
   isMarked(name: PartName, round: number): boolean {
     const row = this.find(name);
     return row !== null && this.markOf(row) === round;
   }
 
-  /** Marks a part as live in collection round `round`. Returns false if it is not stored. */
+  /** Marks a chunk as live in collection round `round`. Returns false if it is not stored. */
   mark(name: PartName, round: number): boolean {
     const row = this.find(name);
     if (row !== null) this.#table.set(row, MARK, round);
@@ -110,7 +110,7 @@ export class PartIndex {
     return this.#table.nameOf(row);
   }
 
-  /** Returns the pack that holds a row's part, or null if the row is unused. */
+  /** Returns the pack that holds a row's chunk, or null if the row is unused. */
   packOf(row: Row): Pack | null {
     return this.#packs.get(this.#table.get(row, PACK)) ?? null;
   }
@@ -127,12 +127,12 @@ export class PartIndex {
     return this.#table.get(row, MARK);
   }
 
-  /** Records that the part's subtree is complete in `generation`. Pass 0 to make the next commit check it again. */
+  /** Records that the chunk's subtree is complete in `generation`. Pass 0 to make the next commit check it again. */
   setWhole(row: Row, generation: number): void {
     this.#table.set(row, WHOLE, generation);
   }
 
-  /** Removes a part from the index. Unless it is damaged, it must be dead, and no live part may reference it. */
+  /** Removes a chunk from the index. The chunk must be either damaged, or garbage that no live chunk references. */
   forget(row: Row): void {
     this.#leave(row);
     this.#table.set(row, PACK, NO_PACK);

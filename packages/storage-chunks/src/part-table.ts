@@ -11,16 +11,16 @@ const FIRST_SLOTS = 8;
 /** The slots shared by all empty shards. This array is never written. */
 const NO_SLOTS = new Uint32Array(1);
 
-/** A handle for a part's data. It is valid until the part is removed, and is then reused. */
+/** A handle for a chunk's data. It is valid until the chunk is removed, and is then reused. */
 export type Row = number;
 
 /**
- * A compact hash table from part names to a few unsigned 32-bit integers. A large state has millions of parts, and an object and
- * a string for each would take four times the memory. Here a part takes one row in a slab of integers, plus about eight bytes for
+ * A compact hash table from chunk names to a few unsigned 32-bit integers. A large state has millions of chunks, and an object and
+ * a string for each would take four times the memory. Here a chunk takes one row in a slab of integers, plus about eight bytes for
  * lookup.
  *
- * Rows never move, so growth copies none of them. Lookup uses open addressing in many small shards, because a shard that grows is
- * rehashed all at once. Memory use is determined by the peak number of parts.
+ * Rows never move, so growing the table copies no rows. Lookup uses open addressing in many small shards, because a shard that grows is
+ * rehashed all at once. Memory use is determined by the peak number of chunks.
  */
 export class PartTable {
   readonly #words: number;
@@ -31,7 +31,7 @@ export class PartTable {
   readonly #free: Row[] = [];
   #rows = 0;
 
-  /** @param columns the number of integers stored with each part. */
+  /** @param columns the number of integers stored with each chunk. */
   constructor(columns: number) {
     this.#words = NAME_WORDS + columns;
   }

@@ -17,7 +17,7 @@ import type { PartIndex } from './part-index.ts';
 /** The number of bytes read at a time when scanning for a batch header. */
 const WINDOW = 64 * 1024;
 
-/** The batch with the highest number. It is the only one that can be readable without being durable. */
+/** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
 interface Newest {
   sequence: number;
   parts: readonly NamedPart[];
@@ -31,13 +31,13 @@ export interface FoundManifests {
 }
 
 /**
- * Reads all packs and manifests of a directory. Damaged parts, and damaged or unreadable manifests, are treated as missing. The
- * newest batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
+ * Reads all packs and manifests of a directory. Damaged chunks, and damaged or unreadable manifests, are treated as missing. The newest
+ * batch and the manifests are rewritten, because after a kill or a failed fsync they may exist only in the page cache.
  */
 export function* recover(env: Environment, index: PartIndex, files: PackFiles): Steps<FoundManifests> {
   const names = yield* list(env.disk);
   const newest: Newest = { sequence: 0, parts: [] };
-  // Read the packs in the order they were written, so that the later of two copies of a part wins.
+  // Read the packs in the order they were written, so that the later of two copies of a chunk wins.
   const numbers = names.flatMap((name) => packNumber(name) ?? []).sort((a, b) => a - b);
   for (const number of numbers) yield* readPack(env, index, files, number, newest);
   files.goOnAfter(newest.sequence);
@@ -76,7 +76,7 @@ function* readPack(
       at = pack.end;
     }
   } catch (error) {
-    // Treat an unreadable range as damage, and keep the parts found before it.
+    // Treat an unreadable range as damage, and keep the chunks found before it.
     if (!(error instanceof DiskError)) throw error;
     env.logger.warn('a pack file cannot be read to its end', { file: packPath(number), error });
     pack.end = roundUp(length);
@@ -100,7 +100,7 @@ function* findHead(
   return null;
 }
 
-/** Returns all parts if the batch's CRC matches, and otherwise only those whose hash matches their name. */
+/** Returns all chunks if the batch's CRC matches, and otherwise only those whose hash matches their name. */
 function goodParts({ hasher, logger, meter }: Environment, body: Uint8Array, head: BatchHead) {
   const parts = readBody(body);
   if (body.length === head.bodyBytes && hasher.crc32(body) === head.bodyCrc) return parts;

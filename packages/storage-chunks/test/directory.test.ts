@@ -124,7 +124,7 @@ describe('corruption', () => {
       const store = world.open();
       expect(store.manifests()).toEqual([kept.manifest]);
       const missing = world.missing(store, kept);
-      // The damaged byte is in one part, or in the header of a batch of several parts.
+      // The damaged byte is in one chunk, or in the header of a batch of several chunks.
       expect(missing.length).toBeLessThan(kept.parts.size / 2);
       for (const name of missing) lost.add(name);
       for (const name of missing) expect(store.has(name)).toBe(false);
@@ -202,7 +202,7 @@ describe('corruption', () => {
     const { manifest, parts } = checkpoint(1);
     const [name, bytes] = [...parts].at(-3) as [PartName, Uint8Array];
     const output: string[] = [];
-    // Damage the part a little later each time, until the damage is detected after the commit has looked the part up.
+    // Damage the chunk a little later each time, until the damage is detected after the commit has looked the chunk up.
     while (output.length < 20 && !output.at(-1)?.includes('is damaged')) {
       const steps = output.length;
       world.call((done) => store.put(parts, done));
@@ -312,7 +312,7 @@ describe('garbage collection', () => {
         committed = true;
         lease.release();
       });
-    // Taking the lease starts a round within this time.
+    // Taking the lease starts a collection round within this time.
     const beginMs = 20;
     if (when === 'before') {
       world.collect(beginMs);
@@ -335,7 +335,7 @@ describe('garbage collection', () => {
       const world = new World();
       const first = world.open();
       const half = checkpoint(1);
-      // A plan's parts start with the root, and the last ones are left missing.
+      // Store the chunks root first, as a fetch does, and leave the last three missing.
       const parts = [...half.parts].reverse().slice(0, half.parts.size - 3);
       first.lease(null, Number.POSITIVE_INFINITY);
       world.call((done) => first.put(new Map(parts), done));

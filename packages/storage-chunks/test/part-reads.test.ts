@@ -41,7 +41,7 @@ function counting(disk: Disk, reads: { count: number; bytes: number }): Disk {
   }));
 }
 
-/** Requests all the parts in one turn. */
+/** Requests all the chunks in one event loop turn. */
 function all(world: World, store: SnapshotStore, names: readonly PartName[]): (Uint8Array | null)[] {
   return world.call<(Uint8Array | null)[]>((done) => {
     const found: (Uint8Array | null)[] = [];

@@ -3,9 +3,9 @@ import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import { checkpoint, SMALL, World } from './world.ts';
 
-/** The simulated cost of one hash, as on a slow machine. */
+/** The simulated cost of one hash, as on a slow host. */
 const HASH_MS = 1;
-/** The longest permitted turn: one time slice, plus the hash that is in progress when it ends. */
+/** The longest permitted event loop turn: one time slice, plus the hash that is in progress when it ends. */
 const TURN_MS = 2 + HASH_MS;
 
 function slowWorld() {
@@ -59,12 +59,12 @@ describe('the event loop is blocked for only milliseconds, however slow the mach
 
   it('while parts are put', () => {
     const { store, during } = slowWorld();
-    // Copy the parts, as if received from a peer: locally chunked parts count as verified already.
+    // Copy the chunks, as if received from a peer: locally created chunks count as verified already.
     const parts = new Map([...first.parts].map(([name, bytes]) => [name, bytes.slice()]));
     const { most, all } = during((done) => store.put(parts, done));
     expect(all).toBeGreaterThan(300);
     expect(most).toBeLessThanOrEqual(TURN_MS);
-    // They are not hashed again on a second put.
+    // The chunks are not hashed again on a second put.
     expect(during((done) => store.put(parts, done)).all).toBe(0);
   });
 

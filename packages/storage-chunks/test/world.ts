@@ -91,7 +91,7 @@ export class World {
     lease.release();
   }
 
-  /** Returns the names of the checkpoint's parts that cannot be read. */
+  /** Returns the names of the checkpoint's chunks that cannot be read. */
   missing(store: SnapshotStore, { parts }: Checkpoint): PartName[] {
     return [...parts.keys()].filter(
       (name) => this.call<Uint8Array | null>((done) => store.get(name, done)) === null,

@@ -5,7 +5,8 @@ import { type Checkpoint, checkpointOf, SMALL, World } from './world.ts';
 
 const [KEYS, VALUE_BYTES, CHECKPOINTS] = [1_500, 60, 8];
 
-// A leader takes a checkpoint when the log has grown by half the state's size. The log itself is the fifth multiple of the documented bound.
+// A leader takes a checkpoint when the log has grown by half the state's size. The documented bound on the bytes written to disk is five
+// times the command bytes: four times for the checkpoints, and once for the log itself.
 it.each([
   ['all keys', KEYS, 1],
   ['every other chunk, which makes the collector copy the rest', KEYS / 20, 20],

@@ -1,6 +1,6 @@
 import type { ArchiveObject, ByteRange, CheckpointArchive } from '@smalti/core';
 
-/** A checkpoint archive in memory, for tests. Give the same one to all nodes of a group. */
+/** A checkpoint archive in memory, for tests. Give the same instance to all nodes of a group. */
 export class MemoryArchive implements CheckpointArchive {
   readonly descriptor = {
     name: '@smalti/storage-memory',

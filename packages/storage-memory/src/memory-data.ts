@@ -1,12 +1,12 @@
 import type { GroupId, LogState, StoreIdentity } from '@smalti/core';
 
 /**
- * The contents of a memory store, which take the place of a directory. To test a restart, pass them to the node's next store. A
- * store created without them behaves like a node that has lost its disk.
+ * The contents of a memory store. This object takes the place of a data directory. To test a restart, pass it to the node's next store.
+ * A store created without it behaves like a node that has lost its disk.
  */
 export interface MemoryData {
   readonly identity: StoreIdentity;
-  /** The completed changes of each group. */
+  /** Each group's log state after all completed changes. */
   readonly groups: Map<GroupId, LogState>;
   /** The node's own metadata. */
   record?: Uint8Array;

@@ -15,9 +15,9 @@ import {
 
 /** The services that a log receives from its store. */
 export interface LogHost {
-  /** Queues a change. Changes complete in order, in a later turn. */
+  /** Queues a change. Changes complete in order, in a later event loop turn. */
   submit(owner: object, keep: () => SmaltiError | null, done: StoreCallback): void;
-  /** Runs `work` in a later turn. */
+  /** Runs `work` in a later event loop turn. */
   answer(work: () => void): void;
   /** The error of a store that failed or was closed, or null. */
   fault(): SmaltiError | null;
@@ -116,7 +116,7 @@ export class MemoryLog implements GroupLog {
       this.#host.closed(this);
       return null;
     };
-    // Use a separate owner, so that closing still succeeds when a full store refuses this log's writes.
+    // Submit under a separate owner object, so that closing still succeeds when a full store refuses this log's writes.
     this.#host.submit({}, keep, done);
   }
 

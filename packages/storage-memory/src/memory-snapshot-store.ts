@@ -18,7 +18,7 @@ import {
 } from '@smalti/core';
 import { WriteQueue } from './write-queue.ts';
 
-/** The contents of a memory snapshot store, which take the place of a directory. */
+/** The contents of a memory snapshot store. This object takes the place of a checkpoint directory. */
 export interface MemorySnapshots {
   readonly parts: Map<PartName, Uint8Array>;
   manifests: readonly Manifest[];
@@ -31,7 +31,7 @@ export interface MemorySnapshotStoreOptions {
   readonly hasher: Hasher;
   /** The contents of an earlier store. By default the store starts empty. */
   readonly data?: MemorySnapshots;
-  /** The maximum total size of all parts, in bytes. The default is unlimited. */
+  /** The maximum total size of all chunks, in bytes. The default is unlimited. */
   readonly capacity?: number;
   /** Set this if the next store always receives this store's `data`, even after a crash, as in a simulation. The default is false. */
   readonly durable?: boolean;
@@ -44,7 +44,7 @@ const DESCRIPTOR: PluginDescriptor = Object.freeze({
   contractVersion: 1,
 });
 
-/** The delay before unreferenced parts are garbage-collected. */
+/** The delay before unreferenced chunks are garbage-collected. */
 const COLLECT_AFTER_MS = 1000;
 /** The longest timer that is set. A lease may never expire, but a timer needs a finite delay. */
 const DAY_MS = 86_400_000;
@@ -52,7 +52,7 @@ const DAY_MS = 86_400_000;
 interface Lease {
   readonly root: PartName | null;
   until: number;
-  /** For a lease without a root, the parts that were put while it was held. */
+  /** For a lease without a root, the chunks that were put while it was held. */
   readonly put: Set<PartName>;
 }
 
@@ -60,9 +60,9 @@ interface Lease {
 export class MemorySnapshotStore implements SnapshotStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable: boolean;
-  /** The completed changes. Pass them to the next store after `close` or `crash`. */
+  /** The store's contents after all completed changes. Pass this object to the next store after `close` or `crash`. */
   readonly data: MemorySnapshots;
-  /** The maximum total size of all parts, in bytes. A test may change it at any time. */
+  /** The maximum total size of all chunks, in bytes. A test may change it at any time. */
   capacity: number;
   readonly #options: MemorySnapshotStoreOptions;
   readonly #queue: WriteQueue;
@@ -223,7 +223,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     return null;
   }
 
-  /** Returns all parts reachable from `root`. If `whole` is set and a part is missing, returns that part's name instead. */
+  /** Returns all chunks reachable from `root`. If `whole` is set and a chunk is missing, returns that chunk's name instead. */
   #reached(root: PartName, whole: boolean): ReadonlySet<PartName> | PartName {
     const { parts } = this.data;
     const reached = new Set<PartName>();

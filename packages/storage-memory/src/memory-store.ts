@@ -27,7 +27,7 @@ export interface MemoryStoreOptions {
   readonly scheduler: Scheduler;
   /** The contents of an earlier store of this node. By default the store starts empty, with a new incarnation. */
   readonly data?: MemoryData;
-  /** The maximum total size of the frames of all groups, in bytes. The default is unlimited. */
+  /** The maximum total size of the encoded entries of all groups, in bytes. The default is unlimited. */
   readonly capacity?: number;
 }
 
@@ -53,9 +53,9 @@ export class MemoryStore implements LogStore {
   readonly descriptor = DESCRIPTOR;
   readonly durable = false;
   readonly record: NodeRecord;
-  /** The completed changes. Pass them to this node's next store after `close` or `crash`. */
+  /** The store's contents after all completed changes. Pass this object to this node's next store after `close` or `crash`. */
   readonly data: MemoryData;
-  /** The maximum total size of all frames, in bytes. A test may change it at any time. */
+  /** The maximum total size of all encoded entries, in bytes. A test may change it at any time. */
   capacity: number;
   readonly #scheduler: Scheduler;
   readonly #queue: WriteQueue;

@@ -11,7 +11,10 @@ export interface S3Credentials {
 export interface S3ArchiveOptions {
   /** `s3://bucket` or `s3://bucket/prefix`. Its query may set `endpoint` and `region`. The bucket must exist. */
   readonly url: string;
-  /** The URL of a server other than AWS, which is addressed by path. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or else AWS. */
+  /**
+   * The URL of a server other than AWS. Requests to it use path-style addressing. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or
+   * else AWS.
+   */
   readonly endpoint?: string | undefined;
   /** Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or else `us-east-1`. */
   readonly region?: string | undefined;
@@ -104,7 +107,10 @@ function checkEndpoint(location: string, endpoint: string): string {
   );
 }
 
-/** A name with dots or capitals cannot be a host name under the certificate of AWS, so it goes into the path. */
+/**
+ * The TLS certificate of AWS does not cover host names for buckets with dots or capitals in their name. Such a bucket name goes into the
+ * path instead.
+ */
 function awsUrl(bucket: string, region: string): string {
   const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
   return /^[a-z0-9-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;

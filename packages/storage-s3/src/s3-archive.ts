@@ -3,7 +3,7 @@ import { AwsV4Signer } from 'aws4fetch';
 import { type S3ArchiveOptions, type S3Settings, settingsOf } from './options.ts';
 import { elementsOf, textOf } from './xml.ts';
 
-/** No valid response is larger. */
+/** The maximum size of a response. No valid response is larger. */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
 const KEY = /^[\w-]+(\/[\w-]+)*$/;
 const RETRYABLE_STATUS = new Set([408, 409, 429, 500, 502, 503, 504]);
@@ -94,7 +94,7 @@ class S3Archive implements CheckpointArchive {
     const { prefix: base, pageKeys } = this.#settings;
     const what = `listing ${prefix}`;
     const query = `/?list-type=2&max-keys=${pageKeys}&prefix=${encodeURIComponent(base + prefix)}`;
-    // Pages continue after a key, because the continuation tokens of SeaweedFS 4.09 skip objects.
+    // Each page starts after the last key of the previous page, because the continuation tokens of SeaweedFS 4.09 skip objects.
     for (let last = ''; ; ) {
       const after = last;
       const path = after === '' ? query : `${query}&start-after=${encodeURIComponent(after)}`;
@@ -153,7 +153,7 @@ class S3Archive implements CheckpointArchive {
       cache: this.#signingKeys,
     })
       .sign()
-      // The error of an invalid header would show its value.
+      // Replace the original error, because an error about an invalid header would show the header's value.
       .catch(() => Promise.reject(this.#failure(what, 'the credentials contain invalid characters', false)));
     try {
       // Following a redirect would send the data and the session token to a host that nobody configured.

@@ -3,7 +3,7 @@ import { settingsOf } from '../src/options.ts';
 
 const environment = { AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'hidden' };
 
-// `settingsOf` only computes, so no case sends a request.
+// `settingsOf` does no I/O, so no test case sends a request.
 it.each([
   ['s3://b', {}, 'https://b.s3.us-east-1.amazonaws.com', ''],
   ['s3://b/x//y/', { AWS_REGION: 'eu-west-1' }, 'https://b.s3.eu-west-1.amazonaws.com', 'x/y/'],

@@ -1,4 +1,4 @@
-/** Responses that a healthy server does not send. The integration tests run the compliance suite against a real one. */
+/** Responses that a healthy server does not send. The integration tests run the compliance suite against a real server. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';

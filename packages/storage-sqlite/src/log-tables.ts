@@ -18,7 +18,7 @@ const TABLES = `
 const SCHEMA = `BEGIN; ${TABLES} PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${VERSION}; COMMIT;`;
 const TEMPORARY_SCHEMA = TABLES.replaceAll('CREATE TABLE', 'CREATE TEMP TABLE');
 
-/** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that a checkpoint needs little space. */
+/** The approximate size at which the write-ahead log is checkpointed: 1 MiB. It is small so that an SQLite checkpoint needs little space. */
 const WAL_PAGES = 256;
 
 /** The largest blob that is written, which stays within SQLite's limit on the length of a value. */
@@ -27,14 +27,17 @@ const MAX_BLOB_BYTES = 500_000_000;
 /** A named metadata value. */
 export type Fact = string | Uint8Array;
 
-/** The tables of a database, which this process has to itself until it closes them. Entries are keyed by log number and index. */
+/**
+ * The tables of a database. This process has exclusive access to the database until it closes it. Entries are keyed by log number and
+ * index.
+ */
 export class LogTables {
   readonly #database: DatabaseSync;
   readonly #statements: ReturnType<typeof prepare>;
 
   /**
-   * Verifies a database that was just opened, and closes it if that fails. To `write` also locks the database, and creates the
-   * tables if it is empty. To `inspect` needs a read-only connection.
+   * Verifies a database that was just opened, and closes it if that fails. If `purpose` is `write`, it also locks the database, and
+   * creates the tables if the database is empty. If `purpose` is `inspect`, the connection must be read-only.
    */
   constructor(database: DatabaseSync, file: string, purpose: 'write' | 'inspect') {
     this.#database = database;

@@ -8,8 +8,8 @@ import { ThreadedMedium } from './threaded-medium.ts';
 /** The arguments of {@link openSqlite}. */
 export interface OpenSqlite {
   /**
-   * The path of the database. The file and its parent directories are created if needed. Files with suffixes are created next to
-   * it.
+   * The path of the database. The file and its parent directories are created if needed. Auxiliary files, named with suffixes such as
+   * `-wal`, are created next to it.
    */
   readonly file: string;
   /** The node that owns the database, or will own it if it is new. */

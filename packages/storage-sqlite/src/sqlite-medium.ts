@@ -51,7 +51,7 @@ export class SqliteMedium implements LogMedium {
 
   /**
    * @param node the node that opens the file. Another node's database is read, but never written.
-   * @param connect opens the file for writing; tests use it to reach the database.
+   * @param connect opens the file for writing; tests use it to get access to the connection.
    */
   constructor(file: string, node: PeerId, connect = (path: string) => new DatabaseSync(path)) {
     this.location = file;
@@ -67,7 +67,7 @@ export class SqliteMedium implements LogMedium {
       this.#opened = new LogTables(this.#connect(this.location), this.location, 'write');
       const kept = this.#verify(this.#opened);
       if (this.#isForeign(kept)) return kept;
-      // After a failed sync, a process can read data that is not on the disk. The checkpoint writes it again.
+      // After a failed sync, a process can read data that is not on the disk. The SQLite checkpoint writes that data to the disk again.
       this.#unlessFull(() => this.#tables.checkpoint());
       this.#unlessFull(() => this.#reserve.take());
       return kept;
@@ -80,7 +80,7 @@ export class SqliteMedium implements LogMedium {
     } catch (error) {
       if (!isFull(error)) throw error;
       if (changes.every(({ kind }) => kind !== 'append')) this.#reserve.give();
-      // A checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
+      // An SQLite checkpoint may fit into the database's free pages, which makes the write-ahead log's space reusable.
       this.#unlessFull(() => this.#tables.checkpoint());
       this.#do(() => this.#keep(changes));
     }
@@ -107,8 +107,8 @@ export class SqliteMedium implements LogMedium {
   }
 
   /**
-   * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable connection would merge the
-   * log into the database and delete it, together with the evidence of any damage. Without a log, closing changes nothing.
+   * Verifies a database that has a write-ahead log, over a read-only connection. Closing a writable connection would merge the log into
+   * the database and delete it, together with the evidence of any damage. Without a write-ahead log, closing changes nothing.
    */
   #inspect(): KeptLogs | null {
     const file = this.location;
@@ -123,11 +123,11 @@ export class SqliteMedium implements LogMedium {
       }
     } catch (error) {
       if (!lacksWalIndex(error)) throw error;
-      // A full disk must still open. The writable connection needs no index file, and verifies the rest.
+      // The database must open even on a full disk. The writable connection needs no `-shm` index file, and verifies the rest.
       checkWal(`${file}-wal`);
       return null;
     } finally {
-      // A read-only connection leaves its index of the write-ahead log behind.
+      // A read-only connection leaves its `-shm` file (the index of the write-ahead log) behind, so remove it.
       if (!hadIndex) removeFile(`${file}-shm`);
     }
   }

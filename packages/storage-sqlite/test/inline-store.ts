@@ -15,7 +15,7 @@ export const inlineStore: LogStoreFactory = {
   create: async () => new InlineHarness(),
 };
 
-/** Copying files ignores what was synced, so a RAM disk is sufficient and makes syncs free. */
+/** A crash is imitated by copying the files, whether or not they were synced. So a RAM disk is sufficient, and it makes syncs free. */
 const MEMORY = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 
 class InlineHarness implements LogStoreHarness {

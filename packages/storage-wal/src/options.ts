@@ -8,11 +8,11 @@ export interface WalOptions {
    */
   readonly segmentBytes?: number;
   /**
-   * The size of a new directory's first segment: 8 KiB to `segmentBytes`, which is the default. Each further segment is twice as large, up
-   * to `segmentBytes`, so a small log takes little space.
+   * The size of a new directory's first segment: 8 KiB to `segmentBytes`. The default is `segmentBytes`. Each further segment is twice
+   * as large, up to `segmentBytes`, so a small log takes little space.
    */
   readonly firstSegmentBytes?: number;
-  /** The maximum size of a batch, which only a single larger write may exceed. The default is 8 MiB. */
+  /** The maximum size of a batch. A batch exceeds it only if it consists of one larger write. The default is 8 MiB. */
   readonly maxBatchBytes?: number;
 }
 
@@ -49,7 +49,7 @@ export function checkOptions(options: WalOptions): CheckedOptions {
   return { segmentBytes: whole(segmentBytes), firstSegmentBytes: whole(firstSegmentBytes), maxBatchBytes };
 }
 
-/** Returns the size with which the segment with that number is preallocated. Numbers start at 1. */
+/** Returns the size to preallocate for the segment with the given number. Numbers start at 1. */
 export function segmentBytesOf({ segmentBytes, firstSegmentBytes }: CheckedOptions, number: number): number {
   return Math.min(segmentBytes, firstSegmentBytes * 2 ** (number - 1));
 }

@@ -24,7 +24,7 @@ describe('a start', () => {
     for (let i = 0; i < 24; i++) logs.push(world.openLog(store, groupNumber(i)));
     for (const log of logs) world.write(log, { hardState: hard(1, VOTE) });
     const end = world.node.disk.onOperation((operation, stage) => {
-      // The slot is in the page cache but has not been synced.
+      // The hard-state slot is in the page cache but has not been synced.
       if (operation.kind === 'write' && operation.path === 'hard-state' && stage === 'applied')
         world.node.kill();
     });

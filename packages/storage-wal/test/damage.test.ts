@@ -16,12 +16,12 @@ import {
 } from './world.ts';
 
 const SECTOR = 512;
-/** The leading bytes of a sector, each of which has a different meaning. */
+/** The number of leading bytes of a sector that are all tested, because each has a different meaning. */
 const HEAD = 24;
 
 /**
- * Returns the distance to the next byte to corrupt. Trying every byte takes minutes, and most are equivalent: damage before the
- * last batch is always refused in the same way, bytes well after it are ignored, and payload bytes within a sector are alike.
+ * Returns the distance to the next byte to corrupt. Trying every byte takes minutes, and most are equivalent: damage before the last
+ * batch is always refused in the same way, bytes well after that batch are ignored, and payload bytes within a sector are alike.
  */
 function strideAt(path: string, offset: number, last: { path: string; from: number; to: number }): number {
   const near = path === last.path && offset >= last.from - SECTOR && offset < last.to + 2 * SECTOR;
@@ -34,7 +34,7 @@ function strideWithin(offset: number): number {
   return THOROUGH || at < HEAD || at + stride > SECTOR ? 1 : stride;
 }
 
-/** A directory with a few batches, the last of which is in the last segment and several sectors long. */
+/** Creates a directory with a few batches. The last batch is several sectors long and lies in the last segment. */
 function scripted(): { world: World; before: string[]; all: string[] } {
   const world = new World();
   const store = world.open();
@@ -162,8 +162,8 @@ describe('a damaged directory', () => {
       if (isError(found)) throw found;
       const whole = bytes.subarray(cut, last.to).every((byte) => byte === 0);
       expect(found.entries).toEqual(whole ? all : before);
-      // In the last sector, a torn write cannot be distinguished from damage. In the first sector, the batch's length and groups
-      // are unknown.
+      // If the cut is in the batch's last sector, a torn write cannot be distinguished from damage. If the cut is in the first sector,
+      // the batch's length and groups are unknown.
       const inFirst = cut > last.from && cut < last.from + SECTOR;
       expect(found.hardState.doubt).toBe(!whole && (inFirst || cut > last.to - SECTOR));
       expect(found.other.doubt).toBe(inFirst);
@@ -297,7 +297,7 @@ describe('a damaged directory', () => {
     const [{ disk }, { disk: other }] = [VOTE, OTHER_VOTE].map((vote) => {
       const world = new World();
       world.write(world.openLog(world.open()), { hardState: hard(3, vote) });
-      // Starting rewrites the hard-state file.
+      // Opening the store rewrites the hard-state file.
       world.reopen('kill');
       world.node.kill();
       return world.node;

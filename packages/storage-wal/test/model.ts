@@ -51,7 +51,10 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, null, done);
 }
 
-/** Renders contents as text that is equal exactly when the contents are. Stamps distinguish entries with the same index and term. */
+/**
+ * Renders contents as text. Two texts are equal exactly when the contents are equal. The entries' stamps distinguish entries with the
+ * same index and term.
+ */
 export function textOf({ base, entries, hardState }: Content): string {
   const { term, vote, commit, doubt } = hardState;
   const names = entries.map(({ index, term: of, stamp }) => `${index}:${of}#${stamp}`).join(' ');

@@ -24,7 +24,7 @@ export class RandomChanges {
     this.#random = random;
   }
 
-  /** A change that a runtime could make in that state. */
+  /** Returns a change that a runtime could make to a log with this content. */
   next(content: Content): Change {
     const random = this.#random;
     const last = lastOf(content);

@@ -49,9 +49,9 @@ export class RandomHistory {
   readonly #rounds: number;
   /** The contents that the store has acknowledged as durable. */
   #durable: Contents;
-  /** The changes submitted since then, in order. */
+  /** The changes submitted on top of the durable contents, in order. */
   #underWay: InFlight[] = [];
-  /** Contents that a partly failed write may have left on disk. They stay possible until a later write succeeds. */
+  /** Contents that a partly failed write may have left on disk. A restart may find any of them, until a later write succeeds. */
   #ghosts = new Map<string, Contents>();
   #store: LogStore | null = null;
   #logs: GroupLog[] = [];
@@ -156,7 +156,7 @@ export class RandomHistory {
     if (!isEmpty && change.kind !== 'prune') this.#ghosts.clear();
   }
 
-  /** Handles a refusal. The first one also refuses every later operation, and their callbacks must run in order. */
+  /** Handles a refused operation. The first refusal also refuses every later operation, and their callbacks must run in order. */
   #refused(operation: InFlight): void {
     this.#count('refused');
     if (!this.#refusing.includes(operation)) {
@@ -304,7 +304,10 @@ export class RandomHistory {
     this.#open();
   }
 
-  /** The doubt flag is stored twice and is cleared only when both copies are, so it may survive if clearing it was in flight. */
+  /**
+   * The doubt flag (possible log loss) is stored twice, and counts as cleared only when both copies are cleared. It may therefore still
+   * be set if the write that clears it was in flight.
+   */
   #stillDoubtful(contents: Contents): Contents {
     return contents.map((content, group) => {
       const isDoubtful =

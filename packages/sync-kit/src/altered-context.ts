@@ -1,6 +1,6 @@
 /**
- * Returns a view of a context with some members overridden, for a strategy that delegates to components. All other members are forwarded,
- * so the view is revoked with the context.
+ * Returns a view of a context with some members overridden, for a strategy that delegates to components. All other members are
+ * forwarded, so revoking the context also revokes the view.
  */
 export function alteredContext<Altered extends object>(context: object, own: Partial<Altered>): Altered {
   return new Proxy(own, {

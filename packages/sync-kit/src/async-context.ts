@@ -22,8 +22,9 @@ type Plain<Machine extends AnyStateMachine, Message> = Omit<
 >;
 
 /**
- * The context of an async session. It follows the rules of `SyncSessionContext`, with promises instead of callbacks. When the session ends,
- * pending promises reject with `CONTEXT_REVOKED`, and every later use throws or rejects with that error.
+ * The context of a sync session that is written as an async function. It follows the rules of `SyncSessionContext`, with promises
+ * instead of callbacks. When the session ends, pending promises reject with `CONTEXT_REVOKED`, and every later use throws or rejects
+ * with that error.
  */
 export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   extends Readonly<Plain<Machine, Message>> {
@@ -31,14 +32,14 @@ export interface AsyncSessionContext<Machine extends AnyStateMachine, Message>
   append(entries: readonly Entry[]): Promise<void>;
   /** Resolves when the checkpoint has replaced the state. */
   install(anchor: Anchor): Promise<void>;
-  /** As `log.read`. */
+  /** The promise form of `log.read`. */
   read(first: Index, last: Index, maxBytes: number): Promise<readonly Entry[]>;
   /**
    * Resolves to the next message in arrival order, or to null after `withinMs` milliseconds (default: no timeout). While no call is
    * pending, up to `maxQueued` messages are buffered and further ones are dropped.
    */
   receive(withinMs?: number): Promise<Received<Message> | null>;
-  /** Resolves after that many milliseconds of the session's clock. */
+  /** Resolves after `ms` milliseconds on the session's clock. */
   sleep(ms: number): Promise<void>;
 }
 

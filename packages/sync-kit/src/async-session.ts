@@ -20,8 +20,8 @@ const MAX_QUEUED = 256;
 const TAG = 'session';
 
 /**
- * Creates a session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
- * local log. If it throws, the session fails with `CANNOT_SYNC`, and any other error becomes the cause.
+ * Creates a sync session from one async function, for use in `StateSync.createSession`. The function must resolve to the durable end of the
+ * local log. If it throws, the session fails with `CANNOT_SYNC`. An error with any other code becomes the `cause` of that failure.
  *
  * If the runtime ends the session, the signal is aborted and the context's pending promises reject.
  *

@@ -3,7 +3,7 @@ import type { PeerId } from '@smalti/core';
 export interface Choice {
   /** The peers that can serve the request, which may include `lastResort`. */
   readonly servers: readonly PeerId[];
-  /** The peer to spare, or null. This is usually the leader, which has other work. */
+  /** The peer to use only when the others are busy, or null. This is usually the leader, which has other work. */
   readonly lastResort: PeerId | null;
   /** How many requests a peer may have in flight. */
   readonly limit: number;
@@ -13,8 +13,9 @@ export interface Choice {
 }
 
 /**
- * Returns the least-loaded peer that can take another request, or null. `lastResort` is chosen only if all others are at their limit, and
- * gets one request at a time while others can serve. That keeps its load low, but still uses it when it is one of only two servers.
+ * Returns the least-loaded peer that can take another request, or null. `lastResort` is chosen only if all others are at their limit,
+ * and gets one request at a time while others can serve. That peer's load thus stays low, but it still helps when only two peers can
+ * serve.
  */
 export function choosePeer({ servers, lastResort, limit, inFlight, except }: Choice): PeerId | null {
   let chosen: PeerId | null = null;

@@ -49,12 +49,12 @@ export class KnownPeers {
     this.#policy = policy;
   }
 
-  /** The ids of the bonded peers, in the order in which `meet` first saw them. */
+  /** The ids of the connected peers, in the order in which `meet` first saw them. */
   get bonded(): readonly PeerId[] {
     return [...this.#records].filter(([, { bonded }]) => bonded).map(([id]) => id);
   }
 
-  /** Updates the set of bonded peers. A peer that restarted since the last call is reported as both left and joined. */
+  /** Updates the set of connected peers. A peer that restarted since the last call is reported as both left and joined. */
   meet(bonds: readonly PeerIdentity[]): {
     readonly joined: readonly PeerId[];
     readonly left: readonly PeerId[];
@@ -106,7 +106,7 @@ export class KnownPeers {
     if (inTime) record.share = Math.min(1, record.share * 2);
   }
 
-  /** Records a timeout or an overloaded peer. Further failures during the backoff count as the same failure. */
+  /** Records a timeout or an overloaded peer. Further failures during the backoff do not count again. */
   slow(id: PeerId, now: number): void {
     const record = this.#records.get(id);
     if (record === undefined || now < record.restsUntil) return;
@@ -153,8 +153,8 @@ export class KnownPeers {
   }
 
   /**
-   * Returns the peers to ask for `position`. It prefers peers in good standing, then slow peers in backoff that have reported their range
-   * since, then barred peers whose backoff has ended.
+   * Returns the peers to ask for `position`. Peers without a recent failure are preferred. Next come slow peers that have reported their
+   * range since their backoff began, and last come barred peers whose backoff has ended.
    */
   servers(position: number, now: number): readonly PeerId[] {
     const having = [...this.#records].filter(
@@ -174,7 +174,7 @@ export class KnownPeers {
 
   /**
    * Returns the peers that are due to be asked for their range. A new peer is due at once, and the others every `everyMs`. The interval is
-   * `leastMs` for peers that have failed since, and for all peers if `urgent` is set.
+   * `leastMs` for peers that have failed since they were last asked, and for all peers if `urgent` is set.
    */
   toAsk(now: number, everyMs: number, leastMs: number, urgent: boolean): readonly PeerId[] {
     return this.bonded.filter((id) => {

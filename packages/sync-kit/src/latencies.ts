@@ -4,7 +4,7 @@ const SAMPLES = 128;
 export class Latencies {
   readonly #samples: number[] = [];
   #at = 0;
-  /** The sorted samples, or null after a new sample. They are cached because percentiles are read on every turn. */
+  /** The sorted samples, or null after a new sample. They are cached because percentiles are read on every event loop turn. */
   #sorted: readonly number[] | null = null;
 
   record(ms: number): void {

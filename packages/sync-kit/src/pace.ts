@@ -22,11 +22,12 @@ export class Pace {
 }
 
 /**
- * Makes a provider follow its node's pacer. The provider waits out each pause once, and may then start one response. If it asked again
- * instead, a checkpoint that renews the pause with each of its time slices would starve it.
+ * Makes a sync provider obey its node's pacer, which pauses background work. The provider waits out each pause once, and may then start
+ * one response without asking the pacer again. A checkpoint in progress renews the pause with each time slice, so asking again would
+ * starve the provider.
  */
 export class ResponsePacing {
-  /** The end of the pause that the provider is waiting out, or null. */
+  /** The end of the pause that the sync provider is waiting out, or null. */
   #resumeAt: number | null = null;
 
   /** Returns true if a response may start now. Otherwise it schedules a poll for the end of the pause. */

@@ -68,12 +68,12 @@ export class RequestTable {
     return count(this.#live.values(), peer);
   }
 
-  /** Returns the number of late requests that a peer may still answer. */
+  /** Returns the number of late (timed-out) requests that a peer may still answer. */
   late(peer: PeerId): number {
     return count(this.#late.values(), peer);
   }
 
-  /** Returns true if the peer has a late request for `position` that was sent after `since`. */
+  /** Returns true if the peer has a late (timed-out) request for `position` that was sent after `since`. */
   owes(peer: PeerId, position: number, since: number): boolean {
     for (const { span, sentAt, ...request } of this.#late.values()) {
       if (request.peer === peer && sentAt > since && holds(span, position)) return true;
@@ -84,12 +84,12 @@ export class RequestTable {
   add(request: Omit<Request, 'id' | 'hedgeOf'>, hedgeOf: number | null = null): Request {
     const added: Request = { ...request, id: ++this.#lastId, hedgeOf };
     this.#live.set(added.id, added);
-    // Allow at most two requests per span. A third would only add to the load that slows both.
+    // Allow at most two requests per span. A third would only add to the load that is slowing the first two.
     if (hedgeOf !== null) this.#hedged.add(hedgeOf).add(added.id);
     return added;
   }
 
-  /** The request of that id, live or late; undefined if it was answered, dropped or never made. */
+  /** Returns the request with this id, whether in flight or timed out. Returns undefined if it was answered, dropped or never made. */
   find(id: number): Request | undefined {
     return this.#live.get(id) ?? this.#late.get(id);
   }
@@ -173,7 +173,7 @@ export class RequestTable {
     this.#live.delete(id);
     this.#late.delete(id);
     this.#hedged.delete(id);
-    // The other request of the pair is now alone, so it may be hedged again.
+    // The other request of the hedged pair is now alone, so it may be hedged again.
     const twin = request?.hedgeOf ?? [...this.#live.values()].find(({ hedgeOf }) => hedgeOf === id)?.id;
     if (twin !== undefined) this.#hedged.delete(twin);
   }

@@ -14,11 +14,12 @@ interface Held<Item> extends Run<Item> {
 }
 
 /**
- * A reorder buffer with a byte limit, for runs that arrive in any order. Buffered runs start at or after `next` and never overlap. Items at
+ * A reorder buffer with a byte limit, for runs (sequences of consecutive items) that arrive in any order. Buffered runs start at or after
+ * `next` and never overlap. Items at
  * the same position are assumed to be equal, so the caller must verify them first.
  *
- * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at `next` may exceed it if nothing
- * else is counted.
+ * The limit counts buffered items, and items taken but not yet released. To guarantee progress, one item at `next` may exceed the limit if
+ * no other item counts towards the limit.
  */
 export class RunAssembler<Item> {
   readonly #budget: number;
@@ -42,7 +43,7 @@ export class RunAssembler<Item> {
     return this.#next;
   }
 
-  /** Bytes held, and taken and not yet released. */
+  /** The bytes that are buffered, plus the bytes that were taken and not yet released. */
   get bytes(): number {
     return this.#heldBytes + this.#takenBytes;
   }
@@ -62,7 +63,7 @@ export class RunAssembler<Item> {
     return this.#held.map(({ first, last }) => ({ first, last }));
   }
 
-  /** The item at that position, if it is held. */
+  /** Returns the item at `position`, if it is buffered. */
   at(position: number): Item | undefined {
     const run = this.#held.find(({ first, last }) => position >= first && position <= last);
     return run?.items[position - run.first];
@@ -85,13 +86,13 @@ export class RunAssembler<Item> {
     return added;
   }
 
-  /** The run at `next`, if it is held. */
+  /** Returns the run at `next`, if it is buffered. */
   peek(): Run<Item> | undefined {
     const run = this.#held[0];
     return run?.first === this.#next ? run : undefined;
   }
 
-  /** Takes the run at `next`; its bytes count until they are released. */
+  /** Takes the run at `next`; its bytes count towards the limit until they are released. */
   take(): { readonly run: Run<Item>; readonly bytes: number } | undefined {
     const run = this.#held[0];
     if (run?.first !== this.#next) return undefined;

@@ -15,7 +15,7 @@ import { a } from './identities.ts';
 
 type Cx = AsyncSessionContext<AnyStateMachine, string>;
 
-/** Runs a session as its runtime does, in microtasks, on a clock that the test moves. */
+/** Runs a sync session as the real runtime does, in microtasks, on a clock that the test moves. */
 class Host {
   now = 0;
   wakes: number[] = [];

@@ -14,16 +14,16 @@ import { SETTINGS } from './settings.ts';
 
 const ENTRY_BYTES = 600;
 
-/** A server with capacity for one entry at a time, whose lane to `a` is full. */
+/** A server with capacity for one entry at a time, whose send buffer for peer `a` is full. */
 class Serving {
   bonds = [identity(a), identity(b)];
   /** The peers that were sent entries. */
   readonly served: PeerId[] = [];
-  /** The peers that were refused because there are no entries. */
+  /** The peers whose requests were refused because the server has no entries for them. */
   readonly refused: PeerId[] = [];
   /** True if the log has been pruned since its range was checked. */
   isCut = false;
-  /** No more reads are allowed. */
+  /** True if the runtime refuses further log reads. */
   isRefused = false;
   /** The pending reads of a slow disk; null for a fast disk. */
   slow: (() => void)[] | null = null;
@@ -33,12 +33,12 @@ class Serving {
     this.#server = new EntryServer({ ...SETTINGS, servedBytes });
   }
 
-  /** A session of that peer begins. */
+  /** Starts a sync session of `peer`. */
   greet(peer: PeerId, nonce: number): void {
     this.#server.receive({ type: 'ask', nonce }, peer, this.#cx);
   }
 
-  /** A session of that peer begins, and wants an entry. */
+  /** Starts a sync session of `peer`, and requests one entry. */
   ask(peer: PeerId): void {
     this.greet(peer, 1);
     const fetch = { type: 'fetch', nonce: 1, id: 1, first: 1, last: 1, maxBytes: ENTRY_BYTES } as const;

@@ -11,7 +11,7 @@ interface Deps {
   readonly verify?: (frames: Uint8Array) => unknown;
 }
 
-/** A session that has 50 of 100 entries. */
+/** Returns the context of a sync session that has 50 of 100 entries. */
 function contextOf({ warn, verify }: Deps): SessionContext {
   return {
     clock: { now: () => 0 },
@@ -33,7 +33,7 @@ it('H17: responses to an older session are ignored without blame', () => {
   for (const peer of [a, b]) peers.says(peer, { first: 1, last: 100 }, 0);
   const request = requests.add({ peer: a, span: { first: 51, last: 60 }, bytes: 1_000, sentAt: 0 });
 
-  // Each session counts its requests from 1, and the older one has sent its first to the other peer.
+  // Every session numbers its requests from 1, so the ids collide. The older session sent its first request to the other peer.
   const older = { nonce: episode.nonce + 1, id: request.id };
   const late: (EntryRange | EntryRefusal | EntryRun)[] = [
     { type: 'available', nonce: older.nonce, first: 1, last: 40 },

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RunAssembler } from '../src/index.ts';
 
-/** Item n is worth n % 7 + 1 bytes. */
+/** Item n has a size of n % 7 + 1 bytes. */
 const sizeOf = (item: number) => (item % 7) + 1;
 const source = toPeerId('a');
 const items = (first: number, count: number) => Array.from({ length: count }, (_, i) => first + i);

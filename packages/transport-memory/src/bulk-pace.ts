@@ -1,7 +1,10 @@
-/** The bulk bytes delivered in one turn. */
+/** The maximum number of bytes that the bulk lane delivers in one event loop turn. */
 const BULK_BYTES_PER_TURN = 256 * 1024;
 
-/** Spreads bulk delivery over several turns when the hub has no medium, so that control frames can overtake bulk as on a network. */
+/**
+ * Spreads bulk delivery over several event loop turns when the hub has no network model (`medium`), so that control frames can overtake
+ * bulk frames, as they do on a network.
+ */
 export class BulkPace {
   readonly #later: (work: () => void) => void;
   #waiting: { readonly bytes: number; readonly deliver: () => void }[] = [];

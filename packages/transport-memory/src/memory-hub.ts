@@ -30,7 +30,7 @@ export interface MemoryPorts {
 
 /** The options of {@link memoryHub}. */
 export interface MemoryHubOptions extends MemoryPorts {
-  /** The network model. Without one, messages arrive in the next turn. */
+  /** The network model. Without one, messages arrive in the next event loop turn. */
   readonly medium?: Medium;
   /** Overrides of `DEFAULT_BOND_LIMITS` for every transport on the hub. */
   readonly limits?: Partial<BondLimits>;
@@ -39,15 +39,16 @@ export interface MemoryHubOptions extends MemoryPorts {
 /** Connects the transports of several nodes in one process. */
 export interface Hub {
   /**
-   * Creates the transport for the node at `address`, which is any text without spaces (with a medium, the node's name there).
+   * Creates the transport for the node at `address`, which is any text without spaces (with a `medium`, it must be the node's name in that
+   * network model).
    * `ports` and `limits` apply to this node only, for example the ports of a simulated process.
    *
    * @throws SmaltiError `ADDRESS_IN_USE` if another transport has that address.
    */
   transport(address: string, ports?: Partial<MemoryPorts>, limits?: Partial<BondLimits>): Transport;
   /**
-   * Stops the node at `address` as `kill -9` would: its peers lose their bonds, and it sends and receives nothing more. The
-   * address is free at once. Does nothing if there is no such node.
+   * Stops the node at `address` as `kill -9` would: its peers lose their connections to it, and the node sends and receives nothing
+   * more. The address is free at once. Does nothing if there is no such node.
    */
   kill(address: string): void;
   /** Closes every connection between two nodes at both ends, like a TCP reset. */
@@ -64,7 +65,7 @@ export class MemoryHub implements Hub {
 
   constructor(options: MemoryHubOptions) {
     this.#options = options;
-    // Without a medium nothing is lost, so keepalive pings are unnecessary.
+    // Without a network model (`medium`), nothing is lost, so keepalive pings are unnecessary.
     this.#limits = { ...DEFAULT_BOND_LIMITS, ...(options.medium ? {} : { pingMs: 0 }), ...options.limits };
     options.medium?.onCut((a, b) => this.reset(a, b));
   }
@@ -145,7 +146,7 @@ export class MemoryHub implements Hub {
 }
 
 /**
- * Creates a hub. Nodes that use its transports bond with the same handshake and rules as over a real network.
+ * Creates a hub. Nodes that use its transports connect to each other with the same handshake and rules as over a real network.
  *
  * @example
  * ```ts

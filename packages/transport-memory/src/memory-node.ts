@@ -11,7 +11,7 @@ import type {
 import { Switchboard } from '@smalti/core';
 import type { MemoryHub } from './memory-hub.ts';
 
-/** The time allowed for a handshake in milliseconds, with a medium and without one. */
+/** The time allowed for a handshake if the hub has a network model (`medium`), in milliseconds. The next constant applies without one. */
 const MEDIUM_HANDSHAKE_MS = 1_000;
 const DIRECT_HANDSHAKE_MS = 50;
 
@@ -40,7 +40,7 @@ export class MemoryNode implements Transport {
     this.#hub = hub;
     this.address = address;
     this.maxMessageBytes = limits.maxMessageBytes;
-    // Without a medium, a dial to an absent node fails at once instead of timing out.
+    // Without a network model (`medium`), a dial to an absent node fails at once instead of timing out.
     this.reachedWithinMs =
       limits.redialMaxMs + (hub.mayLose ? limits.handshakeMs + MEDIUM_HANDSHAKE_MS : DIRECT_HANDSHAKE_MS);
     this.bounds = { control: limits.controlQueueBytes, bulk: limits.bulkQueueBytes };

@@ -51,7 +51,10 @@ export class MemoryWire {
     });
   }
 
-  /** Closes one end. That end is notified in a later turn, and the other end after it has received the earlier control frames. */
+  /**
+   * Closes one end. That end is notified in a later event loop turn, and the other end is notified once it has received the earlier
+   * control frames.
+   */
   close(end: MemoryLink, code: Refusal['code'], detail: string): void {
     if (!end.shut()) return;
     this.#hub.later(() => {
@@ -74,7 +77,7 @@ export class MemoryWire {
     this.#hub.forget(this);
   }
 
-  /** Notifies the surviving end that the other node was killed, as its operating system would. */
+  /** Notifies the surviving end that the other node was killed, as the killed node's operating system would. */
   killed(node: MemoryNode): void {
     const dead = this.#from === node ? this.near : this.#far;
     const other = this.#from === node ? this.#far : this.near;

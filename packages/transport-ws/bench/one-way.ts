@@ -1,7 +1,7 @@
 /**
- * Measures one-way throughput between two processes over loopback: messages per second at 100 B, and MB/s at 64 KiB. After a
- * build, run `node packages/transport-ws/bench/one-way.ts`. With `reverse`, the listening side sends. The figures depend on the
- * machine, so compare only those of one run.
+ * Measures one-way throughput between two processes over loopback: messages per second at 100 B, and MB/s at 64 KiB. After a build, run
+ * `node packages/transport-ws/bench/one-way.ts`. With `reverse`, the listening side sends. The figures depend on the machine, so compare
+ * only figures from the same run.
  */
 import { fork } from 'node:child_process';
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
@@ -98,7 +98,7 @@ function sender(done: () => void): BondEvents {
     if (!now || sent === now.total) return;
     if (sent === 0) began = performance.now();
     const bytes = new Uint8Array(now.size);
-    // Send a limited number per turn, as a group does.
+    // Send a limited number of messages per event loop turn, as a group does.
     for (let i = 0; i < 2000 && sent < now.total; i++, sent++) if (!bond.send(now.lane, bytes)) return;
     setImmediate(pump, bond);
   };

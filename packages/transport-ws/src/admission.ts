@@ -66,7 +66,7 @@ export class Admission {
       );
       return false;
     }
-    // A link reports its own handshake timeout. This timer covers connections that never become links.
+    // A `WsLink` reports its own handshake timeout. This timer covers connections that never become links.
     const timer = this.#clock.setTimer(handshakeMs + closeMs, () => socket.destroy());
     this.#byHost.set(host, fromHost + 1);
     this.#strangers.set(name, { host, timer, bytes: 0 });
@@ -91,8 +91,8 @@ export class Admission {
       this.#turnedAway('BAD_HANDSHAKE', `${detail}: only Smalti nodes can connect here`, address);
     };
     const onData = (chunk: Buffer): void => count(chunk.length);
-    // This listener runs after the WebSocket's, so a proof takes effect before the data that follows it in the same chunk is
-    // counted.
+    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof and more data, the limit
+    // is therefore lifted before that data is counted.
     socket.on('data', onData);
     count(head);
   }

@@ -9,8 +9,8 @@ import type { WsLink } from './ws-link.ts';
 import { bindingOf } from './ws-settings.ts';
 
 /**
- * Associates bulk connections with their links. A bulk connection starts with a ticket, which holds the id of a secret shared by
- * both ends of a live bond, and a proof of knowing that secret.
+ * Associates bulk connections with their links. Both ends of a live bond (an authenticated peer channel) share a secret. A bulk
+ * connection starts with a ticket message, which holds the id of that secret and a proof that the sender knows it.
  */
 export class BulkLanes {
   readonly #hasher: Hasher;
@@ -18,7 +18,7 @@ export class BulkLanes {
   readonly #secrets = new Map<WsLink, Map<number, Uint8Array>>();
   /** The links accepted by this node that may receive a bulk connection, by the id of a secret. */
   readonly #expected = new Map<string, { link: WsLink; secret: Uint8Array }>();
-  /** The links dialled by this node that need a bulk connection. */
+  /** The outgoing links whose bulk connection should be dialled as soon as they have a bond (an authenticated peer channel). */
   readonly #wanted = new Set<WsLink>();
   readonly #begun = new Map<WsLink, BulkDial>();
 
@@ -50,7 +50,10 @@ export class BulkLanes {
     this.#wanted.delete(link);
   }
 
-  /** Dials the bulk connection for a link that this node dialled, as soon as the link has a bond whose secret can authenticate it. */
+  /**
+   * Dials the bulk connection for a link that this node dialled, as soon as the link has a bond (an authenticated peer channel). The
+   * bond's secret authenticates the bulk connection.
+   */
   open(link: WsLink): void {
     this.#wanted.add(link);
     if (!link.open || this.#begun.has(link) || this.#newest(link) === undefined) return;

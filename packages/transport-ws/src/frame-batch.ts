@@ -11,8 +11,8 @@ export interface Batch {
 }
 
 /**
- * Collects small frames into one message. Within a turn, frames are held by reference. Frames that wait longer are copied into
- * one buffer, because each may be a few bytes in a slab of the Node.js buffer pool and would keep the whole slab alive.
+ * Collects small frames into one message. Within an event loop turn, frames are held by reference. Frames that wait longer are copied into
+ * one buffer, because even a tiny frame would keep its whole slab of the Node.js buffer pool alive.
  *
  * A frame with a topic replaces any waiting frame with the same topic, and is sent after the frames that have been copied.
  */
@@ -27,10 +27,10 @@ export class FrameBatch {
   /** The buffer of the message being built, and the number of bytes written to it. */
   #memory: Buffer | null = null;
   #written = 0;
-  /** The total size of the frames copied into that buffer. */
+  /** The total size of the frames copied into `#memory`. */
   #copied = 0;
 
-  /** @param most the maximum size in bytes of a message that holds more than one frame. */
+  /** @param maxBytes the maximum size in bytes of a message that holds more than one frame. */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
@@ -67,7 +67,7 @@ export class FrameBatch {
       if (frame === null) return;
       const topic = topics.get(at);
       if (topic === undefined) this.#copy(frame);
-      // A frame with a topic may still be replaced, so it stays out of the message.
+      // A frame with a topic may still be replaced, so it is not copied into the message buffer yet.
       else this.add(frame.head, ownBytes(frame.body), topic);
     });
   }
@@ -113,7 +113,7 @@ export class FrameBatch {
     const need = this.#written + batchSize(1, bytes);
     let memory = this.#memory;
     if (memory === null || memory.length < need) {
-      // Allocate outside the buffer pool, which is the reason for copying.
+      // Allocate outside Node's buffer pool: the frames are copied precisely so that they keep no slab of the pool alive.
       const twice = Math.min(this.#maxBytes, 2 * (memory?.length ?? 0));
       const grown = Buffer.allocUnsafeSlow(Math.max(need, INITIAL_BUFFER_BYTES, twice));
       if (memory === null) this.#written = grown.writeUInt8(MessageKind.batch, 0);

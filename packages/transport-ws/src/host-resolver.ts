@@ -2,9 +2,9 @@ import { type LookupAddress, type LookupOptions, promises } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 import type { Clock } from '@smalti/core';
 
-/** How long a dial waits for a fresh answer before it uses the previous one. */
+/** How long a dial waits for a fresh DNS answer before it uses the cached one. */
 const MAX_REFRESH_WAIT_MS = 250;
-/** Peers come and go, so the least recently resolved names are forgotten beyond this number. */
+/** The maximum number of cached host names. Peers come and go, so the least recently resolved names are evicted. */
 const MAX_KNOWN_HOSTS = 1024;
 
 /** Resolves a host name to all of its addresses. */
@@ -18,7 +18,7 @@ const resolveBySystem: Resolve = (host, options) => promises.lookup(host, { ...o
  * Resolves the names of peers so that a slow name server delays only the first connection.
  *
  * A lookup cannot be cancelled, and occupies a thread of the pool that the disk also uses. So each name has at most one lookup in
- * flight, and its answer is kept even if the dial that asked has timed out. Every dial asks again, because the peer may have moved.
+ * flight, and its answer is kept even if the dial that asked has timed out. Every dial resolves the name again, because the peer may have moved.
  */
 export class HostResolver {
   readonly #clock: Clock;
@@ -65,7 +65,7 @@ export class HostResolver {
   }
 
   #remember(host: string, answer: Answer): void {
-    // A name server that fails says nothing about the host. One that denies the name does.
+    // Keep the cached addresses if the name server failed. Only `ENOTFOUND` shows that the name no longer exists.
     if (!Array.isArray(answer) && answer.code !== 'ENOTFOUND') return;
     this.#known.delete(host);
     if (Array.isArray(answer)) this.#known.set(host, answer);

@@ -9,12 +9,12 @@ const MIN_UNBATCHED_FRAME_BYTES = 16 * 1024;
 /** The maximum size of a batch in bytes, unless `maxMessageBytes` is lower. */
 const MAX_BATCH_BYTES = 256 * 1024;
 
-/** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's limit. */
+/** A message ready to send: either one buffer, or a header and an uncopied body. `bytes` counts towards the lane's queue limit. */
 type Ready = Batch | { readonly head: Uint8Array; readonly body: Uint8Array; readonly bytes: number };
 
 /**
- * The sending side of one lane. It batches the frames of a turn and counts the unsent bytes. While earlier writes to the socket
- * are incomplete, it writes nothing more, and collects new frames in a few large buffers.
+ * The sending side of one lane. It batches the frames of one event loop turn and counts the unsent bytes. While earlier writes to the
+ * socket are incomplete, it writes nothing more, and collects new frames in a few large buffers.
  */
 export class LaneWriter {
   readonly #scheduler: Scheduler;
@@ -32,7 +32,7 @@ export class LaneWriter {
   #over = false;
 
   /**
-   * @param bound the lane's queue limit in bytes. A full lane counts as drained at half of it.
+   * @param bound the lane's queue limit in bytes. A full lane counts as drained once its queue has shrunk to half the limit.
    * @param maxMessageBytes the peer's message size limit, which also applies to a batch.
    * @param dialled true if this side dialled the connection.
    */
@@ -131,7 +131,10 @@ export class LaneWriter {
     });
   }
 
-  /** Ends the current message. While writes are in flight, frames that may still be replaced are held back. */
+  /**
+   * Ends the current message. While writes are in flight, frames that a newer frame with the same topic may still supersede are held
+   * back.
+   */
   #endBatch(): void {
     this.#add(this.#writesInFlight === 0 ? this.#batch.take() : this.#batch.takeSettled());
   }

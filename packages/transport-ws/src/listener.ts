@@ -16,7 +16,10 @@ import { checkKeyPair, commonSettings, PATHS } from './ws-settings.ts';
 
 /** The maximum size of an HTTP request's headers, in bytes. */
 const MAX_HTTP_HEAD = 8 * 1024;
-/** Errors of an address or name that the machine may still get, from DHCP, a VPN or a name server. */
+/**
+ * Error codes which mean that the listen address or host name is not assigned to this machine yet. DHCP, a VPN or a name server may
+ * still assign it.
+ */
 const NOT_YET_ASSIGNED: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAI_AGAIN', 'ENOTFOUND']);
 const ADVICE =
   'This is the peer port of a Smalti node. It accepts only WebSocket connections from other nodes.\n';
@@ -74,14 +77,17 @@ export class Listener {
     await new Promise<void>((resolve, reject) => {
       // Once the server is listening, errors are failed accepts. They can be ignored, because the peer dials again.
       this.#net.on('error', (error: NodeJS.ErrnoException) => reject(cannotListen(error, at)));
-      // Without `exclusive`, workers of node:cluster share the port, and each bootstraps its own group at one address.
+      // Without `exclusive`, workers of node:cluster would share the port, and each would bootstrap its own group at the same address.
       this.#net.listen({ host: at.host, port: at.port, exclusive: true }, resolve);
     });
     const bound = this.#net.address();
     return bound !== null && typeof bound === 'object' ? bound.port : at.port;
   }
 
-  /** Uses a new certificate for incoming connections. @throws SmaltiError `BAD_OPTION` if it is unusable; the old one is kept. */
+  /**
+   * Uses a new certificate for incoming connections. @throws SmaltiError `BAD_OPTION` if the new certificate is unusable; the old one
+   * then stays in use.
+   */
   renewCertificate(certificate: WsCertificate): void {
     const { tls } = this.#deps;
     if (tls === undefined || this.#tls === null) {

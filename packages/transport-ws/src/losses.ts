@@ -29,12 +29,12 @@ const UNREACHED: ReadonlySet<string> = new Set([
   'ENETUNREACH',
 ]);
 
-/** Returns true if the peer was reached, which makes the error a protocol mismatch. */
+/** Returns true if the error occurred after the peer was reached. Such an error counts as a protocol mismatch. */
 export function wasReached(error: Error): boolean {
   return !UNREACHED.has((error as NodeJS.ErrnoException).code ?? '');
 }
 
-/** Translates a socket error into the code and detail of a refusal. */
+/** Translates a socket error into the `code` and `detail` of a `Refusal`. */
 export function lossOf(error: Error, address: string): [code: Refusal['code'], detail: string] {
   const { code: name = '' } = error as NodeJS.ErrnoException;
   const known = CODES[name];

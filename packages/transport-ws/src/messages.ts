@@ -1,8 +1,8 @@
 import { ByteReader, ByteWriter, DecodeError, type Refusal, readRefusal, writeRefusal } from '@smalti/core';
 
 /**
- * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format. The small frames of
- * one turn share a message, so that both sides pay the per-message cost only once.
+ * The kind of a link's WebSocket message, stored in its first byte. The numbers are part of the wire format. The small frames of one
+ * event loop turn share a message, so that both sides pay the per-message cost only once.
  */
 export const MessageKind = Object.freeze({
   /** One frame. */
@@ -22,9 +22,9 @@ const WHOLE_BINARY = 0x82;
 const MASKED = 0x80;
 const MASK_BYTES = 4;
 
-/** The length of a ticket's id. */
+/** The length of the id in a bulk connection's ticket, in bytes. */
 export const TICKET_ID_BYTES = 16;
-/** The length of a ticket's proof. */
+/** The length of the proof in a bulk connection's ticket, in bytes. */
 export const TICKET_PROOF_BYTES = 32;
 
 /** A frame in two pieces: the header that identifies its bond and kind, and the payload. */

@@ -3,7 +3,7 @@ import { type BondLimits, DEFAULT_BOND_LIMITS } from '@smalti/core';
 
 /** The limits of a WebSocket transport. */
 export interface WsLimits extends BondLimits {
-  /** The bytes that a connection may send before a bond on it is authenticated. */
+  /** The bytes that a connection may send before its peer has authenticated for a group. */
   readonly strangerBytes: number;
   /** The maximum number of unauthenticated connections from one remote address. */
   readonly maxStrangersPerAddress: number;
@@ -47,16 +47,16 @@ export interface WsTlsOptions extends WsCertificate {
 /** The options of {@link wsTransport}. */
 export interface WsTransportOptions {
   /**
-   * The `host:port` to listen on. Port 0 picks a free port, and null makes a transport that only dials. `0.0.0.0` and `[::]`
-   * listen on all local addresses; the node then advertises the one used by its first connection with an authenticated peer.
+   * The `host:port` to listen on. Port 0 picks a free port, and null makes a transport that only dials. `0.0.0.0` and `[::]` listen on
+   * all local addresses; the node then advertises the local address of its first connection with an authenticated peer.
    */
   readonly listen: string | null;
   /** The `host:port` at which peers reach this node. Set it if that differs from `listen`, or must be a host name. */
   readonly advertise?: string;
   /**
-   * This node's `host:port` in a preconfigured member list. It is advertised to peers, but more weakly than `advertise`: if the
-   * group has since recorded another address for this node, that address is replaced only if the node listens at this one and not
-   * at the recorded one.
+   * This node's `host:port` in a preconfigured member list. It is advertised to peers, but has less authority than `advertise`. The
+   * group may since have recorded another address for this node. `namedAt` replaces that address only if the node listens at `namedAt`
+   * and not at the recorded address.
    */
   readonly namedAt?: string;
   /** Without TLS, only the handshake is authenticated, and a man in the middle can read and modify all later traffic. */

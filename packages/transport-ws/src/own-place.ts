@@ -9,21 +9,21 @@ function hostsOfThisMachine(): readonly string[] {
 
 /** How a node learned its own address, from most to least reliable. */
 type Source =
-  /** It was configured with `advertise`. */
+  /** The address was configured with `advertise`. */
   | 'told'
-  /** It comes from a member list, which may be out of date if the node has moved. */
+  /** The address comes from a member list, which may be out of date if the node has moved. */
   | 'named'
-  /** It is the only address on which the node listens. */
+  /** The node listens on this address only. */
   | 'listens'
-  /** The node listens on all addresses, and a connection with an authenticated member uses this one. */
+  /** The node listens on all addresses, and this is the local address of a connection with an authenticated member. */
   | 'proven'
   /** Like `proven`, but the peer has not authenticated. */
   | 'guessed';
 
 /**
- * Determines the address at which peers reach this node. A node that listens on all addresses and has none configured uses the
- * local address of its first connection with a member. A loopback address is replaced by any other, because only the same machine
- * can use it.
+ * Determines the address at which peers reach this node. A node that listens on all addresses and has none configured uses the local
+ * address of its first connection with a member. A loopback address is replaced as soon as another address is known, because only the
+ * same machine can reach it.
  */
 export class OwnPlace {
   readonly #hosts: () => readonly string[];
@@ -82,9 +82,9 @@ export class OwnPlace {
   }
 
   /**
-   * Returns true if the group's address for this node, `listed`, is out of date and should be replaced by `address`. An
-   * explicitly advertised address wins. Any other counts only if the node listens on it, and replaces neither a host name, which
-   * may resolve to this node, nor another address on which the node listens.
+   * Returns true if the group's address for this node, `listed`, is out of date and should be replaced by `address`. If `address` was
+   * set with `advertise`, it always wins. Otherwise the node must listen on `address`. Even then, `listed` is kept if the node also
+   * listens there, or if `listed` is a host name, which may resolve to this node.
    */
   hasMovedFrom(listed: string): boolean {
     const own = this.#place;

@@ -26,7 +26,7 @@ export function commonSettings(maxMessageBytes: number): ServerOptions & ClientO
 }
 
 /**
- * Generates an all-zero mask for client frames. Masking protects proxies from browser scripts, which do not occur here. A zero
+ * Generates an all-zero mask for client frames. Masking protects proxies from browser scripts, and no browser is involved here. A zero
  * mask is accepted like any other, and neither side has to apply it.
  */
 export function noMask(mask: Buffer): void {

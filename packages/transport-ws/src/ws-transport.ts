@@ -33,7 +33,10 @@ const LAST_SYN_RETRY_MS = 3_000;
 /** The expected maximum duration of a handshake in milliseconds: about five round trips. */
 const HANDSHAKE_MS = 1_000;
 const LOCAL_HANDSHAKE_MS = 250;
-/** The share of `handshakeMs` that a name lookup may take: the dial then fails with an error that names the cause. */
+/**
+ * The fraction of `handshakeMs` that a DNS lookup may take. The lookup thus times out before the dial does, and the error names the real
+ * cause.
+ */
 const LOOKUP_SHARE = 0.8;
 const CUT_OFF = 'this node was cut off from its peers by an injected fault';
 
@@ -99,9 +102,9 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   /**
-   * The time within which a peer that keeps dialling reaches this node after it starts. On loopback, a dial to a closed port is
-   * refused at once, so only the redial pause counts. A dial to a dead host hangs instead: the operating system retries after 1
-   * and 3 seconds, and the dial times out after `handshakeMs`.
+   * The longest time from this node's start until a peer that keeps dialling reaches it. On loopback, a dial to a closed port is refused
+   * at once, so only the redial pause counts. A dial to a dead host hangs instead: the operating system retries after 1 and 3 seconds,
+   * and the dial times out after `handshakeMs`.
    */
   get reachedWithinMs(): number {
     const { handshakeMs, redialMaxMs } = this.limits;
@@ -207,7 +210,7 @@ class WebSocketTransport implements WsTransport, LinkOwner {
     link.listen(this.#board.accept(link));
   }
 
-  /** Applies the byte limit for unauthenticated peers to an outgoing connection. Returns a function that lifts the limit. */
+  /** Limits the bytes that an unauthenticated peer may send on an outgoing connection. Returns a function that lifts the limit. */
   #watchStranger(link: WsLink, socket: Socket): () => void {
     let bytes = 0;
     let trusted = false;
@@ -222,8 +225,8 @@ class WebSocketTransport implements WsTransport, LinkOwner {
       trusted = true;
       socket.off('data', onData);
     };
-    // This listener runs after the WebSocket's, so a proof takes effect before the data that follows it in the same chunk is
-    // counted.
+    // This listener runs after the WebSocket's own listener. If a chunk holds the peer's authentication proof and more data, the limit
+    // is therefore lifted before that data is counted.
     socket.on('data', onData);
     return unwatch;
   }

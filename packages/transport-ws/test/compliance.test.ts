@@ -30,7 +30,7 @@ const factory: TransportFactory = {
       async kill(name) {
         const node = nodes.get(name);
         nodes.delete(name);
-        // Break its connections first, so that peers receive no goodbye message.
+        // Break the node's connections first, so that peers receive no goodbye message.
         await node?.proxy.close();
         await node?.transport.close();
       },

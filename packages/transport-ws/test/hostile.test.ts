@@ -19,7 +19,7 @@ function opener(name: string, key = 1): Opener {
   });
 }
 
-/** Starts a node with one bond, so that every test can check that the bond survives. */
+/** Starts a node with one bond (peer connection), so that every test can check that the bond survives. */
 async function target(limits: object = {}): Promise<Node> {
   const node = await Node.start('target', { limits });
   await bond(await Node.start('friend', { limits }), node);

@@ -35,7 +35,7 @@ class Bench {
     this.lane.attach(ws as unknown as WebSocket, socket as unknown as Socket);
   }
 
-  /** Sends a frame of one group's channel. */
+  /** Sends a frame on the channel of one group. */
   push(text: string, topic?: string): void {
     // Use a pooled buffer, as most small messages do.
     this.lane.push(Uint8Array.of(1), Buffer.from(text), topic);
@@ -45,7 +45,7 @@ class Bench {
     for (const work of this.#work.splice(0)) work();
   }
 
-  /** Completes all writes, and returns their texts. */
+  /** Completes all writes, and returns the text of each frame written. */
   take(): string[] {
     const given = this.given.splice(0);
     for (const { left } of given) left();

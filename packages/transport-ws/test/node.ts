@@ -42,7 +42,7 @@ export function until(what: string, holds: () => boolean, deadlineMs = 8000): Pr
   });
 }
 
-/** Credentials of the one group of these tests. */
+/** Returns credentials for the single group that these tests use. */
 export function credentials(
   name: string,
   address: string,
@@ -135,7 +135,7 @@ export class Node implements BondEvents {
   }
 }
 
-/** Makes a bond between two nodes. */
+/** Establishes a bond (peer connection) between two nodes. */
 export async function bond(a: Node, b: Node): Promise<void> {
   a.group.dial(b.address);
   await until('a bond', () => a.peers.includes(b.name) && b.peers.includes(a.name));

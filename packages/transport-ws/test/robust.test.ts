@@ -118,7 +118,7 @@ describe('a bulk connection', () => {
     ends[0]?.send('bulk', new Uint8Array(10));
     await until('bulk works', () => b.messages.length === 1);
     for (const socket of way.pairs[0] ?? []) socket.unpipe().resume();
-    // Keep bulk traffic flowing in both directions for as long as the bond lives.
+    // Keep bulk traffic flowing in both directions for as long as the peer connection stays open.
     const goOn = (): boolean => {
       for (const end of ends) if (end.queued('bulk') === 0) end.send('bulk', new Uint8Array(10));
       return a.ended.length > 0;

@@ -16,7 +16,7 @@ const encoded = reusedWriter(() => protobuf.Writer.create());
 const CLUSTER = 13;
 const SYNC = 130;
 const SYNC_BYTES = 26;
-/** The maximum size of a sync message before its payload. A strategy's name takes up to 64 bytes of it. */
+/** The maximum size of the header that precedes a sync message's payload. A strategy's name takes up to 64 bytes of it. */
 const MAX_SYNC_HEAD = 100;
 
 /** Encodes a group message. `cluster` is the CRC-32 of the sender's cluster id, or 0 if the sender belongs to no cluster. */
@@ -50,7 +50,10 @@ export function decodeMessage(bytes: Uint8Array): { readonly cluster: number; re
   return { cluster: message.cluster, body: readGroupMessage(message, field) };
 }
 
-/** Decodes the raw schema fields, and names the one that holds the body. @throws DecodeError as {@link decodeMessage} does. */
+/**
+ * Decodes a message into its raw schema fields, and also returns the name of the field that holds the body. @throws DecodeError as
+ * {@link decodeMessage} does.
+ */
 export function decodeFields(bytes: Uint8Array): { readonly message: Decoded; readonly field: Field } {
   let message: Decoded;
   try {

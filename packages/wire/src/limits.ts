@@ -3,9 +3,9 @@ export const GROUP_PROTOCOL = 3;
 /** The oldest version of the group protocol that this package supports. */
 export const OLDEST_GROUP_PROTOCOL = 1;
 
-/** The maximum number of envelopes in one forward message. */
+/** The maximum number of command envelopes that one message may forward to the leader. */
 export const MAX_FORWARDED = 65_536;
-/** The maximum number of rows in a table of terms. */
+/** The maximum number of rows in a message's table of Raft terms. */
 export const MAX_TERM_ROWS = 4096;
 /** The maximum number of sync strategies that a node may offer. */
 export const MAX_OFFERS = 64;

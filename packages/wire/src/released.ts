@@ -76,7 +76,10 @@ export function decodeGroupMessage(bytes: Uint8Array): OpenedMessage {
   return { cluster: message.cluster, body: { type, ...(withZeros(message[field]) as object) } as GroupBody };
 }
 
-/** Copies a decoded message into plain objects, including the defaults that unsent fields inherit from the prototype. */
+/**
+ * Copies a decoded message into plain objects, including the fields that were not sent, whose default values are inherited from the
+ * prototype.
+ */
 function withZeros(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withZeros);
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;

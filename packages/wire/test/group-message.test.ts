@@ -170,7 +170,10 @@ const EXAMPLES = {
   >;
 };
 
-/** Converts byte fields to hex, because decoded views have the same class as the input buffer. */
+/**
+ * Converts byte fields to hex, so that a `Buffer` and a `Uint8Array` compare equal. A decoded field is a view with the class of the
+ * input buffer.
+ */
 const plain = (value: unknown): unknown => {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex');
   if (Array.isArray(value)) return value.map(plain);

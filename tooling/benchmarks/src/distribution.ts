@@ -31,7 +31,10 @@ export class Steps {
     this.refused += refused;
   }
 
-  /** Returns the bucket bound of a quantile in milliseconds, or infinity if it falls among the rejected requests. */
+  /**
+   * Returns the bound, in milliseconds, of the bucket that contains the quantile. Returns infinity if the quantile falls among the
+   * rejected requests.
+   */
   quantile(share: number): number {
     const all = this.counts.reduce((sum, count) => sum + (count ?? 0), this.refused);
     let left = all * share;

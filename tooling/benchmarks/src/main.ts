@@ -79,7 +79,7 @@ async function run(options: BenchOptions): Promise<void> {
     for (const doubt of doubtsOf(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
-    // Save each row immediately, because a half-hour run may be interrupted. A system that failed in one round keeps the
+    // Save each benchmark's result immediately, because a half-hour run may be interrupted. A system that failed in one round keeps the
     // figures of the other rounds.
     const measured = result.lines.every(({ systems }) => systems[0]?.name === row.contenders[0]?.name);
     if (options.write && measured) keepFigures(FILES, { ...result, machine }, NAMES);
@@ -87,7 +87,7 @@ async function run(options: BenchOptions): Promise<void> {
   if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
 }
 
-// A closed pipe ends the run quietly, because a reader such as `head` has all it wants.
+// A closed pipe ends the run quietly, because a reader such as `head` closes the pipe when it has read enough.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(141);

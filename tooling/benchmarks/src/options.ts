@@ -5,7 +5,7 @@ import { programOf } from './systems/smalti.ts';
 
 /** The parsed options of a run. */
 export interface BenchOptions {
-  /** The rows to run; null for all except the long ones. */
+  /** The benchmarks (rows) to run; null for all except the slow ones. */
   readonly only: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
@@ -15,7 +15,7 @@ export interface BenchOptions {
   readonly write: boolean;
 }
 
-/** Thrown when the arguments request no run. The process prints `text` and exits with `code`. */
+/** Thrown when the arguments are invalid or ask for help, so that nothing should run. The process prints `text` and exits with `code`. */
 export class NoRun extends Error {
   override readonly name = 'NoRun';
   readonly code: number;
@@ -29,8 +29,8 @@ export class NoRun extends Error {
 const MAX_ROUNDS = 99;
 
 /**
- * @param rows the names of all rows
- * @param apart the rows that run only when named
+ * @param rows the names of all benchmarks
+ * @param apart the benchmarks that run only when named in `--only`
  * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(
@@ -117,7 +117,7 @@ function roundsOf(text: string): number {
 }
 
 function checkoutOf(text: string): string {
-  // The package manager changes the working directory, so resolve against the one where the command was typed.
+  // The package manager changes the working directory, so resolve against the directory where the command was typed.
   const directory = resolve(process.env.INIT_CWD ?? '.', text);
   if (existsSync(programOf(directory))) return directory;
   throw new InvalidArgumentError(

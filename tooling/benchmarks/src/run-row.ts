@@ -5,7 +5,7 @@ import { type Result, resultOf } from './report/result.ts';
 import type { Contender, Measured, Needed, Row, Size } from './rows/row.ts';
 import { giveUp } from './systems/child.ts';
 
-/** Returns the prerequisites of a system that this machine lacks. */
+/** Returns the system's prerequisites that are not installed on this machine. */
 export function missing({ needs }: Contender, path = process.env.PATH ?? ''): Needed[] {
   const places = path.split(delimiter);
   return needs.filter(({ what }) =>
@@ -19,11 +19,14 @@ export interface RowRun {
   readonly failures: readonly string[];
 }
 
-/** Several times longer than any turn takes. It bounds the delay that a hung system causes the others. */
+/**
+ * The timeout for measuring one system in one round, several times longer than needed. It limits how long a hung system delays the
+ * others.
+ */
 const TURN_TIMEOUT_MS = 240_000;
 const SEPARATE_TURN_TIMEOUT_MS = 1_800_000;
 
-/** @throws Error if the turn fails or times out. */
+/** Measures one system once. @throws Error if the measurement fails or times out. */
 async function turn(
   { measure }: Contender,
   size: Size,
@@ -43,7 +46,7 @@ async function turn(
   }
 }
 
-/** Runs a row's systems in alternating turns: A B C, A B C, … A failed turn is omitted from that round only. */
+/** Measures a benchmark's systems in rounds: A B C, A B C, and so on. If a system fails, it is omitted from that round only. */
 export async function runRow(
   row: Row,
   rounds: number,

@@ -43,7 +43,7 @@ async function ask(open: typeof RespClient.open | typeof EtcdClient.open, what: 
   });
 }
 
-/** Starts a server that records everything a Redis client sends, and replies with these pieces. */
+/** Starts a server that records everything a Redis client sends, and replies with the given `pieces` of text. */
 async function redis(received: string[], ...pieces: readonly string[]): Promise<number> {
   return listening(
     createServer((socket) => {
@@ -79,7 +79,7 @@ test('a missing key does not count as a success', async () => {
   await expect(ask(RespClient.open, task(port, reading))).rejects.toThrow('it was answered');
 });
 
-/** Starts an HTTP/2 server that is independent of the client's request encoding. */
+/** Starts an HTTP/2 server that decodes requests independently of the client's own encoding code. */
 async function etcd(received: string[], answer: (stream: ServerHttp2Stream) => void): Promise<number> {
   const server = http2Server();
   server.on('stream', (stream, headers) => {

@@ -6,7 +6,7 @@ import { Prepared } from '../src/load/prepared.ts';
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] }));
 afterEach(() => void vi.useRealTimers());
 
-/** A client whose replies the test releases. */
+/** A fake client that replies only when the test tells it to. */
 class SlowClient implements Client {
   readonly prepared = new Prepared(Buffer.from('########'), 1);
   readonly keys: number[] = [];
@@ -35,7 +35,7 @@ test('a delayed write is timed from when it was due', () => {
   vi.advanceTimersByTime(5);
   client.answer();
   client.answer();
-  // They were due after 5 and 10 ms.
+  // The other two writes were scheduled at 5 and 10 ms.
   const others = load.take();
   expect(others.count).toBe(2);
   expect(others.p50).toBeCloseTo(20, 0);

@@ -12,11 +12,11 @@ import { runChaos } from './run/run-chaos.ts';
 import { plannedRounds } from './run/run-rounds.ts';
 
 const MINUTE_MS = 60_000;
-/** A run of this many minutes exercises every nemesis. */
+/** A run of this many minutes exercises every nemesis (fault injector). */
 const WHOLE_MINUTES = 5;
-/** Elections start after half a second, so that a run has many. */
+/** The election timeout is only half a second, so that a run has many elections. */
 const TIMING = Object.freeze({ heartbeatMs: 50, electionMinMs: 500, electionMaxMs: 1_000 });
-/** A few hundred operations per second, which fits beside the nodes on two cores. */
+/** A few hundred operations per second, which is light enough to share two cores with the nodes. */
 const LOAD = Object.freeze({ keys: 16, keyLifeMs: 4_000, pauseMs: [10, 60] as const });
 
 async function main(options: ChaosOptions): Promise<number> {
@@ -47,7 +47,7 @@ async function main(options: ChaosOptions): Promise<number> {
   return report.faults.length === 0 ? 0 : 1;
 }
 
-// Cleanup runs in exit handlers, which a signal alone would bypass.
+// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by exiting.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

@@ -3,7 +3,7 @@ import type { KvOperation } from '../src/load/client-record.ts';
 import { judge, lostAppends } from '../src/verdict/judge.ts';
 
 let at = 0;
-/** An operation that began after the one before it had ended. */
+/** Creates a completed operation that starts after the previous operation has ended. */
 function done(input: KvOperation['input'], output: KvOperation['output'] = null): KvOperation {
   at += 2;
   return { client: 'c', input, output, call: at, return: at + 1 };

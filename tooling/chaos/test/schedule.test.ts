@@ -39,7 +39,7 @@ describe('the schedule of a seed', () => {
 
   it('uses every nemesis within five minutes', () => {
     for (const seed of seeds) {
-      // A round takes some seconds more than planned.
+      // Plan for only part of the time, because each round takes a few seconds longer than its schedule says.
       const planned = plannedRounds(seed, NEMESES, STEADY, 5 * 60_000 * 0.4);
       expect(new Set(namesOf(planned)).size).toBe(NEMESES.length);
     }

@@ -18,7 +18,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true }));
 
-/** Writes a segment with batches of the given numbers of sectors. Only their stamps and counts are filled in. */
+/** Writes a log segment. `batches` gives the number of sectors in each batch. Only the sector stamps and sector counts are filled in. */
 function segment(number: number, batches: readonly number[], torn = 0): void {
   const bytes = Buffer.alloc(SECTORS * SECTOR_BYTES);
   let sector = 0;

@@ -27,7 +27,7 @@ export function writeGenerated(packageDirectory: string, generated: GeneratedCod
   if (generated.types !== null) writeFileSync(join(directory, typesFile), generated.types);
 }
 
-/** Copies the generated code beside the compiled code, because the compiler does not emit JavaScript and declaration sources. */
+/** Copies the generated code beside the compiled code, because the compiler does not copy `.js` and `.d.ts` sources to its output. */
 export function copyGenerated(packageDirectory: string): void {
   const source = directoryOf(packageDirectory);
   if (!existsSync(source)) return;

@@ -10,9 +10,12 @@ import { generateTypedMessages } from './typed-messages.ts';
 export interface GeneratedCode {
   /** An ES module with one class for each message. */
   readonly code: string;
-  /** Its declarations for TypeScript. */
+  /** The TypeScript declarations of `code`. */
   readonly declarations: string;
-  /** A TypeScript module with a type for each message and conversions to and from its class; null if no schema requests it. */
+  /**
+   * A TypeScript module with a plain type for each message, and conversions between that type and the message's class. Null if no schema
+   * requests this module.
+   */
   readonly types: string | null;
 }
 
@@ -36,7 +39,7 @@ export function protoFiles(packageDirectory: string): string[] {
     .map((name) => join(directory, name));
 }
 
-/** One module for all .proto files of a package. */
+/** Generates one module for all .proto files of a package. */
 export async function generate(packageDirectory: string): Promise<GeneratedCode> {
   const files = protoFiles(packageDirectory);
   if (files.length === 0) throw new Error(`no .proto files in ${join(packageDirectory, 'proto')}`);

@@ -30,7 +30,7 @@ export function withSafeIntegers(code: string): string {
   return safe;
 }
 
-/** Declarations need no import of 'long' when no field has its type. */
+/** Declarations need no import of 'long' when no field has the type `Long`. */
 export function withoutLong(declarations: string): string {
   const rest = declarations.replace(/^import Long = require\("long"\);\n/m, '');
   if (/\bLong\b/.test(rest)) throw new Error('pbjs has changed its output: a declaration refers to Long');

@@ -21,7 +21,7 @@ interface Value {
   readonly field: protobuf.Field;
   /** For a list, the type of its elements. */
   readonly type: string;
-  /** The value that represents zero. */
+  /** The TypeScript value that stands for protobuf's zero value, or null if zero is left as it is. */
   readonly zero: 'null' | 'undefined' | null;
 }
 
@@ -30,7 +30,7 @@ interface Composite {
   readonly docs: string[];
   readonly parts: Property[];
   readonly isList: boolean;
-  /** The field without which the whole object is null. */
+  /** The field that marks the object as present. If it is zero or empty, the whole object is null. */
   needs: protobuf.Field | null;
 }
 
@@ -121,7 +121,7 @@ function propertiesOf(message: protobuf.Type): Property[] {
   return properties;
 }
 
-/** Finds or creates an object property. If a bool has its name, the object takes that bool's position. */
+/** Finds or creates an object property. If a bool property has the same name, the object replaces it at the same position. */
 function compositeIn(among: Property[], step: string): Composite {
   const name = step.replace(/\W+/, '');
   const at = among.findIndex((property) => property.name === name);
@@ -214,7 +214,10 @@ function write(property: Property, of: string): string[] {
   return [`${field.name}: ${isHex ? `bytesOf(${value})` : value}`];
 }
 
-/** Generates the value that protobufjs encodes for `body`, which is `body` itself if the properties match. */
+/**
+ * Generates the value that protobufjs encodes for `body`. If the properties already match the schema's fields, the value is `body`
+ * itself.
+ */
 function written(message: protobuf.Type): string {
   const fields = propertiesOf(message).flatMap((property) => write(property, 'body'));
   const isSame = fields.every((field) => /^(\w+): body\.\1$/.test(field));
@@ -243,7 +246,7 @@ function tagOf({ id }: protobuf.Field, wireType: number): number {
   return (id << 3) | wireType;
 }
 
-/** Generates the code for a message that holds one of several others. */
+/** Generates the code for a message that holds one of several other messages (a `oneof`). */
 function unionOf(message: protobuf.Type): string {
   const { name } = message;
   const choices = choicesOf(message).map((field) => {

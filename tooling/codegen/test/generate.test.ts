@@ -25,7 +25,7 @@ interface NumbersType {
 }
 
 const fixture = join(import.meta.dirname, 'fixture');
-// Inside the package, so that the module finds protobufjs.
+// The directory is inside the package, so that the generated module finds protobufjs.
 const scratch = mkdtempSync(join(import.meta.dirname, '.generated-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
@@ -37,7 +37,7 @@ beforeAll(async () => {
   Numbers = (await import(pathToFileURL(file).href)).fixture.Numbers;
 });
 
-/** A message whose only field is `one`, as the bytes of a varint. */
+/** Encodes a message whose only field is `one`, given the bytes of that field's varint. */
 const encodedOne = (...varint: number[]) => Uint8Array.of(8, ...varint);
 
 describe('generated code', () => {

@@ -12,18 +12,21 @@ export interface Item {
 /** A group's whole contents, as a client sees them. */
 export type Content = Readonly<Record<string, Item>>;
 
-/** The recorded facts about a release's kept directories and backup. */
+/** The recorded facts about a release's archived data directories and backup. */
 export interface StoredFacts {
-  /** When they were recorded, in milliseconds since 1970. */
+  /** When these facts were recorded, in milliseconds since 1970. */
   readonly at: number;
   readonly cluster: string | null;
-  /** A client session that has used two sequence numbers, the second for a command that returned 15. */
+  /** The id of a client session that has used two sequence numbers. The command with the second number returned 15. */
   readonly session: string;
   /** The output of `smalti backup --json`. */
   readonly summary: string;
   readonly stored: Content;
   readonly backedUp: Content;
-  /** If the release has a library: its state in the checkpoint and the backup, and its state in the log after the checkpoint. */
+  /**
+   * The data that was stored through the release's library, if the release has a library. The data in `checkpoint` is part of the
+   * checkpoint and the backup. The data in `log` was written after the checkpoint, so it is only in the log.
+   */
   readonly library?: { readonly checkpoint: Stored; readonly log: Stored };
 }
 
@@ -51,7 +54,7 @@ export async function asClient<T>(node: ClusterNode, run: (client: RespClient) =
 export function readContent(node: ClusterNode): Promise<Content> {
   return asClient(node, async (client) => {
     const keys = (await call(client, 'KEYS', '*')) as readonly string[];
-    // The library program checks its short-lived keys itself.
+    // Skip the short-lived keys of the library test program, which checks them itself.
     const items = keys
       .filter((key) => !key.endsWith(':short-lived'))
       .sort()

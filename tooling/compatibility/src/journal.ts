@@ -20,7 +20,7 @@ export class Journal {
   }
 }
 
-/** Returns a line for each time that a lock had two holders, or that a fencing token did not rise. */
+/** Returns a line for each time that a lock had two holders, or that a fencing token did not increase. */
 export function lockViolations(lines: readonly JournalLine[]): string[] {
   const holders = new Map<string, string>();
   const tokens = new Map<string, number>();

@@ -16,14 +16,14 @@ import { LibraryProcess, releasedMember } from './library-process.ts';
 import { hasLibrary, keptFile, pack, type Release, releasedProgram } from './released.ts';
 
 const YEARS_MS = 100 * 365 * 86_400_000;
-/** A TTL that outlasts the recording, but has expired by the time the tests open the data. */
+/** A TTL that outlasts the recording of the test data, but has expired by the time the tests open the data. */
 const SOON_MS = 10 * 60_000;
 /** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
 
 /**
- * Runs the release's program to create the directories of a three-node group and a backup, and records them with their
- * contents.
+ * Runs the release's program to create a backup and the data directories of a three-node group. Archives the backup and the directories,
+ * with a record of their contents.
  */
 export async function keepData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
@@ -81,7 +81,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   const summary = await operator.does('backup', backup, '--fresh', '--json');
   const backedUp = await readContent(third);
 
-  // After the newest checkpoint come a membership change, a leadership transfer and more commands.
+  // Put a membership change, a leadership transfer and more commands into the log after the newest checkpoint.
   await operator.does('demote', 'n3');
   await operator.does('transfer', 'n2');
   await asClient(second, async (client) => {
@@ -129,7 +129,7 @@ async function writeMany(client: RespClient): Promise<void> {
   await Promise.all(writes);
 }
 
-/** Writes each type of collection through the Redis port: one that is small and has a TTL, and one with many elements. */
+/** Writes two collections of each type through the Redis port: a small one with a TTL, and one with many elements. */
 async function writeCollections(client: RespClient): Promise<void> {
   const many = Array.from({ length: 300 }, (_, i) => i);
   const commands: Readonly<Record<string, (element: string, i: number) => string[]>> = {
@@ -149,7 +149,7 @@ async function writeCollections(client: RespClient): Promise<void> {
 async function writeAllSorts(client: RespClient): Promise<string> {
   await call(client, 'SET', ALL_BYTES, ALL_BYTES);
   await call(client, 'SET', '', '');
-  // Larger than a checkpoint chunk, and than a segment of one.
+  // This value is too large for one checkpoint chunk, so a checkpoint splits it into several segments.
   await call(client, 'SET', 'large', 'A large value. '.repeat(2_000));
   await call(client, 'MSET', 'one', '1', 'two', '2');
   await call(client, 'INCRBY', 'greatest', '9223372036854775807');

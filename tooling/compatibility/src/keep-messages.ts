@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { GROUP_MESSAGES, HANDSHAKES, PROTOCOL_2_MESSAGES } from './message-samples.ts';
 import { isAtLeast, keptFile, type Release } from './released.ts';
 
-/** A message, and the bytes in hex that the release sent for it. */
+/** A message, and the release's encoding of it in hex. */
 export interface KeptMessage {
   /** The message as JSON, with bytes written as `{ "hex": … }`. */
   readonly message: object;
@@ -13,7 +13,7 @@ export interface KeptMessage {
 
 export interface KeptMessages {
   readonly group: readonly KeptMessage[];
-  /** Release 0.2.0 added these. */
+  /** The messages of group protocol 2, which release 0.2.0 added. */
   readonly protocol2?: readonly KeptMessage[];
   readonly handshake: readonly KeptMessage[];
 }

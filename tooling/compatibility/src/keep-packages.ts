@@ -5,7 +5,10 @@ import { publishedPackages, readRepository } from '@smalti/repo-checks';
 import { publicManifest } from '@smalti/repo-scripts/release';
 import { hasLibrary, keptFile, pack, type Release } from './released.ts';
 
-/** Plugins and their suites need none of these. `program.tar.gz` has the command and the library. */
+/**
+ * These packages are not archived, because plugins and their conformance suites do not need them. The `smalti` command and library are
+ * in `program.tar.gz`.
+ */
 const OMITTED = [
   'smalti',
   '@smalti/server',
@@ -14,7 +17,7 @@ const OMITTED = [
   'create-smalti-plugin',
 ];
 
-/** Keeps the packages as they were published, without sources and source maps. */
+/** Archives the packages as they were published, without sources and source maps. */
 export async function keepPackages(release: Release, source: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'smalti-packages-'));
   const repository = readRepository(source);

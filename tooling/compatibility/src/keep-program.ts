@@ -15,7 +15,7 @@ export async function keepProgram(release: Release, source: string): Promise<voi
   const input = Object.fromEntries(entries.map((name) => [name, join(app, 'dist', `${name}.js`)]));
   const made = await rolldown({ input, platform: 'node' });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
-  // The program reads its version from the manifest, and its `exports` let a file in this folder import `smalti`.
+  // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));
   if (!hasLibrary(release)) {
     const required = join(program, 'node_modules', REQUIRED);

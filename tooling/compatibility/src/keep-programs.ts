@@ -2,7 +2,7 @@ import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from
 import { join } from 'node:path';
 import { keptFile, type Release } from './released.ts';
 
-/** The plugins that depend only on the contracts: log and checkpoint stores, a transport, and a platform's ports. */
+/** The plugins that depend only on the contracts: log and checkpoint stores, a transport, and a platform. */
 const PLUGINS = ['storage-memory', 'transport-memory', 'platform-node'];
 
 /** Records programs written against the release: its own plugins and the examples in its guides. */

@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 /** How long a start may take on a busy machine, in milliseconds. */
 export const WAIT_TIMEOUT_MS = 50_000;
 
-/** Every setting of a configuration file in 0.1.0, except those that the test cluster passes as flags. */
+/** Every configuration file setting of release 0.1.0, except those that the test cluster passes as flags. */
 const CONFIGURATION = {
   network: 'smalti',
   preference: 'normal',
@@ -24,7 +24,8 @@ const CONFIGURATION = {
   'log-level': 'info',
   'checkpoint-bytes': 64 * MIB,
   sync: 'auto',
-  // Long timeouts keep the leader stable on a busy machine. Followers give different responses.
+  // Long timeouts keep the leader stable on a busy machine. That matters because a follower would give different responses than the
+  // leader.
   timing: { heartbeatMs: 100, electionMinMs: 1_000, electionMaxMs: 1_500, diskStallMs: 2_000 },
   limits: {
     maxCommandBytes: 4 * MIB,
@@ -60,7 +61,10 @@ function configurationOf(release: Release): object {
   };
 }
 
-/** Starts a program on the release's kept directories with every setting configured, and waits until all nodes are ready. */
+/**
+ * Starts `program` on the release's archived data directories, with a configuration that uses every setting. Waits until all nodes are
+ * ready.
+ */
 export async function startKeptGroup(release: Release, program: string): Promise<Cluster> {
   const cluster = await Cluster.plan({ env: () => ({ SMALTI_TOKEN: TOKEN }) });
   try {

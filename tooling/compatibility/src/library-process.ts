@@ -7,10 +7,10 @@ import { findRelease, keptFile, type Release, releasedPackage } from './released
 
 const LIBRARY = keptFile(findRelease('0.2.0'), 'library');
 
-/** The path of the library program where it imports today's `smalti`. */
+/** The path of the library test program in this checkout. From there, `import 'smalti'` resolves to today's code. */
 export const MEMBER = join(LIBRARY, 'member.ts');
 
-/** Copies the library program to where it imports the `smalti` of a release, and returns its path. */
+/** Copies the library test program to a folder where `import 'smalti'` resolves to the given release, and returns the path of the copy. */
 export function releasedMember(release: Release, scratch: string): string {
   const folder = join(releasedPackage(release, scratch), 'library');
   cpSync(LIBRARY, folder, { recursive: true });

@@ -1,5 +1,5 @@
 /**
- * Records the files of a release that the tests use, from the release's commit.
+ * Builds a release from its commit, and records the files that the compatibility tests need.
  *
  * Usage: pnpm --filter @smalti/compatibility keep VERSION [--source DIR] [program] [packages] [messages] [exports] [programs] [log]
  *        [data] [surface]

@@ -94,7 +94,7 @@ const IDENTITY = {
   protocol: { min: 1, max: 1 },
 };
 
-/** Samples of the handshake messages that precede a bond. */
+/** Samples of the handshake messages that set up a bond (peer connection). */
 export const HANDSHAKES: readonly object[] = [
   { kind: 'open', network: 'smalti', groups: [id('a1', 32)], identity: IDENTITY, nonce: hex(id('01', 32)) },
   {

@@ -13,7 +13,7 @@ import { factsIn, WAIT_TIMEOUT_MS } from './kept-group.ts';
 import { keptFile, type Release, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
-/** A group that runs on a release's kept directories, with its clients. The first three nodes are members. */
+/** A group that runs on a release's archived data directories, with its clients. The first three nodes are members. */
 export class MixedGroup implements AsyncDisposable {
   readonly cluster: Cluster;
   readonly #operator: Operator;
@@ -53,7 +53,10 @@ export class MixedGroup implements AsyncDisposable {
     await node.ready(WAIT_TIMEOUT_MS);
   }
 
-  /** Starts a program on a running node's directory, with a stopped node's addresses, and returns its output. */
+  /**
+   * Starts `program` on the data directory of `node`, which is still running. It uses the addresses of the stopped node `free`. Returns
+   * the program's output.
+   */
   async intrude(node: ClusterNode, free: ClusterNode, program: string): Promise<string> {
     const places = ['--listen', free.listen, '--resp', free.resp, '--http', free.http];
     const who = ['--id', node.id, '--data', node.place.data, '--key-file', this.cluster.keyFile];
@@ -82,7 +85,7 @@ export class MixedGroup implements AsyncDisposable {
     return this.#load.takeLongest().waitMs;
   }
 
-  /** Checks that all nodes have the original contents and all later writes. Returns the number of those writes. */
+  /** Checks that all nodes have the original contents and all later writes. Returns the number of later writes. */
   async verify(): Promise<number> {
     const load = this.#load;
     assert.ok(load !== null, 'nothing was written');

@@ -3,7 +3,7 @@
  *
  * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded again, while clients write. The
  *   leader is restarted each time. No write may be lost, and no client may wait longer than a change of leader takes.
- * - The release's plugins pass today's suites, and most of their own, with today's core and host.
+ * - With today's core and host packages, the release's plugins pass today's conformance suites and most of the release's own.
  * - New plugins of every kind pass their suites with the release's packages, which are installed from a registry on this machine.
  *
  * Usage: pnpm old-beside-new [--release 0.2.0] [--clients 8] [--rounds 2]
@@ -27,17 +27,20 @@ import { findRelease, RELEASES, type Release, releasedProgram } from './released
 import { installOldPlugins, unpackPackages } from './released-packages.ts';
 
 /**
- * Long enough that a busy machine is not mistaken for a dead leader. It causes no delay, because a stopping leader
- * transfers leadership.
+ * The election timeout is long enough that a busy machine is not mistaken for a dead leader. It does not slow the restarts, because a
+ * stopping leader transfers leadership.
  */
 const TIMING = { heartbeatMs: 100, electionMinMs: 1_500, electionMaxMs: 3_000 };
 /** The time to detect a lost leader and hold up to two elections. */
 const CHANGE_OF_LEADER_MS = 3 * TIMING.electionMaxMs;
 const DELIBERATE = join(import.meta.dirname, '..', 'deliberate-changes.json');
-/** The cases run from the release's own suites. The state sync cases are the slowest, and nearly equal to today's. */
+/**
+ * The cases to run from the release's own suites. Most state sync cases are left out: they are the slowest, and nearly the same as
+ * today's.
+ */
 const OWN_CASES = ['log-store/*', 'snapshot-store/*', 'state-sync/gap', 'transport/*'];
 
-/** Today's package creates the new plugins. */
+/** The new plugins are generated with today's version of this package. */
 const CREATE = 'create-smalti-plugin';
 
 const { values } = parseArgs({
@@ -69,7 +72,7 @@ async function tryRelease(release: Release): Promise<void> {
       packages,
       withPath(machine.env, dirname(process.execPath)),
     );
-    // The manifests at a release's commit may still have the previous version.
+    // The package.json files at a release's commit may still have the previous version.
     const { version } = JSON.parse(readFileSync(join(packages, '@smalti', 'core', 'package.json'), 'utf8'));
     await Promise.all([
       tryOldPlugins(release, machine, 'new'),
@@ -118,7 +121,7 @@ async function upgradeAndBack(release: Release, released: string): Promise<void>
   };
   const [n1, n2] = nodes;
   for (let round = 0; round < Number(values.rounds); round++) {
-    // Once the last node of the release is upgraded, rollback is no longer possible.
+    // Leave the third node on the old release: once the last node is upgraded, rollback is no longer possible.
     for (const node of [n1, n2]) await restart(node, PROGRAM);
     for (const node of [n2, n1]) await restart(node, released);
   }

@@ -1,6 +1,6 @@
 /**
- * Runs conformance suites on plugins and reports the failed cases. This file is copied to, and run in, a folder that has the
- * release's plugins installed with today's core.
+ * Runs conformance suites on plugins and reports the failed cases. A copy of this file runs in a folder where the release's plugins are
+ * installed together with today's core.
  *
  * Usage: node old-plugins.ts [--deliberate FILE] [PATTERN…]
  *

@@ -34,12 +34,12 @@ export function hasLibrary(release: Release): boolean {
   return isAtLeast(release, '0.2.0');
 }
 
-/** Returns the values of a table, keyed by the release that added each, that `release` has. */
+/** Returns the values of `table` that were added in `release` or earlier. Each key is the version that added its value. */
 export function addedUpTo<T>(release: Release, table: Readonly<Record<string, T>>): T[] {
   return Object.entries(table).flatMap(([version, value]) => (isAtLeast(release, version) ? [value] : []));
 }
 
-/** Returns the lines of the texts in such a table. */
+/** Like `addedUpTo`, for a table of texts. Returns their lines. */
 export function linesUpTo(release: Release, table: Readonly<Record<string, string>>): string[] {
   return addedUpTo(release, table).flatMap((text) => text.trim().split('\n'));
 }
@@ -49,8 +49,8 @@ export function keptFile(release: Release, name: string): string {
 }
 
 /**
- * Packs a folder into an archive of the release, and records its checksum. Preallocated log segments are mostly zeros, which are
- * stored as holes. Packing needs GNU tar; any tar can unpack the result.
+ * Packs a folder into an archive of the release, and records its checksum. Preallocated log segments are mostly zeros, which are stored
+ * as sparse file holes. Packing needs GNU tar; any tar can unpack the result.
  */
 export function pack(folder: string, file: string): void {
   const sparse = ['--sparse', '--hole-detection=raw', '--format=gnu'];
@@ -103,7 +103,7 @@ export function releasedPackage(release: Release, scratch: string): string {
   return folder;
 }
 
-/** Returns the path of the release's `smalti` command, or the build that `SMALTI_RELEASED_PROGRAM` names. */
+/** Returns the path of the release's `smalti` command, or the build given in `SMALTI_RELEASED_PROGRAM`. */
 export function releasedProgram(release: Release, scratch: string): string {
   return process.env.SMALTI_RELEASED_PROGRAM ?? join(releasedPackage(release, scratch), 'dist', 'main.js');
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** Returns the intentional breaking changes. Their file gives the reasons. */
+/** Returns the intentional breaking changes. The file that lists them also gives the reasons. */
 export function deliberateChanges(of: 'exports' | 'surface'): string[] {
   const file = join(import.meta.dirname, '..', 'deliberate-changes.json');
   return Object.keys(JSON.parse(readFileSync(file, 'utf8'))[of]).sort();

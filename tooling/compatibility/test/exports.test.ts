@@ -14,7 +14,7 @@ const breaks = RELEASES.map((release) => ({
 const deliberate = deliberateChanges('exports');
 
 it.each(breaks)('packages export everything that release $version exported', ({ found }) => {
-  // Each line here breaks programs. CONTRIBUTING.md explains what to do.
+  // Each line found here is a breaking change. CONTRIBUTING.md explains what to do.
   expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
 });
 
@@ -26,7 +26,7 @@ it('every deliberate change of the exports is still a difference from some relea
 const released = readKept(keptFile(findRelease('0.1.0'), 'exports'));
 const surface = Surface.of(released);
 
-/** Returns the differences found after editing the release's exports. Each text must occur exactly once. */
+/** Returns the differences found after editing the release's exports. Each text to replace must occur exactly once. */
 function after(changes: readonly (readonly [module: string, text: string, other: string])[]): string[] {
   const texts = new Map(released);
   for (const [module, text, other] of changes) {
@@ -45,7 +45,7 @@ function headOf(module: string, name: string): string {
   return new RegExp(`^interface ${name}\\b.*{$`, 'm').exec(text)?.[0] ?? `interface ${name}`;
 }
 
-/** A change that puts a member first in each of these interfaces. */
+/** Returns an edit that inserts `member` at the start of each of these interfaces. */
 function having(module: string, names: readonly string[], member: string) {
   return names.map((name) => {
     const head = headOf(module, name);

@@ -15,7 +15,7 @@ import { keptFile, RELEASES } from '../src/released.ts';
 const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
 const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-// A message may gain fields, as long as a node of that release still receives the same bytes.
+// A message may gain fields, as long as the bytes sent to a node of an older release stay the same.
 describe.each(RELEASES)('a message of $version is decoded, and encoded to the same bytes', (release) => {
   const kept = JSON.parse(readFileSync(keptFile(release, 'messages.json'), 'utf8')) as KeptMessages;
 

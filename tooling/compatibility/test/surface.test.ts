@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { findRelease, keptFile } from '../src/released.ts';
 import { documentOf, goneFrom } from '../src/surface/form.ts';
 
-// These tests check the comparison itself, on edited copies of one release's surface.
+// These tests check the comparison itself, on edited copies of one release's recorded external interface.
 const release = findRelease('0.1.0');
 
 const text = readFileSync(keptFile(release, 'surface.json'), 'utf8');

@@ -1,6 +1,9 @@
 import { createServer } from 'node:net';
 
-/** A range outside the ephemeral ports, so that a port can be bound again, and unused by other packages' tests. */
+/**
+ * The start of a port range that other packages' tests do not use. It lies outside the ephemeral range, so that the OS does not give a
+ * port to an outgoing connection before a test binds it again.
+ */
 const LOWEST = 22_000;
 const HIGHEST = 32_000;
 

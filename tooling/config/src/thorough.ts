@@ -6,7 +6,7 @@ export function often(usual: number, thorough: number): number {
   return THOROUGH ? thorough : usual;
 }
 
-/** Returns one in `count` elements, spread over the list, or all of them in a thorough run. */
+/** Returns one out of every `count` elements, spread over the list, or all elements in a thorough run. */
 export function oneIn<T>(count: number, all: readonly T[]): readonly T[] {
   return THOROUGH ? all : all.filter((_, i) => i % count === 0);
 }

@@ -20,15 +20,18 @@ const include = [which === 'processes' ? processes : 'test/**/*.test.ts'];
 const exclude = which === 'others' ? [...configDefaults.exclude, processes] : configDefaults.exclude;
 
 const usual: Settings = {
-  // Process tests mostly wait, for elections and for each other.
+  // Two process tests can run in parallel, because they spend most of their time waiting for elections and for other processes.
   ...(which === 'processes' ? { maxWorkers: 2 } : {}),
-  // Far longer than any test takes on a busy machine, so a test that reaches it has hung.
+  // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: 120_000,
   hookTimeout: 60_000,
   setupFiles: existsSync('node_modules/fast-check') ? [join(import.meta.dirname, 'seeded.ts')] : [],
 };
 
-/** Node.js loads sources and tests natively in half the time, but only modules loaded by Vite can be mocked. */
+/**
+ * Settings that let Node.js load sources and tests natively, which takes half as long as with Vite. Only modules that Vite loads can be
+ * mocked.
+ */
 const byNode: Settings = {
   isolate: false,
   experimental: { viteModuleRunner: false, nodeLoader: false },

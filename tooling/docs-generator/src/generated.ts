@@ -12,7 +12,10 @@ const LIMIT = ['limit', 'what it bounds, and what happens there'] as const;
 const FIELD = ['field', 'what it says'] as const;
 const REASON = ['reason', 'what it means, and what to do'] as const;
 
-/** What the pages under docs have places for: `<!-- generated: NAME -->`. */
+/**
+ * The generators of the generated sections in the pages under docs, by name. A page marks such a section with `<!-- generated: NAME
+ * -->`.
+ */
 export const GENERATED: Readonly<Record<string, () => string>> = {
   'command-line': commandLine,
   'member-options': () => optionsOf(`${NODE}/embedded/generated/options.ts`, 'MemberOptions'),

@@ -24,7 +24,10 @@ const entries = new Map(
   ),
 );
 
-/** The pages that match `pattern`, in the order in which `index` links to them. Its links omit `folder`. */
+/**
+ * Returns the pages that match `pattern`, in the order in which the page `index` links to them. The links in `index` omit the prefix
+ * `folder`.
+ */
 function pagesInOrder(pattern: string, index: string, folder = ''): string[] {
   const text = readFileSync(join(repositoryRoot, index), 'utf8');
   const position = (path: string): number => text.lastIndexOf(path.slice(folder.length));
@@ -51,7 +54,7 @@ for (const path of documents) {
   writeFileSync(join(pages, path), sitePage(path, readFileSync(join(repositoryRoot, path), 'utf8'), places));
 }
 for (const path of pictures) cpSync(join(repositoryRoot, path), join(pages, path));
-// The packages' own settings would make the tool look for sources.
+// Use separate compiler settings. With the packages' own settings, the reference generator would look for source files.
 const settings = {
   compilerOptions: { module: 'nodenext', skipLibCheck: true, types: [] },
   files: [...entries.keys()],

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 /** The possible link targets on the site. */
 export interface Places {
-  /** The first entry point of the published package in that folder, or null. */
+  /** The first entry point of the published package in `folder`, or null. */
   packageIn(folder: string): string | null;
   /** Returns whether a page or image is on the site. Paths are relative to the repository root. */
   isThere(path: string): boolean;

@@ -76,7 +76,7 @@ export class TestBrowser implements AsyncDisposable {
 
 /** Returns the accessibility violations that axe finds, one per line. */
 export async function barriersIn(page: Page): Promise<string[]> {
-  // Evaluate axe directly, because the page's Content Security Policy allows only its own scripts.
+  // Evaluate the source of axe instead of adding a script tag, because the page's Content Security Policy allows only its own scripts.
   await page.evaluate(AXE);
   const found = await page.evaluate(async () => {
     const { axe } = globalThis as unknown as { axe: { run(): Promise<{ violations: Violation[] }> } };

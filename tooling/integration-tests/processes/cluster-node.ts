@@ -97,7 +97,7 @@ export class ClusterNode {
     return this.#running.said;
   }
 
-  /** Resolves when its process ends. */
+  /** Resolves when the node's process ends. */
   get ended(): Promise<Exit> {
     return this.#running.ended;
   }

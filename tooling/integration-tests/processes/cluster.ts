@@ -88,14 +88,14 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  /** Starts the nodes that are not running. The first node bootstraps the group, which has no effect on later starts. */
+  /** Starts the nodes that are not running. The first node is told to bootstrap the group, which does nothing once the group exists. */
   launch(): void {
     for (const [i, node] of this.nodes.entries()) {
       if (!node.alive) node.launch(i === 0 ? ['--bootstrap'] : []);
     }
   }
 
-  /** Resolves when the newest machine version is in force on every node. */
+  /** Resolves when the newest state machine version is active on every node. */
   async upgraded(): Promise<void> {
     await until('the newest version of the state machine is in force', async () => {
       const output = await Promise.all(this.nodes.map((node) => node.status()));
@@ -118,7 +118,7 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => node.ready(timeoutMs)));
   }
 
-  /** Returns the node that reports itself as leader. If a deposed leader still does too, returns the newer one. */
+  /** Returns the node that reports itself as leader. If a deposed leader still claims to lead as well, returns the newer leader. */
   async leader(among: readonly ClusterNode[] = this.nodes): Promise<ClusterNode> {
     return until('one leads', async () => {
       const output = await Promise.allSettled(among.map((node) => node.status('', 500)));
@@ -130,7 +130,7 @@ export class Cluster implements AsyncDisposable {
     });
   }
 
-  /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their digests differ. */
+  /** Waits until all nodes have applied the same index, and returns their statuses. Rejects if their state digests differ. */
   async agree(among: readonly ClusterNode[] = this.nodes): Promise<readonly NodeStatus[]> {
     const statuses = await until('all nodes have applied the same index', async () => {
       const found = await Promise.all(among.map((node) => node.status()));
@@ -142,7 +142,7 @@ export class Cluster implements AsyncDisposable {
     return statuses;
   }
 
-  /** Asks all nodes for their digest at a future index. Rejects if the digests differ. */
+  /** Asks all nodes for their state digest at a future log index. Rejects if the digests differ. */
   async agreeAt(index: number): Promise<void> {
     const query = `?digest=${index}&timeout=20000`;
     const output = await Promise.all(this.nodes.map((node) => node.status(query, 21_000)));

@@ -9,7 +9,10 @@ export type Answer =
 /** A client's connection to one node. */
 export interface Connection {
   readonly open: boolean;
-  /** Sends all commands at once. Each has an outcome by the deadline; if the deadline passes, the connection is closed. */
+  /**
+   * Sends all commands at once. If some are unanswered at the deadline, the connection is closed, so every command has an outcome by
+   * then.
+   */
   run(commands: readonly (readonly string[])[], deadlineMs: number): Promise<readonly Answer[]>;
   close(): void;
 }
@@ -67,7 +70,7 @@ export const ioredisConnection: Connect = async (address) => {
     autoResendUnfulfilledCommands: false,
     retryStrategy: () => null,
   });
-  // Each command reports its own error.
+  // Ignore connection errors here, because each command reports its own error.
   redis.on('error', () => {});
   await redis.connect();
   return {

@@ -68,7 +68,7 @@ export async function picture(page: Page, name: string, { fullPage = false } = {
   await page.screenshot({ path: join(pictures, `${name}.png`), fullPage });
 }
 
-/** Lets data accumulate for a screenshot. */
+/** If screenshots are enabled, waits so that the dashboard has data to show. */
 export async function forPictures(page: Page, ms: number): Promise<void> {
   if (pictures !== undefined) await page.waitForTimeout(ms);
 }

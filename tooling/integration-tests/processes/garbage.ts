@@ -2,7 +2,7 @@ import { connect, type Socket } from 'node:net';
 
 /** A server's reaction to a payload. */
 export interface Reaction {
-  /** The first bytes of its answer. */
+  /** The first bytes of the server's response. */
   readonly answer: string;
   readonly closed: boolean;
 }
@@ -32,7 +32,7 @@ const CLIENT_HELLO = Buffer.concat([
 const HTTP = 'GET /status HTTP/1.1\r\nHost: x\r\n\r\n';
 const RESP = '*2\r\n$3\r\nGET\r\n$1\r\na\r\n';
 
-/** Payloads that none of our servers expects. */
+/** Payloads that are invalid for all of our servers. */
 export const FOREIGN: Readonly<Record<string, Buffer | string>> = {
   'random bytes': noise(100_000),
   zeros: Buffer.alloc(100_000),

@@ -6,14 +6,17 @@ export class OwnKey {
   sent = 0;
   /** Numbers whose outcome is unknown. */
   readonly unknown = new Set<number>();
-  /** Numbers that were refused: they must never be seen. */
+  /** Numbers whose write was rejected. No read may ever return them. */
   readonly refused = new Set<number>();
 
   constructor(name: string) {
     this.name = name;
   }
 
-  /** Returns why the group must not hold `seen` now, or null if it may. A key's number never decreases. */
+  /**
+   * Checks `seen`, the number that was read for this key. Returns the violation, or null if the number is allowed. A key's number never
+   * decreases.
+   */
   fault(seen: number | null, atLeast = this.acked): string | null {
     const number = seen ?? 0;
     if (number < atLeast) return `${this.name} is ${seen}, but ${atLeast} was acknowledged: lost`;
@@ -52,7 +55,7 @@ export class KnownWrites {
     return key;
   }
 
-  /** Resolves with the time at which `count` writes that started after `began` had been acknowledged. */
+  /** Waits until `count` writes that started after `began` are acknowledged. Resolves with the time of the last acknowledgement. */
   acknowledgedSince(began: number, count = 1): Promise<number> {
     return new Promise((resolve) => this.#watches.push({ began, left: count, resolve }));
   }
@@ -87,7 +90,10 @@ export class KnownWrites {
     return [...faults, ...this.#auditCounter(Number(values.get(this.counter) ?? 0))];
   }
 
-  /** Checks that each number was returned once, that later calls got higher ones, and that no increment was lost or duplicated. */
+  /**
+   * Checks that each counter value was returned only once, that later calls got higher values, and that no increment was lost or
+   * duplicated.
+   */
   #auditCounter(counter: number): string[] {
     const faults: string[] = [];
     const count = this.#increments.length;

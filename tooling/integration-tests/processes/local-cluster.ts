@@ -13,7 +13,7 @@ import { until } from './until.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const TIMING = { heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 };
-/** The window holds about ten small entries, so nearly all missing entries must be fetched. */
+/** The leader's in-memory log window holds about ten small entries, so nearly all missing entries must be fetched. */
 const LIMITS = { windowBytes: 4_096 };
 
 export interface LocalNode {
@@ -23,7 +23,7 @@ export interface LocalNode {
   readonly machine: CounterMachine;
 }
 
-/** Three counters in this process, on the real disk and real sockets. Disposing of it leaves nothing behind. */
+/** Three nodes in this process that replicate a counter, using the real disk and real sockets. Disposing of it leaves nothing behind. */
 export class LocalCluster implements AsyncDisposable {
   readonly nodes = new Map<string, LocalNode>();
   readonly #directory = mkdtempSync(join(tmpdir(), 'smalti-local-'));
@@ -35,7 +35,7 @@ export class LocalCluster implements AsyncDisposable {
     this.#sync = sync;
   }
 
-  /** Starts all three, and waits until each is online. */
+  /** Starts all three nodes, and waits until each is online. */
   static async start(sync: LogReplayOptions): Promise<LocalCluster> {
     const cluster = new LocalCluster(await freePorts(IDS.length), sync);
     for (const id of IDS) await cluster.boot(id);

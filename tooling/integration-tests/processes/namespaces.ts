@@ -95,7 +95,7 @@ export class Namespaces implements Disposable {
     return `sv${this.#tag}.${i}`;
   }
 
-  /** An interface name has at most fifteen characters. */
+  /** The name of the bridge. A network interface name has at most fifteen characters. */
   get #bridge(): string {
     return `sb${this.#tag}`;
   }
@@ -107,7 +107,7 @@ export class Namespaces implements Disposable {
   }
 }
 
-/** Removes what earlier processes left behind when they died without cleaning up. */
+/** Removes the namespaces and bridges that earlier processes left behind when they died without cleaning up. */
 function removeOrphans(): void {
   const listed = (...args: string[]): string[] =>
     (spawnSync('ip', args, { encoding: 'utf8' }).stdout ?? '').split('\n');

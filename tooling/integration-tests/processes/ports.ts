@@ -7,17 +7,23 @@ import { createServer, type Server } from 'node:net';
  */
 
 const LOWEST = 11_000;
-/** Ports are allocated in rows, as `smalti start` uses them for each node. These are a row's length and spacing. */
+/**
+ * Each node gets a set of ports (a row), laid out as `smalti start` expects. These constants are the number of ports per node and the
+ * distance between those ports.
+ */
 const IN_ROW = 3;
 const APART = 1_000;
-/** The number of rows in a block. The process that listens on the block's first port owns the block. */
+/**
+ * The number of rows in a block of ports. A row holds the ports of one node. The process that listens on the block's first port owns the
+ * block.
+ */
 const ROWS = 50;
 const BLOCKS = 60;
 const BESIDE = APART / ROWS;
 
 interface Block {
   readonly first: number;
-  /** The number of rows allocated. */
+  /** How many of this block's rows (one node's ports each) are allocated. */
   given: number;
 }
 
@@ -32,7 +38,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return portsOf(await nextRows(rows), rows).slice(0, count);
 }
 
-/** A port B such that B+i, B+1000+i and B+2000+i are free, i from 1. */
+/** Returns a base port B such that B+i, B+1000+i and B+2000+i are free for every i from 1 to `nodes`. */
 export async function freeBase(nodes: number): Promise<number> {
   return (await nextRows(nodes)) - 1;
 }
@@ -45,7 +51,7 @@ export async function isFree(port: number): Promise<boolean> {
   return true;
 }
 
-/** Allocates `count` consecutive rows and returns the first port. */
+/** Allocates `count` consecutive rows of ports, one for each node, and returns the first port. */
 async function nextRows(count: number): Promise<number> {
   for (;;) {
     if (block === null || block.given + count > ROWS) {
@@ -54,7 +60,7 @@ async function nextRows(count: number): Promise<number> {
     }
     const first = block.first + block.given;
     block.given += count;
-    // Other programs do not respect the blocks.
+    // Check that the ports are free, because other programs ignore the block reservations.
     const free = await Promise.all(portsOf(first, count).map(isFree));
     if (free.every((each) => each)) return first;
   }
@@ -64,7 +70,7 @@ function portsOf(first: number, rows: number): number[] {
   return Array.from({ length: IN_ROW * rows }, (_, i) => first + APART * Math.floor(i / rows) + (i % rows));
 }
 
-/** Reserves a block until this process exits. */
+/** Reserves a block of ports until this process exits. */
 async function takeBlock(): Promise<Block> {
   for (let at = 0; at < BLOCKS; at++) {
     const first = LOWEST + APART * IN_ROW * Math.floor(at / BESIDE) + ROWS * (at % BESIDE);

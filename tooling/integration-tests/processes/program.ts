@@ -58,7 +58,7 @@ export class Program {
       closeSync(output);
     }
     living.add(this);
-    // Ignore its messages, and do not let its channel keep this process alive.
+    // Ignore the child's messages, and do not let its IPC channel keep this process alive.
     this.#child.on('message', () => {});
     this.ended = new Promise<Exit>((resolve) => {
       this.#child.once('error', () => resolve({ code: null, signal: null }));
@@ -101,7 +101,7 @@ export class Program {
   }
 }
 
-/** The time in which a program that exits by itself must do so, in milliseconds. */
+/** The time limit for a program that is expected to exit by itself, in milliseconds. */
 const END_MS = 15_000;
 
 /** Runs the program until it exits, and kills it on timeout. */

@@ -31,8 +31,8 @@ const value = fc.oneof(bytes, integer, noInteger);
 const number = fc.oneof({ weight: 4, arbitrary: integer }, { weight: 1, arbitrary: noInteger });
 
 /*
- * Times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's duration,
- * so that GT and LT give the same result on both servers.
+ * Expiry times are far in the future or in the past, so nothing expires during a comparison. Nearly all differ by more than a test's
+ * duration, so that GT and LT give the same result on both servers.
  */
 const far = fc.noBias(fc.integer({ min: 1_000, max: 1_000_000_000 }));
 /** The base for absolute Unix times, which are all in the future. */
@@ -146,7 +146,7 @@ const names = [
 ];
 const more = ['pexpire', 'ttl', 'pttl', 'persist', 'exists', 'dbsize', 'keys', 'echo', 'ping', 'flushall'];
 const others = ['setex', 'psetex', 'unlink', 'type', 'flushdb'];
-/** Commands with any number of arguments, none of which makes a key expire soon. */
+/** Commands with any number of arguments, which are chosen so that no key expires soon. */
 const anything = fc.tuple(
   fc.constantFrom(...names, ...more, ...others, 'scan', 'command', 'client', 'nonsense', 'Get'),
   fc.array(fc.constantFrom('x', 'a', '-5', 'nx', 'count', 'no-evict', 'getname'), { maxLength: 5 }),
@@ -163,7 +163,10 @@ const command: fc.Arbitrary<Words> = fc.oneof(
   { weight: 1, arbitrary: call('client', fc.constantFrom(['no-evict', 'On'], ['no-evict', 'x'], ['foo'])) },
 );
 
-/** Server information and valid cursors differ between the servers, but errors for invalid arguments do not. */
+/**
+ * Returns whether both servers must give the same reply. Server information and valid cursors differ between them, but errors for
+ * invalid arguments do not.
+ */
 function isComparable([name, ...words]: Words): boolean {
   const tells = name === 'command' && (words.length === 0 || (words.length === 1 && words[0] === 'count'));
   return !tells && !(name === 'scan' && words[0] === '-5');

@@ -18,7 +18,7 @@ const LISTENERS = ['s3', 'filer', 'master', 'volume'].flatMap((name) => [
 ]);
 const START_MS = 60_000;
 
-/** Passes a request on, answers it with 503 SlowDown, or resets its connection. */
+/** What the proxy does with a request: forward it, answer it with 503 SlowDown, or reset its connection. */
 export type Verdict = 'pass' | 'throttle' | 'reset';
 
 /** A real S3 server on loopback, SeaweedFS, behind a proxy that counts bytes and injects faults. */
@@ -45,7 +45,7 @@ export class S3Server implements AsyncDisposable {
     ];
     this.#process = spawn(existsSync(INSTALLED) ? INSTALLED : 'weed', ['server', ...flags], {
       cwd: this.#directory,
-      // One volume is enough, and is created sooner than the default of seven.
+      // One volume is enough, and is quicker to create than the default seven.
       env: { PATH: process.env.PATH, HOME: this.#directory, WEED_MASTER_VOLUME_GROWTH_COPY_1: '1' },
       stdio: 'ignore',
     });
@@ -59,7 +59,7 @@ export class S3Server implements AsyncDisposable {
     const server = new S3Server(proxyPort, ports);
     const filer = `127.0.0.1:${ports[LISTENERS.indexOf('filer.port')]}`;
     const isWritable = async (): Promise<boolean> => {
-      // A bucket is a folder of the filer.
+      // Create the bucket, which is a folder in the SeaweedFS filer.
       await http(filer, `/buckets/${server.bucket}/`, { method: 'POST' });
       await server.open('ready').put('probe', Uint8Array.of(1), AbortSignal.timeout(START_MS));
       return true;
@@ -74,7 +74,7 @@ export class S3Server implements AsyncDisposable {
     }
   }
 
-  /** The variables that lead a process to this server, whatever it has inherited. */
+  /** The environment variables that point a process at this server. They override any that the process has inherited. */
   get environment(): Record<string, string> {
     return {
       AWS_ENDPOINT_URL_S3: this.endpoint,
@@ -89,7 +89,7 @@ export class S3Server implements AsyncDisposable {
     return `s3://${this.bucket}/${prefix}`;
   }
 
-  /** Returns the archive under a prefix of the bucket. */
+  /** Returns a checkpoint archive that is stored under a prefix of the bucket. */
   open(prefix: string, options: Partial<S3ArchiveOptions> = {}): CheckpointArchive {
     const { endpoint, credentials } = this;
     return s3Archive({ url: this.urlOf(prefix), credentials, ...options, endpoint, environment: {} });

@@ -50,7 +50,7 @@ export class StartPlace implements AsyncDisposable {
     return program;
   }
 
-  /** Resolves with its last line, `ready …`. */
+  /** Resolves with the program's last line of output, `ready …`. */
   async ready(program: Program): Promise<string> {
     return until('start says ready', () => {
       const line = program.said.split('\n').find((each) => each.startsWith('ready '));

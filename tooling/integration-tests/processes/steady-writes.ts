@@ -38,7 +38,10 @@ export class SteadyWrites implements AsyncDisposable {
     this.#runs = Array.from({ length: clients }, (_, i) => this.#run(i));
   }
 
-  /** Returns the longest gap between acknowledged writes and the longest wait of one client since the last call, in milliseconds. */
+  /**
+   * Returns two durations in milliseconds, both measured since the last call: the longest gap between acknowledged writes, and the
+   * longest wait of a single client.
+   */
   takeLongest(): { readonly gapMs: number; readonly waitMs: number } {
     const longest = { gapMs: Math.round(this.#longestGapMs), waitMs: Math.round(this.#longestWaitMs) };
     this.#longestGapMs = 0;
@@ -80,10 +83,10 @@ export class SteadyWrites implements AsyncDisposable {
         began = performance.now();
         continue;
       }
-      // A client that was refused or lost its node tries another node.
+      // If the write was rejected or the connection was lost, the client tries another node.
       connection?.close();
       connection = null;
-      // A write with an unknown outcome may still be applied. Switch keys so that it cannot overwrite a later write.
+      // A write with an unknown outcome may still be applied. Switch keys so that this write cannot overwrite a later write.
       if (outcome === 'unknown') key = this.writes.key(`s${client}-${++generation}`);
       if (performance.now() - began > FAILED_MS) {
         this.failed.push(`${key.name} could not be written for ${FAILED_MS} ms`);

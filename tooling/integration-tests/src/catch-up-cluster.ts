@@ -5,7 +5,7 @@ import { CounterCluster, type CounterMember } from './counter-cluster.ts';
 import type { SimClusterOptions } from './sim-cluster.ts';
 import { WireTap } from './wire-tap.ts';
 
-/** A window that holds only the newest entry, so that all other committed entries must be fetched. */
+/** A size for the leader's in-memory log window that holds only the newest entry, so that all other committed entries must be fetched. */
 const MIN_WINDOW_BYTES = 1;
 
 const NOTHING_YET: SyncStatus = {
@@ -20,7 +20,10 @@ type Options = Partial<SimClusterOptions<CounterMachine>> & {
   readonly readMs?: number;
 };
 
-/** A cluster with small leader windows, so that a returning node must catch up, and with a tap on its messages. */
+/**
+ * A cluster whose leaders keep only a small log window in memory, so that a returning node must catch up. A tap records the cluster's
+ * messages.
+ */
 export class CatchUpCluster extends CounterCluster {
   readonly tap: WireTap;
 
@@ -61,7 +64,7 @@ export class CatchUpCluster extends CounterCluster {
     return this.member(id).group.status().sync ?? NOTHING_YET;
   }
 
-  /** Runs until the node's session has fetched this many entries or has ended. Returns false if it never started. */
+  /** Runs until the node's sync session has fetched this many entries or has ended. Returns false if the session never started. */
   untilFetched(id: string, entries: number, limitMs = 20_000): Promise<boolean> {
     return this.sim.runUntil(() => {
       const { totals } = this.sync(id);

@@ -3,7 +3,7 @@ import { silentLogger } from '@smalti/core';
 import { openCollections } from 'smalti';
 import type { Member } from './sim-cluster.ts';
 
-/** Returns a member's collections, as an application would use them. */
+/** Returns the typed collection API of a member, as an application would use them. */
 export function collectionsOf({
   group,
   machine,

@@ -19,7 +19,7 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** The messages between this strategy's providers and sessions. */
+/** The messages between the sync providers and sync sessions of this strategy. */
 export type CopyMessage =
   | { readonly type: 'get'; readonly first: number; readonly last: number }
   | { readonly type: 'give'; readonly first: number; readonly frames: Uint8Array }
@@ -28,28 +28,28 @@ export type CopyMessage =
 export type CopyProviderContext = SyncProviderContext<AnyStateMachine, CopyMessage>;
 export type CopySessionContext = SyncSessionContext<AnyStateMachine, CopyMessage>;
 
-/** One call from the runtime to a strategy. */
+/** One call from the runtime to a sync strategy. */
 export interface Call {
   readonly node: string;
   readonly at: number;
-  /** The sequence number of the provider or session within the diary. */
+  /** The number that identifies the called sync provider or sync session within the call log. */
   readonly owner: number;
   readonly what: string;
   readonly details?: unknown;
 }
 
-/** Records all calls to a cluster's strategies, in order. */
+/** Records all calls to a cluster's sync strategies, in order. */
 export class CallLog {
   readonly calls: Call[] = [];
   readonly providers = new Map<string, CopyProviderContext>();
   readonly sessions: CopySessionContext[] = [];
-  /** The number of entries that a session requests at a time. */
+  /** The number of entries that a sync session requests at a time. */
   pace = 5;
-  /** How often a provider answers its first poll with `again`. */
+  /** A sync provider returns `again` from this many of its first polls. */
   again = 0;
-  /** A provider's answer to how far the log may be pruned. */
+  /** Returns the index up to which a sync provider allows the log to be pruned. */
   prunable: (context: CopyProviderContext) => Index | null = () => null;
-  /** If true, sessions copy all committed entries but do not report completion. */
+  /** If true, sync sessions copy all committed entries but do not report completion. */
   hold = false;
   owners = 0;
 
@@ -57,7 +57,7 @@ export class CallLog {
     return this.calls.filter((call) => call.node === node && (what === undefined || call.what === what));
   }
 
-  /** The details of the last such call. */
+  /** Returns the details of the last call of type `what` on `node`. */
   last<T>(node: string, what: string): T {
     const call = this.of(node, what).at(-1);
     if (call === undefined) throw new Error(`${node} was not called for ${what}`);
@@ -72,7 +72,7 @@ export class CallLog {
       signature: 'test/copy/1',
       messages: () => codec,
       createProvider: (context) => {
-        // Providers later receive this same context object.
+        // Sync providers later receive this same context object.
         this.providers.set(node, context as CopyProviderContext);
         return new CopyProvider(this, node, context);
       },
@@ -95,7 +95,7 @@ const codec: Codec<CopyMessage> = {
   },
 };
 
-/** Records the calls that it receives in the diary. */
+/** Records the calls that it receives in the call log. */
 class Writer {
   readonly #diary: CallLog;
   readonly #node: string;
@@ -167,7 +167,7 @@ interface Beginning {
   readonly entries: readonly Entry[];
 }
 
-/** Copies a few entries at a time, from each peer in turn. */
+/** A sync session that copies a few entries at a time, from each peer in turn. */
 class CopySession implements SyncSession<AnyStateMachine, CopyMessage> {
   readonly #diary: CallLog;
   readonly #writer: Writer;

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { CounterMachine } from './counter.ts';
 import { type Member, SimCluster, type SimClusterOptions } from './sim-cluster.ts';
 
-/** A cluster whose machine is a counter. */
+/** A cluster whose state machine is a counter. */
 export class CounterCluster extends SimCluster<number, void, number, CounterMachine> {
   constructor(options: Partial<SimClusterOptions<CounterMachine>> & { seed?: number } = {}) {
     const { seed = 1, ...rest } = options;

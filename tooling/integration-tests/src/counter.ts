@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, RejectCommand, type StateMachine } from '@smalti/core';
 
-/** Adds to a number; a command of 0 is refused. */
+/** A state machine that adds each command to a number. It rejects a command of 0. */
 export type Counter = StateMachine<number, void, number>;
 
 const signed = {

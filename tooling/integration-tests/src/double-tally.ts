@@ -4,7 +4,7 @@ import { TallyMachine } from './tally-machine.ts';
 /** The result of each entry, shared by all replicas of a cluster. */
 export type Account = Map<number, string>;
 
-/** The old code: a tally that records its result for each entry in the shared account. */
+/** The old code: a tally that records its result for each entry in the `Account` that all replicas share. */
 export class OldTally extends TallyMachine {
   readonly #account: Account;
 
@@ -33,7 +33,7 @@ export class NewTally extends OldTally {
   readonly #atOnce: boolean;
   readonly #written = new WeakMap<Snapshot, number>();
 
-  /** @param atOnce a deliberate bug: behaves as version 2 before that is in force. */
+  /** @param atOnce enables a deliberate bug: the state machine behaves as version 2 before that version is active. */
   constructor(account: Account, atOnce = false) {
     super(account);
     this.#atOnce = atOnce;

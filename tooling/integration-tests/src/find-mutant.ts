@@ -3,13 +3,14 @@ import { type Mutant, plant } from '@smalti/simulation/plant';
 /** A bug, and the scenario that must find it. */
 export interface ScenarioMutant<Name extends string> extends Mutant {
   readonly scenario: Name;
-  /** Matches the problem that the bug causes. Another problem does not count as finding it. */
+  /** Matches the problem that the bug causes. The bug counts as found only if this problem occurs. */
   readonly symptom: RegExp;
 }
 
 /**
- * Plants the bug that the command line names, `<id> <seeds>`, and tries seeds until its scenario shows the symptom. It prints that seed and
- * the problem, and exits with 1 if there is none. Each bug needs a process of its own, because modules stay loaded.
+ * Injects the bug (mutant) given on the command line, `<id> <seeds>`, and tries seeds until the bug's scenario shows the expected
+ * symptom. It prints that seed and the problem, and exits with 1 if there is none. Each bug needs a process of its own, because modules
+ * stay loaded.
  */
 export async function findMutant<Name extends string>(
   mutants: readonly ScenarioMutant<Name>[],

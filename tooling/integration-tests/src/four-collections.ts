@@ -4,7 +4,10 @@ import type { Collections } from '@smalti/collections';
 /** A long timeout, in milliseconds, because many calls queue behind each other. */
 const LONG_TIMEOUT = { timeoutMs: 120_000 };
 const WEAK = { consistency: 'weak' } as const;
-/** The items written concurrently, with four calls each. This stays below a handle's limit. */
+/**
+ * The number of items written concurrently, with one call to each of the four collections per item. This stays below a group handle's
+ * limit on pending calls.
+ */
 const AT_ONCE = 200;
 
 /** How items are written: one call per item, or one call per collection. */
@@ -69,7 +72,7 @@ export class FourCollections {
     await Promise.all([this.map.clear(), this.set.clear(), this.vec.clear(), this.queue.clear()]);
   }
 
-  /** Returns this process's current contents: see {@link textsOf}. */
+  /** Returns the current contents of the collections in this process: see {@link textsOf}. */
   async texts(): Promise<readonly string[]> {
     const [map, set, vec, queue]: string[][] = [[], [], [], []];
     for await (const [key, value] of this.map.entries(WEAK)) map?.push(`${key}: ${value}`);

@@ -10,11 +10,11 @@ import { type JoinExtras, type Member, SimCluster, type SimClusterOptions } from
 
 export type KvMember = Member<KvCommand, KvQuery, KvResult, KvMachine>;
 
-/** The number of concurrent calls, which stays below a handle's limit. */
+/** The number of concurrent calls, which stays below a group handle's limit on pending calls. */
 const AT_ONCE = 1_000;
 /** A long write timeout, in milliseconds, because many writes queue behind each other. */
 const LONG_TIMEOUT = { timeoutMs: 120_000 };
-/** The nodes through which a reader can join. */
+/** The nodes through which a read-only node can join. */
 const JOIN_AT: readonly string[] = ['n1', 'n2', 'n3'];
 
 /** The options of a key-value cluster. */
@@ -60,7 +60,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   override joinOptions(id: string): JoinOptions<KvCommand, KvQuery, KvResult> {
-    // These are the ports of the process that is about to join.
+    // These are the platform ports (clock, scheduler and so on) of the process that is about to join.
     const { ports } = this.sim.node(id);
     const old = this.stores.get(id);
     old?.crash();
@@ -104,8 +104,8 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   /**
-   * Takes checkpoints and waits until every running node has compacted its log past the current end. It takes two, because
-   * the log is kept back to the second-newest.
+   * Takes two checkpoints and waits until every running node has compacted its log past its current last entry. Two are needed, because
+   * the log is kept back to the second-newest checkpoint.
    */
   async freeze(): Promise<void> {
     const { checkpoints } = this.member('n1').group;
@@ -126,7 +126,7 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
     return this.sim.now - began;
   }
 
-  /** Asserts that all running nodes hold the same state, of this size. */
+  /** Asserts that all running nodes hold the same state, with `size` keys. */
   async expectEqual(size: number): Promise<void> {
     await this.converge(60_000);
     const digests = await Promise.all(this.running.map(({ machine }) => machine.capture().digest()));

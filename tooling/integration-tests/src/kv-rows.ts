@@ -3,7 +3,7 @@ import type { SnapshotSyncOptions } from '@smalti/snapshot-sync';
 import { expect } from 'vitest';
 import { KvCluster, type KvClusterOptions, type KvMember } from './kv-cluster.ts';
 
-/** The approximate size of an item in a checkpoint, and the bounds on a response, in bytes. */
+/** The approximate size of an item in a checkpoint, and the size limits of a state sync response, in bytes. */
 const ITEM_BYTES = 32;
 const MIN_BATCH_BYTES = 4 * 1024;
 const MAX_BATCH_BYTES = 16 * 1024 * 1024;
@@ -26,7 +26,7 @@ export async function frozen(
   return cluster;
 }
 
-/** Asserts that the reader installed a checkpoint and received no entry from before it. */
+/** Asserts that the read-only node installed a checkpoint and received no log entry from before that checkpoint. */
 export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): void {
   const { log, sync } = group.status();
   const anchors = cluster.ids.map((voter) => cluster.member(voter).group.checkpoints.list());
@@ -42,7 +42,7 @@ export function expectInstalled(cluster: KvCluster, { id, group }: KvMember): vo
   expect(sync?.totals.entries, shown).toBeLessThanOrEqual(log.last - log.first + 1);
 }
 
-/** Runs until the reader has started fetching chunks. */
+/** Runs until the read-only node has started fetching checkpoint chunks. */
 export async function untilFetching(cluster: KvCluster, { group }: KvMember): Promise<void> {
   const begun = (): boolean => group.status().sync?.session?.progress?.phase === 'fetching';
   expect(await cluster.sim.runUntil(begun, 20_000), cluster.show()).toBe(true);

@@ -13,7 +13,7 @@ function json<T>(): Codec<T> {
   };
 }
 
-/** A machine of leases that expire by group time. It records all calls for tests to inspect. */
+/** A state machine that holds leases, which expire by group time. It records all calls for tests to inspect. */
 export class LeaseMachine implements StateMachine<Lease, string, boolean> {
   readonly descriptor = {
     name: 'leases',
@@ -28,7 +28,7 @@ export class LeaseMachine implements StateMachine<Lease, string, boolean> {
   readonly history: { readonly index: number; readonly time: number; readonly held: string }[] = [];
   readonly #ends = new Map<string, number>();
   ticks = 0;
-  /** Replaces the next call to this method. */
+  /** If set, `run` replaces the next call to `method`. */
   sabotage: { readonly method: 'tick' | 'nextDeadline'; readonly run: () => number } | null = null;
 
   /** True if the lease was free. */

@@ -21,13 +21,13 @@ const WINDOW_BYTES = 4000;
 
 const codec = logReplay().messages(1);
 
-/** A ledger cluster on slow links, in which any provider can be made to lie. */
+/** A ledger cluster on slow links, in which any sync provider can be made to send false responses. */
 export class LedgerCluster extends SimCluster<number, void, number, LedgerMachine> {
   readonly liars: Map<string, Liar>;
   readonly tap: WireTap;
-  /** The entries sent to each node in response to its requests. */
+  /** The number of entries sent to each node in response to its sync requests. */
   readonly served = new Map<string, number>();
-  /** A number below all that clients use. */
+  /** A counter for the cluster's own writes. It counts down, so it never collides with the numbers that clients write. */
   #next = -1;
 
   constructor(options: Options) {

@@ -7,7 +7,7 @@ export type Lie = (parts: readonly Uint8Array[]) => readonly Uint8Array[];
 type Strategy = ReturnType<typeof snapshotSync>;
 type Message = Strategy extends StateSync<AnyStateMachine, infer M> ? M : never;
 
-/** Returns a snapshot sync that serves false chunks and otherwise behaves normally. */
+/** Returns a snapshot sync strategy that serves false chunks and otherwise behaves normally. */
 export function lyingParts(lie: Lie, options: SnapshotSyncOptions = {}): Strategy {
   const honest = snapshotSync(options);
   const { descriptor, name, wireVersions, signature } = honest;

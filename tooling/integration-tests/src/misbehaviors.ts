@@ -18,10 +18,10 @@ import { simHasher } from '@smalti/simulator';
 
 export type BadContext = SyncSessionContext<AnyStateMachine, Uint8Array>;
 
-/** What a misbehaving session does when polled. It may return its own poll result. */
+/** What a misbehaving sync session does when polled. It may return its own poll result. */
 export type Misbehavior = (context: BadContext, tools: Tools) => SessionPoll | undefined;
 
-/** The helpers available to a misdeed. */
+/** The helpers available to a `Misbehavior`. */
 export interface Tools {
   /** Builds an entry that a leader of this cluster could have written. */
   entry(index: number, term: number): Entry;
@@ -31,9 +31,9 @@ export interface Tools {
 
 const DRAFT: EntryDraft = { kind: EntryKind.empty, payload: new Uint8Array(0) };
 
-/** A strategy whose sessions perform one misdeed, and give up once it is refused. */
+/** A sync strategy whose sessions perform one `Misbehavior`. A session gives up once the runtime has rejected that misbehavior. */
 export class BadStrategy {
-  /** The errors that its requests received and its calls threw. */
+  /** The errors that the runtime passed to the strategy's callbacks, or threw from the strategy's calls. */
   readonly errors: SmaltiError[] = [];
   /** The number of requests that succeeded. */
   accepted = 0;

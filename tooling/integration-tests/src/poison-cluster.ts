@@ -5,7 +5,7 @@ import type { JoinExtras } from './sim-cluster.ts';
 import { TallyCluster, type TallyMember } from './tally-cluster.ts';
 import { TallyMachine } from './tally-machine.ts';
 
-/** A word on which the machine fails halfway through changing its state. */
+/** A command on which the state machine throws, halfway through changing its state. */
 export const POISON = 'poison';
 
 /** Fails on the poison word unless `cured` is set. */
@@ -32,9 +32,9 @@ export interface PoisonOptions {
   readonly join?: JoinExtras;
 }
 
-/** A cluster whose machines fail on the poison word, with helpers for the operator's actions. */
+/** A cluster whose state machines fail on the poison word, with helpers for the operator's actions. */
 export class PoisonCluster extends TallyCluster {
-  /** The nodes that get a fixed program at their next start. */
+  /** The nodes that get the corrected program, which can apply the poison command, at their next start. */
   readonly cured = new Set<string>();
   readonly #box: { booting: string };
 
@@ -45,7 +45,7 @@ export class PoisonCluster extends TallyCluster {
   }
 
   override async boot(...[id, join]: Parameters<TallyCluster['boot']>): ReturnType<TallyCluster['boot']> {
-    // Nodes start one at a time, so the next machine created belongs to this node.
+    // Nodes start one at a time, so the next state machine created belongs to this node.
     this.#box.booting = id;
     return super.boot(id, join);
   }
@@ -55,12 +55,12 @@ export class PoisonCluster extends TallyCluster {
     return this.boot(id);
   }
 
-  /** Returns the index at which the node's machine failed, or 0. */
+  /** Returns the index at which the node's state machine failed, or 0. */
   failedAt(id: string): number {
     return this.member(id).group.status().machineFailure?.at.index ?? 0;
   }
 
-  /** Waits until all these nodes have failed at the same entry. @returns its index. */
+  /** Waits until all these nodes have failed at the same entry. @returns the index of that entry. */
   async untilFailed(ids: readonly string[] = this.ids): Promise<number> {
     const [first = ''] = ids;
     const failed = (): boolean =>
@@ -68,7 +68,7 @@ export class PoisonCluster extends TallyCluster {
     if (!(await this.sim.runUntil(failed, 60_000)))
       throw new Error(`not all machines have failed\n${this.show()}`);
     await this.untilLeader();
-    // Their failure reports are still in flight.
+    // Wait for the nodes' failure reports, which are still in flight.
     await this.sim.runFor(1_000);
     return this.failedAt(first);
   }

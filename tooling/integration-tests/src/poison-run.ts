@@ -10,16 +10,16 @@ export interface PoisonRun {
   readonly refused: ReadonlyMap<string, number>;
   readonly states: ReadonlySet<string>;
   readonly roots: ReadonlySet<string>;
-  /** The violations: false responses and diverged replicas. */
+  /** The violations: untrue responses to clients and diverged replicas. */
   readonly troubles: readonly string[];
 }
 
-/** The reported outcome of a word. Each word is sent once. */
+/** The outcome that a client was given for a command. Each command is a unique word, and is sent once. */
 type ReportedOutcome = 'applied' | 'not-applied';
 
 /**
- * Clients write, sometimes poison, while nodes crash and the network is partitioned. An operator skips commands that no
- * node can apply, or deploys a fixed program. At the end, every response must still be true.
+ * Clients send commands, some of them poison commands, while nodes crash and the network is partitioned. An operator skips commands that
+ * no node can apply, or deploys a corrected program. At the end, every outcome that was reported to a client must still be true.
  */
 class Run {
   readonly cluster: PoisonCluster;
@@ -79,7 +79,7 @@ class Run {
     await this.cluster.again(id);
   }
 
-  /** Starts all nodes and resolves all poison commands. */
+  /** Starts all nodes and gets the cluster past all poison commands. */
   async settle(): Promise<void> {
     const { cluster } = this;
     const { sim } = cluster;
@@ -88,7 +88,7 @@ class Run {
     for (let round = 0; round < 40; round++) {
       await sim.runFor(2_000);
       await this.operate(false);
-      // If one node has applied the command, the others need the same fixed program.
+      // A command that one node has applied cannot be skipped, so the nodes that failed on it need the corrected program too.
       const isRefused = cluster.ids.some((id) => cluster.failedAt(id) === 0) && round % 10 === 9;
       if (isRefused) for (const id of cluster.ids) if (cluster.failedAt(id) > 0) await this.cure(id);
     }
@@ -124,7 +124,7 @@ class Run {
   }
 }
 
-/** @param cures whether nodes occasionally get a program that can apply poison. */
+/** @param cures whether nodes occasionally get a program that can apply poison commands. */
 export async function poisonRun(seed: number, cures: boolean): Promise<PoisonRun> {
   const run = new Run(seed);
   const { cluster } = run;

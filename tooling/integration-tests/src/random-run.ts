@@ -7,10 +7,10 @@ import { WireTap } from './wire-tap.ts';
 
 type Ledger = SimCluster<number, void, number, LedgerMachine>;
 
-/** How long a leader's disk read of uncommitted entries may take. They may become committed meanwhile. */
+/** How long a leader may take to read uncommitted entries from disk. The entries may become committed meanwhile. */
 const READ_MS = 50;
 
-/** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive either. */
+/** Injects a fault. A minority or a majority may be down, and acknowledged writes must survive in both cases. */
 async function trouble(cluster: Ledger, durable: boolean): Promise<string> {
   const { sim } = cluster;
   const { random, network } = sim;

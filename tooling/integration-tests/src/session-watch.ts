@@ -4,14 +4,14 @@ import type { SimCluster } from './sim-cluster.ts';
 
 /** The polling interval in milliseconds. */
 const EVERY_MS = 50;
-/** The time by which a session without progress must have ended, in milliseconds: its deadline plus polling slack. */
+/** The time by which a sync session without progress must have ended, in milliseconds: its deadline plus polling slack. */
 const DEADLINE_MS = 30_000 + 2 * EVERY_MS;
 
 /** Monitors the sync sessions of all nodes. */
 export class SessionWatch {
   readonly problems: string[] = [];
   readonly #cluster: SimCluster<number, void, number, LedgerMachine>;
-  /** The last totals of each process. */
+  /** The latest sync totals of each process. */
   readonly #totals = new Map<string, SyncStatus['totals']>();
   readonly #progress = new Map<string, { readonly seen: string; readonly since: number }>();
   #running = true;
@@ -21,7 +21,7 @@ export class SessionWatch {
     this.#look();
   }
 
-  /** The number of sessions started on all nodes. */
+  /** The number of sync sessions started on all nodes. */
   get begun(): number {
     return this.#sum(({ sessions }) => sessions);
   }
@@ -34,7 +34,7 @@ export class SessionWatch {
     return this.#sum(({ failed }) => failed);
   }
 
-  /** The number of entries received through sessions. */
+  /** The number of entries received through sync sessions. */
   get entries(): number {
     return this.#sum(({ entries }) => entries);
   }

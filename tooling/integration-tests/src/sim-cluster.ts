@@ -44,7 +44,7 @@ export interface Member<C, Q, R, Machine> {
   /** The address at which peers reach the node. */
   readonly address: string;
   readonly sim: SimNode;
-  /** The process to which the following fields belong. While a new one starts, this is still the dead one. */
+  /** The process to which the following fields belong. While a new process is starting, this field still refers to the dead process. */
   readonly process: SimNode['process'];
   /** The state machine of the running process. */
   machine: Machine;

@@ -27,7 +27,7 @@ export class TallyCluster extends SimCluster<string, string, number, TallyMachin
   }
 
   override joinOptions(id: string): JoinOptions<string, string, number> {
-    // These are the ports of the process that is about to join.
+    // These are the platform ports (clock, scheduler and so on) of the process that is about to join.
     const { ports } = this.sim.node(id);
     const old = this.stores.get(id);
     old?.crash();

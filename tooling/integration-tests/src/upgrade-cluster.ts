@@ -7,7 +7,7 @@ import { TallyCluster } from './tally-cluster.ts';
 export interface UpgradeOptions {
   readonly checkpoints?: Omit<CheckpointOptions, 'store'>;
   readonly simulation?: SimulationOptions;
-  /** A deliberate bug: the new code uses its new behaviour before the version is in force. */
+  /** A deliberate bug: the new code uses its new behaviour before the new state machine version is active. */
   readonly atOnce?: boolean;
 }
 
@@ -27,7 +27,7 @@ export class UpgradeCluster extends TallyCluster {
   }
 
   override async boot(...[id, join]: Parameters<TallyCluster['boot']>): ReturnType<TallyCluster['boot']> {
-    // Nodes start one at a time, so the next machine created belongs to this node.
+    // Nodes start one at a time, so the next state machine created belongs to this node.
     this.#box.booting = id;
     return super.boot(id, join);
   }
@@ -39,7 +39,7 @@ export class UpgradeCluster extends TallyCluster {
     await this.boot(id);
   }
 
-  /** For each running node, the version in force and the newest that it supports. */
+  /** For each running node, the active state machine version and the newest version that the node supports. */
   get versions(): string[] {
     return this.running.map(({ group }) => {
       const { inForce, newest } = group.status().machineVersion;
@@ -53,7 +53,7 @@ export interface UpgradeRun {
   readonly versions: readonly string[];
   readonly states: ReadonlySet<string>;
   readonly roots: ReadonlySet<string>;
-  /** The violations: diverged replicas and failed machines. */
+  /** The violations: diverged replicas and failed state machines. */
   readonly troubles: readonly string[];
 }
 

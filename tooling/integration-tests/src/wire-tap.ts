@@ -10,7 +10,7 @@ import {
 } from '@smalti/core';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 
-/** The overhead of an entry in a leader's window, in addition to its frame. */
+/** The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded frame. */
 const ENTRY_OVERHEAD_BYTES = 256;
 
 /** A message that a node passed to its transport. */
@@ -26,10 +26,10 @@ type Pushing = Extract<GroupMessage, { type: 'append' | 'catch-up' }>;
 
 /** The options of a {@link WireTap}. */
 export interface WireTapOptions {
-  /** The configured size of the leader's window, in bytes. */
+  /** The configured size of the leader's in-memory log window, in bytes. */
   readonly windowBytes: number;
   /**
-   * How long after its commit an entry may still be pushed, in milliseconds. An entry can be committed while the leader
+   * How long after its commit an entry may still be pushed to a follower, in milliseconds. An entry can be committed while the leader
    * reads it from disk. Default 0.
    */
   readonly readMs?: number;
@@ -37,8 +37,8 @@ export interface WireTapOptions {
 }
 
 /**
- * Inspects every message sent between a group's nodes. It counts the entries that leaders push, and detects committed
- * entries pushed from outside the window.
+ * Inspects every message sent between a group's nodes. It counts the entries that leaders push, and detects committed entries pushed
+ * from outside the leader's in-memory log window.
  */
 export class WireTap {
   /** The number of already committed entries pushed to each node. */
@@ -46,15 +46,15 @@ export class WireTap {
   readonly violations: string[] = [];
   /** How many messages of each type went over each lane: `bulk sync`, `control append`, … */
   readonly counts = new Map<string, number>();
-  /** The peak bytes queued in each lane of any one bond. */
+  /** For each lane, the peak number of bytes that a single peer connection has queued. */
   readonly most: Record<Lane, number> = { control: 0, bulk: 0 };
   readonly #options: WireTapOptions;
   readonly #listeners: ((sent: Sent) => void)[] = [];
-  /** The shortest frame that was seen at an index. */
+  /** For each log index, the size of the smallest encoded entry seen at that index. */
   readonly #sizes = new Map<number, number>();
   /**
-   * When each term's leader first announced each commit index, in ascending order. It is per leader because a new
-   * leader does not yet know what earlier ones committed.
+   * When each term's leader first announced each commit index, in ascending order. The record is kept per leader because a new leader
+   * does not yet know what earlier ones committed.
    */
   readonly #commits = new Map<string, { readonly index: number; readonly at: number }[]>();
 
@@ -157,7 +157,10 @@ export class WireTap {
     }
   }
 
-  /** A window is bounded in bytes, except that it always holds one entry. Unseen entries count with the minimum size. */
+  /**
+   * The leader's in-memory log window is bounded in bytes, but always holds at least one entry. Entries that the tap has not seen are
+   * counted at the minimum size.
+   */
   #isBeyond(index: number, logEnd: number): boolean {
     let bytes = 0;
     for (let i = index; i <= logEnd; i++) {

@@ -1,4 +1,4 @@
-/** The checks that need no build, by the name under which they are reported. */
+/** The checks that need no build, keyed by the name that appears in the report. */
 
 import {
   checkCycles,

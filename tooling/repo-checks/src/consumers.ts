@@ -34,7 +34,7 @@ export function checkConsumer(root: string, published: readonly Package[], host:
     const modules = join(scratch, 'node_modules');
     for (const each of published) install(root, each, modules);
     if (host === 'Node.js') link(join(packageFolder, 'node_modules'), '@types/node', modules);
-    // Only this repository's packages import an `internal` entry point, and they have the types of Node.js.
+    // Only this repository's packages import an `internal` entry point, and those packages have the Node.js types.
     const entries = published
       .flatMap(({ manifest }) => entriesOf(manifest))
       .filter((entry) => host === 'Node.js' || !entry.endsWith('/internal'));
@@ -57,7 +57,10 @@ export function checkConsumer(root: string, published: readonly Package[], host:
   }
 }
 
-/** Installs a package's declarations and libraries. They are copied, because more modules would resolve from the build folder. */
+/**
+ * Installs a package's declarations and libraries. The declarations are copied, not linked, because imports in the build folder would
+ * resolve more modules than a consumer has.
+ */
 function install(root: string, { folder, manifest }: Package, modules: string): void {
   const [from, to] = [join(root, folder), join(modules, manifest.name)];
   mkdirSync(to, { recursive: true });

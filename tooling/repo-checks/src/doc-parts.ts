@@ -1,6 +1,6 @@
 /**
- * Checks guides that quote a file. The blocks marked `ts of <path>` must be that whole file in order, so that prose can
- * go between them and readers see exactly the code that is compiled and tested.
+ * Checks guides that quote a file. The code blocks marked `ts of <path>`, joined in order, must equal that whole file. Prose can then go
+ * between the blocks, and readers still see exactly the code that is compiled and tested.
  */
 import { blocksOf } from './docs.ts';
 import type { SourceFile, Violation } from './repository.ts';
@@ -13,7 +13,7 @@ export function checkParts(document: SourceFile, read: (path: string) => string 
     if (path === undefined) continue;
     const lines = shown.get(path) ?? [];
     shown.set(path, lines);
-    // In the file, consecutive parts are separated by an empty line.
+    // In the file, the contents of consecutive code blocks are separated by an empty line.
     if (lines.length > 0) lines.push({ text: '', at: line - 1 });
     for (const [i, text] of linesOf(code).entries()) lines.push({ text, at: line + i });
   }

@@ -17,7 +17,7 @@ export interface Block {
 }
 
 export interface Example {
-  /** The document, relative to the root. */
+  /** The document's path, relative to the repository root. */
   readonly path: string;
   /** The line of the first line of code, from 1. */
   readonly line: number;
@@ -39,7 +39,7 @@ export function readDocuments(root: string): SourceFile[] {
 }
 
 /**
- * Extracts the doc comments of published packages that have examples. Each example is a self-contained code block. Line numbers
+ * Extracts the doc comments that contain examples from the published packages. Each example is a self-contained code block. Line numbers
  * match the source.
  */
 export function readComments(root: string): SourceFile[] {
@@ -91,7 +91,7 @@ export function examplesOf(document: SourceFile): Example[] {
 
 export function checkExamples(examples: readonly Example[]): Violation[] {
   if (examples.length === 0) return [];
-  // The folder is inside this package, so that examples can import its dependencies, which are all published packages.
+  // The scratch folder is inside this package, so that examples can import the published packages, which this package depends on.
   const scratchRoot = join(packageFolder, '.examples');
   mkdirSync(scratchRoot, { recursive: true });
   const scratch = mkdtempSync(join(scratchRoot, 'run-'));

@@ -1,7 +1,7 @@
 /** Checks that docs/hazards.md and the names of the tests agree. */
 import type { SourceFile, Violation } from './repository.ts';
 
-/** A hazard that the document names, and the line of its row. */
+/** A hazard listed in docs/hazards.md, and the line number of its table row. */
 export interface NamedHazard {
   readonly id: string;
   readonly line: number;
@@ -19,7 +19,7 @@ export function hazardsOf(document: string): NamedHazard[] {
     .filter(({ id }) => id !== '');
 }
 
-/** Maps each identifier to the files that have it in a test title. */
+/** Maps each hazard identifier to the files that have it in a test title. */
 export function namesIn(files: readonly SourceFile[]): Map<string, Set<string>> {
   const names = new Map<string, Set<string>>();
   for (const { path, text } of files) {

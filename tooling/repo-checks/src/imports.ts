@@ -1,4 +1,4 @@
-/** Checks every import against the table of zones, and against rules that hold for all files. */
+/** Checks every import against the table of zones (folders and what they may import), and against rules that hold for all files. */
 import { isBuiltin } from 'node:module';
 import { posix } from 'node:path';
 import { type Import, parse } from './parse.ts';
@@ -22,14 +22,14 @@ export function checkEntryPoints(repository: Repository): Violation[] {
   });
 }
 
-/** The one source file that imports a path which the user names. */
+/** The only source file that imports from a user-supplied path. */
 const CONFIG_LOADER = 'packages/cli/src/settings/config-module.ts';
 
 /** Checks that every library imported by published sources is a declared dependency. */
 export function checkDeclared(repository: Repository): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     if (!isSource(file.path) || isRelative(imported.name) || isNode(imported.name)) return undefined;
-    // A name that starts with # is a file of the same package, which `imports` in its manifest maps.
+    // A name that starts with # refers to a file of the same package, mapped by the `imports` field of the manifest.
     if (imported.name.startsWith('#')) return undefined;
     if (imported.name === '(computed)' && file.path === CONFIG_LOADER) return undefined;
     const name = packageName(imported.name);
@@ -39,7 +39,7 @@ export function checkDeclared(repository: Repository): Violation[] {
   });
 }
 
-/** Checks imports against the table of zones. */
+/** Checks imports against the table of zones (folders and what they may import). */
 export function checkZones(repository: Repository, table: readonly Zone[] = zones): Violation[] {
   return eachImport(repository, (file, owner, imported) => {
     const zone = zoneOf(table, file.path);
@@ -52,7 +52,7 @@ export function checkZones(repository: Repository, table: readonly Zone[] = zone
   });
 }
 
-/** Checks that every published package has a row in the table. */
+/** Checks that every published package has a row in the table of allowed imports. */
 export function checkEveryPackageHasZone(
   repository: Repository,
   table: readonly Zone[] = zones,
@@ -82,7 +82,7 @@ export function checkCycles({ packages }: Repository): Violation[] {
   });
 }
 
-/** The files of every package import each other without cycles. In the given folders, imports of types count too. */
+/** Checks that the files of each package have no import cycles. In the given folders, type-only imports count too. */
 export function checkFileCycles(
   { files }: Repository,
   folders: readonly string[] = withoutCycles,
@@ -136,7 +136,7 @@ function eachImport(repository: Repository, rule: Rule): Violation[] {
   return violations;
 }
 
-/** Classifies an import for the table: a folder of the same package, a package, `node` or a library. */
+/** Classifies an import for the table of allowed imports: a folder of the same package, a package, `node` or a library. */
 function targetOf(repository: Repository, file: SourceFile, owner: Package, imported: Import) {
   if (isRelative(imported.name)) return resolve(file, imported.name);
   if (isNode(imported.name)) return node;
@@ -188,6 +188,6 @@ function packageName(specifier: string): string {
 function exportsEntry(target: Package, entry: string): boolean {
   const { exports } = target.manifest;
   if (typeof exports === 'object') return entry in exports;
-  // A settings package has no `exports`, so its files are its entry points.
+  // A package of shared configuration files has no `exports`, so its files are its entry points.
   return exports === undefined || entry === '.';
 }

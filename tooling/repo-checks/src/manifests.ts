@@ -7,7 +7,7 @@ import type { Manifest, Package, Repository, Violation } from './repository.ts';
 
 const core = '@smalti/core';
 
-/** This package imports no other of Smalti, and its types extend those of frameworks for Node.js. */
+/** The adapters package imports no other Smalti package, and its types extend those of Node.js frameworks. */
 export const ADAPTERS = '@smalti/adapters';
 
 export function publishedPackages(repository: Repository): Package[] {
@@ -34,7 +34,7 @@ export async function checkPublished(root: string, { folder, manifest }: Package
 /** The top-level folder of an npm tarball. */
 const TARBALL = 'package';
 
-/** Selects files by the manifest as npm does. Asking npm would take a second per package. */
+/** Selects the files to publish from the manifest's `files` field, as npm does. Asking npm would take a second per package. */
 function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
   const listed = (files as readonly string[]).map((each) => `${each}/**`);
   return globSync(['package.json', 'README.md', 'CHANGELOG.md', ...listed], {
@@ -49,7 +49,7 @@ function publishedFiles(folder: string, { files }: Manifest): PackFile[] {
     }));
 }
 
-/** Packages that programs do not import alongside the others: one includes them all, and one is a command. */
+/** Packages that programs do not import alongside the others: `smalti` includes all the others, and `create-smalti-plugin` is a command. */
 const BY_THEMSELVES = ['packages/smalti', 'packages/create-smalti-plugin'];
 
 function problemsOf(folder: string, manifest: Manifest): string[] {
@@ -63,7 +63,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   const name = `${byItself ? '' : '@smalti/'}${folder.split('/')[1]}`;
   expect(manifest.name === name, `the name is not ${name}`);
   expect(/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(String(manifest.version)), 'version is missing');
-  // Plugins written for version 1 of the contracts depend on ^0.1.0.
+  // Core must stay at 0.1.x, because plugins written for version 1 of the contracts depend on ^0.1.0.
   const isServed = manifest.name !== core || String(manifest.version).startsWith('0.1.');
   expect(isServed, 'version is not 0.1.x: plugins for version 1 of the contracts could not be installed');
   expect(typeof manifest.description === 'string', 'description is missing');
@@ -89,7 +89,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   expect(keywords.includes('smalti'), 'keywords is not a list with smalti');
   for (const entry of badEntries(manifest.exports)) problems.push(`exports '${entry}' is not types, default`);
 
-  // Peer dependencies use their own catalog, because programs bring whichever version they have.
+  // Peer dependencies use a separate pnpm catalog, because the user's program supplies its own version of them.
   const all = { dependencies, devDependencies, peerDependencies };
   for (const [kind, ranges] of Object.entries(all)) {
     const catalog = kind === 'peerDependencies' ? 'catalog:peers' : 'catalog:';
@@ -101,7 +101,7 @@ function problemsOf(folder: string, manifest: Manifest): string[] {
   for (const name of Object.keys(peerDependencies)) {
     expect(name in devDependencies, `${name} is a peer but not in devDependencies: its tests cannot find it`);
   }
-  // Applications are exempt, because they own their dependencies.
+  // Libraries must declare core as a peer dependency. Applications are exempt, because they own their dependencies.
   if (folder.startsWith('packages/') && !byItself && manifest.name !== core && manifest.name !== ADAPTERS) {
     const isPeer = core in peerDependencies && !(core in dependencies);
     expect(isPeer, `${core} is not a peer, and an application may get it more than once`);
@@ -125,7 +125,7 @@ function hasNode(engines: unknown): boolean {
   return typeof engines === 'object' && engines !== null && 'node' in engines;
 }
 
-/** Whether two values are the same as JSON. */
+/** Whether two values serialize to the same JSON. */
 function same(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

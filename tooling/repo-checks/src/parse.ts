@@ -19,7 +19,7 @@ export interface Syntax {
   readonly globals: readonly Reference[];
   /** `new Date()` and `Date()`, which read the clock. */
   readonly currentDates: readonly Reference[];
-  /** Lines of statements at the top level that are not `export { name } from 'module'`. */
+  /** The line numbers of top-level statements other than `export { name } from 'module'`. */
   readonly notReExports: readonly number[];
 }
 
@@ -125,7 +125,10 @@ interface Member extends Expression {
   readonly computed: boolean;
 }
 
-/** `Date.now` for `Date.now`, `Date['now']` and `globalThis.Date.now`; undefined for what is not a plain path. */
+/**
+ * Returns the dotted path of an expression, or undefined if it is not a plain path. `Date.now`, `Date['now']` and `globalThis.Date.now`
+ * all give `Date.now`.
+ */
 function memberPath(node: Expression): string | undefined {
   if (node.type === 'Identifier') return (node as Expression & { name: string }).name;
   if (node.type !== 'MemberExpression') return undefined;

@@ -1,4 +1,4 @@
-/** Checks that time, randomness and timers come through ports in the zones that require it. */
+/** Checks that time, randomness and timers come through ports (injected interfaces) in the zones marked `portsOnly`. */
 import { zoneOf } from './imports.ts';
 import { parse } from './parse.ts';
 import { isGenerated, type Repository, type Violation } from './repository.ts';

@@ -50,7 +50,7 @@ export function format(violation: Violation): string {
 
 export const repositoryRoot = join(import.meta.dirname, '..', '..', '..');
 
-/** The compiler as a script of Node.js. On Windows the command `tsc` is a `.cmd` file, which only a shell can start. */
+/** The path of the TypeScript compiler as a Node.js script. On Windows the command `tsc` is a `.cmd` file, which only a shell can start. */
 export const TSC = join(repositoryRoot, 'node_modules/typescript/bin/tsc');
 
 export function readRepository(root: string = repositoryRoot): Repository {

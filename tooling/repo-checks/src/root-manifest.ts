@@ -1,10 +1,10 @@
 /**
  * Checks the root package.json. npm reads it when Smalti is installed from git, so it has explicit versions instead of
- * `catalog:`, and lists the dependencies of the packages that are bundled into one.
+ * `catalog:`, and it lists the dependencies of all packages that are bundled into `smalti`.
  */
 import type { Manifest, Repository, Violation } from './repository.ts';
 
-/** The package that programs import, which the root stands for. */
+/** The package that programs import. The root package.json stands in for this package when Smalti is installed from git. */
 const WHOLE = 'smalti';
 
 export function checkRootManifest({ root, catalogs, packages }: Repository): Violation[] {

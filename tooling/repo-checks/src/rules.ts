@@ -1,9 +1,9 @@
 /**
- * The table of allowed imports, and the list of globals that bypass the ports. A package that is missing from the table
- * fails the check, so the imports of a new package must be declared here.
+ * The table of allowed imports, and the list of globals that bypass the ports (injected interfaces for time, timers and randomness). A
+ * package that is missing from the table fails the check, so the imports of a new package must be declared here.
  */
 
-/** Any package that is not one of this repository and not part of Node.js. */
+/** Any package that belongs neither to this repository nor to Node.js. */
 export const anyLibrary = 'any library';
 /** Any module of Node.js. */
 export const node = 'node';
@@ -18,7 +18,7 @@ export interface Zone {
   readonly mayImport: readonly string[];
   /** Like `mayImport`, but only with `import type`. */
   readonly mayImportTypesOf?: readonly string[];
-  /** Whether time, randomness and timers must come through ports. */
+  /** Whether time, randomness and timers must come through ports (injected interfaces). */
   readonly portsOnly: boolean;
 }
 
@@ -26,7 +26,11 @@ const core = '@smalti/core';
 const wire = '@smalti/wire';
 const syncKit = '@smalti/sync-kit';
 
-/** The sources of published packages and of the guides' examples. Their tests follow only the general rules in `imports.ts`. */
+/**
+ * The zones: folders with their allowed imports. They cover the sources of published packages and of the guides' examples. Test files
+ * follow only the general rules in
+ * `imports.ts`.
+ */
 export const zones: readonly Zone[] = [
   { folder: 'packages/core/src', portsOnly: true, mayImport: [] },
   { folder: 'packages/wire/src', portsOnly: true, mayImport: [core, 'protobufjs'] },
@@ -37,7 +41,7 @@ export const zones: readonly Zone[] = [
 
   { folder: 'packages/simulator/src', portsOnly: true, mayImport: [core, anyLibrary] },
   { folder: 'packages/platform-node/src', portsOnly: false, mayImport: [core, anyLibrary, node] },
-  // Iterations over a snapshot yield according to the host's clock. `apply` never calls them.
+  // Code that iterates over a snapshot uses the host's clock to decide when to yield. `apply` never calls that code.
   { folder: 'packages/keyspace/src/inspect', portsOnly: false, mayImport: [core, 'packages/keyspace/src'] },
   { folder: 'packages/keyspace/src', portsOnly: true, mayImport: [core, 'packages/keyspace/src/inspect'] },
   { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
@@ -92,7 +96,7 @@ export const zones: readonly Zone[] = [
     mayImport: [core, '@smalti/simulator', '@smalti/storage-memory'],
   },
 
-  // The node runtime, and the two packages above it. `checkCycles` keeps the runtime from importing either.
+  // The node runtime, and the two packages that are built on it. `checkCycles` keeps the runtime from importing those two.
   { folder: 'packages/node/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/cli/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
   { folder: 'packages/server/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
@@ -103,7 +107,8 @@ export const zones: readonly Zone[] = [
   // The single entry package for programs, which combines the others.
   { folder: 'packages/smalti/src', portsOnly: false, mayImport: ['@smalti/*', node] },
 
-  // The adapters import no package of Smalti, so they also work beside the single package, which bundles its own copies.
+  // The adapters import no package of Smalti, so they also work beside the all-in-one `smalti` package, which bundles its own copies of
+  // the other packages.
   { folder: 'packages/adapters/src', portsOnly: false, mayImport: [anyLibrary, node] },
 
   {
@@ -114,7 +119,7 @@ export const zones: readonly Zone[] = [
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];
 
-/** Folders in which even imports of types form no cycle. Cycles of other imports are refused everywhere. */
+/** Folders in which even type-only imports must not form a cycle. Cycles of run-time imports are forbidden everywhere. */
 export const withoutCycles: readonly string[] = [
   'packages/raft/src',
   'packages/node/src',
@@ -125,7 +130,7 @@ export const withoutCycles: readonly string[] = [
   'packages/smalti/src',
 ];
 
-/** The globals, and members of globals, that bypass the ports. */
+/** The globals, and members of globals, that bypass the ports (injected interfaces for time, timers and randomness). */
 export const pastPorts: readonly string[] = [
   'Date.now',
   'performance.now',

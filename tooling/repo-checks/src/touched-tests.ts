@@ -39,7 +39,7 @@ export function touchedTests(repository: Repository, changed: readonly string[])
     .sort((a, b) => a.distance - b.distance || (a.path < b.path ? -1 : 1));
 }
 
-/** Maps each file to its importers, of values or types. A package import counts for its entry point. */
+/** Maps each file to the files that import its values or types. An import of a package counts as an import of its entry point. */
 function importersIn(repository: Repository): ReadonlyMap<string, readonly string[]> {
   const importers = new Map<string, string[]>();
   for (const file of repository.files) {

@@ -5,11 +5,11 @@ import type { Repository, SourceFile, Violation } from './repository.ts';
 /** Matches a version in code, but not in the example of a doc comment. */
 const VERSION_IN_SOURCE = /(?<=^[^*\n]*\b(?:version:|VERSION: string =) ')\d+\.\d+\.\d+[^']*/gm;
 
-/** Returns the corrected text of each source file that states another version than its package. */
+/** Returns the corrected text of each source file that states a version different from its package's. */
 export function correctVersions(repository: Repository): SourceFile[] {
   return (
     publishedPackages(repository)
-      // The version in this package's source is that of the plugin that it creates.
+      // The version in the source of create-smalti-plugin is the version of the generated plugin.
       .filter(({ manifest }) => manifest.name !== 'create-smalti-plugin')
       .flatMap(({ folder, manifest }) =>
         repository.files

@@ -90,7 +90,7 @@ const files: Readonly<Record<string, string>> = {
   'apps/node-cluster/src/main.ts': `import '@smalti/raft'; import pino from 'pino'; pino(Date.now());`,
 };
 
-/** Nothing in it can be installed from git. */
+/** The remaining fields of the sample repository. Its root package.json is not set up for installing from git. */
 const rest = { root: { name: 'house' }, catalogs: new Map() };
 
 /** Returns the valid repository with some files added or replaced. */

@@ -1,4 +1,4 @@
-/** Plants one violation at a time and expects the check in question, and no other, to find it. */
+/** Introduces one violation at a time, and expects only the corresponding check to find it. */
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { format, type Repository } from '../src/repository.ts';

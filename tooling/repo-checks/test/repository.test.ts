@@ -30,7 +30,7 @@ describe('this repository', () => {
     'compiles for consumers, including declarations, with the types of %s',
     { timeout: 60_000 },
     (host) => {
-      // The test of the single package compiles the packed adapters, with the types of their frameworks.
+      // Skip the adapters: the test of the `smalti` package already compiles them, in packed form and with their frameworks' types.
       const published = publishedPackages(repository).filter(({ manifest }) => manifest.name !== ADAPTERS);
       expect(checkConsumer(repositoryRoot, published, host).map(format)).toEqual([]);
     },

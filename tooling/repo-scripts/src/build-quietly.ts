@@ -3,13 +3,13 @@ import { StatusLine } from './status-line.ts';
 import { startTurbo, turbo } from './turbo.ts';
 
 /**
- * Builds packages and their dependencies if anything has changed, and returns whether that succeeded. Standard output
- * belongs to the program that runs next, so progress appears only on a terminal and only errors remain there.
+ * Builds packages and their dependencies if anything has changed, and returns whether that succeeded. Standard output belongs to the
+ * program that runs next, so progress appears only on a terminal and is erased afterwards. Only errors stay visible.
  */
 export async function buildQuietly(targets: readonly string[]): Promise<boolean> {
   const build = ['run', 'build', ...targets.map((target) => `--filter=${target}`)];
   if (await succeeds(build)) return true;
-  // The successful builds are cached, so this run prints the errors and nothing else.
+  // The successful builds are cached, so this second run prints the errors and nothing else.
   const again = turbo([...build, '--output-logs=errors-only'], { output: 'pipe' });
   if (again.error !== undefined) console.error(`cannot run turbo: ${again.error.message}`);
   else if (again.status !== 0)

@@ -121,7 +121,7 @@ function step(
   return false;
 }
 
-/** Returns the merge base with `main`, or on `main` itself, the last pushed commit. */
+/** Returns the merge base with `main`. On `main` itself, returns the last pushed commit. */
 function commonWithMain(): string {
   const [branch] = git('rev-parse', '--abbrev-ref', 'HEAD');
   const main = branch === 'main' ? 'origin/main' : 'main';

@@ -20,7 +20,7 @@ const NETWORK_VARIABLES = [
 /** Returns the registry, proxy and CA variables of `env`. A user who needs them needs them on a fresh machine too. */
 function networkEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const isNetwork = (name: string) => NETWORK_VARIABLES.some((pattern) => pattern.test(name));
-  // npm reads its variables in either case. One spelling lets a script override them.
+  // npm accepts its variables in upper or lower case. Convert them to lower case, so that a script can override them.
   const spell = (name: string) => (/^npm_/i.test(name) ? name.toLowerCase().replaceAll('-', '_') : name);
   return Object.fromEntries(
     Object.entries(env).flatMap(([name, value]) => (isNetwork(name) ? [[spell(name), value]] : [])),
@@ -40,7 +40,7 @@ export class Machine implements Disposable {
     const home = join(this.place, 'home');
     mkdirSync(home);
     const own = { PATH: paths.join(delimiter), TERM: process.env.TERM ?? 'dumb', ...networkEnv(process.env) };
-    // The empty home has no .npmrc, so its network settings become variables.
+    // The empty home directory has no .npmrc, so pass the user's npm network settings as environment variables.
     const configured = JSON.parse(
       this.must('npm', ['config', 'list', '--json'], {
         ...own,

@@ -1,4 +1,4 @@
-/** Gives a project outside this repository Smalti's packages as tarballs, and optionally creates a plugin there first. */
+/** Installs Smalti's packages as tarballs into a project outside this repository, and optionally creates a plugin there first. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -11,7 +11,7 @@ const USAGE = `usage: pnpm plugin-kit FOLDER [--KIND] [PACKAGE...]
   --KIND    create a plugin of this kind in it, such as --storage or --state-sync
   PACKAGE   a package to install besides smalti, such as @smalti/storage-sqlite`;
 
-/** The folder in the project that holds the tarballs. Its package.json refers to them. */
+/** The folder in the project that holds the tarballs. The project's package.json refers to them. */
 const TARBALLS = 'smalti-packs';
 
 type Ranges = Readonly<Record<string, string>>;
@@ -31,7 +31,10 @@ const PACKAGES = new Map(
   }),
 );
 
-/** Returns the named packages of this repository, and all those that they need, because npm cannot fetch any of them. */
+/**
+ * Returns the named packages of this repository, and their dependencies within it, because npm cannot fetch any of these from a
+ * registry.
+ */
 function withDependencies(names: readonly string[]): Manifest[] {
   const found = new Set(names.flatMap((name) => PACKAGES.get(name) ?? []));
   for (const { dependencies, peerDependencies } of found) {
@@ -49,7 +52,10 @@ function run(command: 'npm' | 'pnpm', args: readonly string[], cwd: string): voi
   execFileSync(command, shell ? args.map((arg) => `"${arg}"`) : args, { cwd, shell, stdio: 'pipe' });
 }
 
-/** Installs the packages, and those of Smalti that the project already has. Running it again installs the current build. */
+/**
+ * Installs the packages, and reinstalls the Smalti packages that the project already has. A second run therefore installs the current
+ * build.
+ */
 function install(folder: string, names: readonly string[]): readonly Manifest[] {
   const file = join(folder, 'package.json');
   const before = readManifest(file);
@@ -63,7 +69,7 @@ function install(folder: string, names: readonly string[]): readonly Manifest[] 
   const tarballs = globSync('*.tgz', { cwd: join(folder, TARBALLS) }).map((name) => `./${TARBALLS}/${name}`);
   const isPlugin = before.peerDependencies?.['@smalti/core'] !== undefined;
   run('npm', ['install', isPlugin ? '--save-dev' : '--save-prod', ...tarballs], folder);
-  // A plugin is published with version ranges, which npm has just replaced by the tarballs.
+  // npm has just replaced the version ranges with tarball paths. Restore the ranges, because a plugin is published with them.
   const { dependencies, peerDependencies } = before;
   if (isPlugin)
     writeFileSync(

@@ -28,12 +28,12 @@ interface FileReport {
   }[];
 }
 
-/** The number of lines repeated per failure: the error, the expectation and the location. */
+/** The number of lines of each failure that the final summary repeats: the error, the expectation and the location. */
 const REPEATED_LINES = 24;
 
 /**
- * Counts one report. A file that could not be loaded counts as one failed test, and so does a run that failed although
- * no test did, for instance because of an error outside of any test.
+ * Counts one report. A file that could not be loaded counts as one failed test. So does a run that failed without a failing test, for
+ * instance because of an error outside any test.
  */
 export function countReport(report: VitestReport): Counts {
   const notLoaded = report.testResults.filter(

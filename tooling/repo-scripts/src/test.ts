@@ -9,7 +9,7 @@ import { add, type Counts, countReport, failuresOf, summaryLine } from './report
 import { reportName, testedPackages } from './tested-packages.ts';
 import { lint, root, turbo, turboBeside } from './turbo.ts';
 
-/** Tests of real processes and real time: they run last and one at a time, so that the others do not starve them. */
+/** These tests use real processes and real time. They run last and one at a time, so that other tests do not starve them. */
 const timed = [
   { name: '@smalti/integration-tests', folder: 'tooling/integration-tests', others: true },
   { name: '@smalti/compatibility', folder: 'tooling/compatibility', others: true },
@@ -28,7 +28,7 @@ const steps: { readonly name: string; readonly run: () => { readonly status: num
 /** The packages that a step tests, and which of their tests it runs: see the shared Vitest settings. */
 interface TestStep {
   readonly name: string;
-  /** The lists of packages tested in parallel. Each list runs as many at once as there are cores. */
+  /** Lists of packages. The lists are tested in parallel. Within each list, as many packages run at once as there are cores. */
   readonly filters: readonly (readonly string[])[];
   readonly which: 'others' | 'processes' | 'all';
   /** The folders of the packages, relative to the root. */
@@ -36,7 +36,10 @@ interface TestStep {
 }
 
 const apart = timed.filter(({ others }) => !others);
-/** These take longest. Turborepo would start with their dependencies, leaving them to run last while other cores are idle. */
+/**
+ * These packages take longest to test. Turborepo would start with their dependencies, leaving them to run last while other cores are
+ * idle.
+ */
 const longest = ['@smalti/simulation', '@smalti/integration-tests'];
 const testSteps: readonly TestStep[] = [
   {
@@ -74,7 +77,7 @@ for (const step of testSteps) {
   const env = {
     SMALTI_TEST_REPORTS: reportsOf(step),
     SMALTI_TESTS: step.which,
-    // Tests start hundreds of processes, mostly of the same programs.
+    // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
     NODE_COMPILE_CACHE: join(reports, 'compiled'),
   };
   const how = [...task('test'), `--concurrency=${availableParallelism()}`, '--output-logs=new-only'];

@@ -12,9 +12,9 @@ export interface StartCommand {
   readonly args: readonly string[];
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
-  /** Its `--base-port`. */
+  /** The command's `--base-port`. */
   readonly basePort: number;
-  /** The file that receives its output. */
+  /** The file that receives the command's output. */
   readonly log: string;
 }
 

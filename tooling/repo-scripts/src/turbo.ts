@@ -10,7 +10,7 @@ import type { Readable } from 'node:stream';
 /** The root of the repository. */
 export const root = join(import.meta.dirname, '..', '..', '..');
 
-// The tools run as scripts of Node.js: on Windows their commands are `.cmd` files, which only a shell can start.
+// The tools run as Node.js scripts, because on Windows their commands are `.cmd` files, which only a shell can start.
 const TURBO = join(root, 'node_modules/turbo/bin/turbo');
 const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
 

@@ -92,7 +92,7 @@ it('works with the packed adapters, whose types fit both it and their frameworks
   );
   const required = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional);
   expect([dependencies, required]).toEqual([undefined, []]);
-  // An adapter loads without the frameworks of the others.
+  // Each adapter loads even if the frameworks of the other adapters are not installed.
   const imports = ['keyv', 'fastify-session', 'express-rate-limit'].map(
     (name) => `require('@smalti/adapters/${name}');`,
   );
@@ -108,7 +108,7 @@ it('works with the packed adapters, whose types fit both it and their frameworks
   expect(run(project, 'adapters.mts')).toBe('works');
 });
 
-/** Each of these is defined only in the code of HTTP, RESP, the command or the metrics. */
+/** Each of these names is defined only in the HTTP, RESP, CLI or metrics code. */
 const OPTIONAL = [
   'CommanderError',
   'Hono',
@@ -120,7 +120,7 @@ const OPTIONAL = [
   'collectDefaultMetrics',
 ];
 
-/** Returns the names of `OPTIONAL` that the modules define which a program loads. */
+/** Runs a program, and returns the names in `OPTIONAL` that are defined by the modules it loads. */
 function loadedBy(program: string): string[] {
   const hooked = `
     import { registerHooks } from 'node:module';

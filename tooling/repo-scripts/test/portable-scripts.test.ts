@@ -22,7 +22,7 @@ it('Node.js 24 is pinned for Linux, macOS and Windows', () => {
 });
 
 describe('a program that a root script launches', () => {
-  // This repository's pnpm hook and shell, with a run.js that launches a program which exits with 7 on a signal.
+  // A folder with this repository's pnpm hook and script shell. Its run.js launches a program that exits with code 7 on a signal.
   const clone = mkdtempSync(join(tmpdir(), 'smalti clone '));
   mkdirSync(join(clone, 'tooling/repo-scripts/src'), { recursive: true });
   for (const file of ['.pnpmfile.cjs', 'tooling/repo-scripts/src/script-shell.sh'])
@@ -50,7 +50,7 @@ describe('a program that a root script launches', () => {
     async ({ platform, signal, receiver }) => {
       const pnpm = spawn('pnpm', ['--silent', 'start', "it's $HOME"], {
         cwd: clone,
-        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would take the signal.
+        // pnpm itself must not run behind the `node` wrapper of node_modules/.bin, which would intercept the signal.
         env: withPath(
           { PATH: process.env.PATH, HOME: process.env.HOME, PLATFORM: platform },
           dirname(process.execPath),

@@ -1,4 +1,4 @@
-/** Text to insert around a range of a source, or only before it if there is no closing text. */
+/** Text to insert before and after a range of source code. If there is no closing text, only the opening text is inserted. */
 export interface Insertion {
   readonly start: number;
   readonly opening: string;

@@ -17,7 +17,7 @@ describe('faults that destroy the data of a voter', () => {
 
   it('spare a majority when they make a file unreadable', () => {
     const injected = ids.filter((target) => {
-      // The fraction refers to the node's files other than its checkpoints.
+      // This value of `where` selects a file that is not one of the node's checkpoint files.
       const params = { target, where: 0.528, after: 0, times: 1, restarts: false };
       return unreadableFile.inject(world, params) !== null;
     });

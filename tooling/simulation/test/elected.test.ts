@@ -14,7 +14,7 @@ const at = (index: number, voters: Member[], outgoing: Member[] = []) => ({
   configuration: { voters, outgoing, learners: [] },
 });
 
-/** A node that is demoted in two entries, followed by another change. */
+/** The configurations of a node that is demoted through a joint configuration (two entries). Another change follows. */
 const demoted = {
   key: keyOf(c),
   configurations: [at(1, [a, b, c]), at(10, [a, b], [a, b, c]), at(11, [a, b]), at(12, [a, b])],

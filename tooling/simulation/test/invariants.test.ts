@@ -321,7 +321,7 @@ describe('group time never goes back', () => {
     const happens =
       (stamp: number) =>
       (scene: Scene): void => {
-        // The second entry was written by a node that had been asleep.
+        // The second entry is written long after its timestamp, as if its node had been suspended.
         for (const [at, written] of [
           [1_000, 1_000],
           [30_000, 1_500],

@@ -54,7 +54,7 @@ describe('the machine of the simulation', () => {
 
   it('distinguishes states that clients cannot: by their history, and by a flipped bit', () => {
     expect(items(machine(1, 2))).toBe(items(machine(1, 2)));
-    // The earlier write is gone, and the last write is the same.
+    // The earlier write is overwritten and the last write is the same, so only the histories differ.
     expect(items(machine(2))).not.toBe(items(machine(1, 2)));
     const flipped = machine(1, 2);
     flipped.flip(4);

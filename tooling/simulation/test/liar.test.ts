@@ -4,7 +4,10 @@ import type { PartsAnswer } from '../src/world/part-lies.ts';
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values);
 
-/** Returns a provider that sends the given messages through a liar. */
+/**
+ * Returns a function that sends a message through a sync provider wrapped by `liar`. That function returns the messages that were really
+ * sent.
+ */
 function speaker(liar: Liar): (message: object) => readonly object[] {
   const provider = {
     receive: (message: object, _sender: unknown, cx: { sendTo(peer: string, message: object): boolean }) =>

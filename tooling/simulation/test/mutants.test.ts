@@ -17,7 +17,7 @@ const SAMPLE_MUTANTS = {
 
 it('every bug matches the source, and has a unique name', () => {
   for (const mutant of MUTANTS) {
-    // A mutant that cannot be loaded would be detected by any test.
+    // Check that each mutant parses. A mutant that cannot be loaded would fail every test, and wrongly count as caught.
     for (const [file, source] of mutated(mutant))
       expect(parseSync(file, source, { showSemanticErrors: true }).errors, mutant.id).toEqual([]);
   }

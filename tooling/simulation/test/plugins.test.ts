@@ -27,7 +27,7 @@ describe('third-party sync strategies', () => {
   });
 });
 
-/** A host that grants whatever is asked for. */
+/** A sync host that grants every request, including forbidden ones. */
 function lenientHost(): object {
   const grant = (): void => {};
   let now = 0;

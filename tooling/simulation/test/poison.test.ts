@@ -5,12 +5,12 @@ import { draw } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { idsOf, type PoisonSettings } from '../src/world/settings.ts';
 
-/** The first and fourth seeds always run, and skip commands. */
+/** The first and fourth seeds always run, and their runs include skipped commands. */
 const SEEDS = [2, 1, 4, 3, 5];
 
 const ALL = idsOf({ nodes: 5, others: 3 });
 
-/** Runs the seed with clients that send poison commands, in addition to its other faults. */
+/** Runs the seed with clients that send poison commands, in addition to the seed's usual faults. */
 function poisoned(seed: number, poison: PoisonSettings): Promise<Outcome> {
   const { settings, ...plan } = draw(seed, { lengthMs: 12_000 });
   const workloads = [...new Set([...plan.workloads, 'poison'])];

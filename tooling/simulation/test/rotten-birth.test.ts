@@ -22,7 +22,7 @@ it.each([
     return base.index >= newest && (!changes || newest > 1);
   };
   await busy.until(isCut);
-  // The pruning of the log becomes durable a little later.
+  // The log compaction becomes durable a little later.
   const { end } = world.truth;
   await busy.until(() => world.truth.end > end + 150);
   expect(rot(node, bitsOfPart(node.sim.disk, busy.birthOf('n2'), 1))).toBe(true);

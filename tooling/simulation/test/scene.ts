@@ -109,7 +109,7 @@ export class Scene {
     return this.append({ kind: EntryKind.outcome, payload: encodeOutcome(outcome) });
   }
 
-  /** Gives all nodes an agreed checkpoint at a new marker. @returns the index of the marker. */
+  /** Gives all nodes an agreed checkpoint at a new checkpoint marker entry. @returns the index of that entry. */
   checkpoint(root = rootOf(1)): number {
     const marker = this.marker();
     for (const node of this.truth.nodes) this.keeps(node, marker, root);

@@ -163,7 +163,7 @@ describe('a ready node reports that it is ready', () => {
     const happens = (scene: Scene): void => {
       const sound = { ofNode: () => 0, ofLine: () => 0, between: () => 0, isHonest: true };
       for (; scene.time < 3_000; scene.time += 100) {
-        // Its leader goes on meanwhile.
+        // n2's leader keeps appending entries meanwhile.
         const applied = scene.at(scene.marker() - lacks);
         const status = { leader, term: 2, trouble: null, applied } as unknown as GroupStatus;
         scene.truth.stands('n2', status, sound, ready);

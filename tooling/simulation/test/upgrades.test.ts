@@ -6,7 +6,7 @@ import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 
 const IDS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
-/** Runs a simulation in which each initial member is restarted with the new code, in addition to its other faults. */
+/** Runs a simulation in which each initial member is restarted with the new code, in addition to the seed's usual faults. */
 function upgraded(seed: number, atOnce = false): Promise<Outcome> {
   const { settings, faults, ...plan } = draw(seed, { lengthMs: 12_000 });
   const kills = IDS.map(
@@ -23,7 +23,7 @@ function upgraded(seed: number, atOnce = false): Promise<Outcome> {
 
 describe('nodes that are upgraded one by one', () => {
   let raised = 0;
-  // In seed 8 the only voter loses the end of its log, of which a learner has more.
+  // In seed 8 the only voter loses the end of its log, so that a learner has more entries than the voter.
   const seeds = oneIn(3, [8, 1, 2, 3, 4, 5, 6, 7, 9]);
   for (const seed of seeds) {
     it(`violate nothing (seed ${seed})`, async () => {

@@ -25,15 +25,15 @@ import { framer, identityOf } from './source.ts';
 import type { SyncBench, TypedMessage } from './sync-bench.ts';
 
 export interface JoinerOptions {
-  /** The index that the session must reach. Default: the end of the source. */
+  /** The index that the sync session must reach. Default: the end of the source log. */
   readonly position?: number;
-  /** Default: the end of the source. */
+  /** The highest index that the sync session may fetch. Default: the end of the source log. */
   readonly ceiling?: number;
   /** The committed entries that the joiner already has. */
   readonly held?: readonly Entry[];
   /** A deposed leader's entries, which follow `held`. */
   readonly phantoms?: readonly Entry[];
-  /** True if the log alone cannot fill the gap. Default: false. */
+  /** True if log entries alone cannot fill the gap, so that a checkpoint must be installed. Default: false. */
   readonly mustInstall?: boolean;
 }
 
@@ -41,7 +41,7 @@ export interface JoinerOptions {
 const MAX_APPENDS = 1024;
 const MAX_APPEND_BYTES = 64 * 1024 * 1024;
 
-/** The lagging node, with the checks that its runtime would make. */
+/** The lagging node, which also makes the checks that a real node's runtime would make. */
 export class BenchJoiner<M extends TypedMessage> {
   readonly id: PeerId = identityOf('joiner').id;
   readonly log: GroupLog;
@@ -60,7 +60,7 @@ export class BenchJoiner<M extends TypedMessage> {
   readonly installs: Anchor[] = [];
   /** The start of the leader's log. The terms of earlier entries are unknown. */
   toldFrom = 1;
-  /** The end of the term table that the leader has sent. Later terms are not known yet. */
+  /** The last index covered by the term table that the leader has sent. Later terms are not known yet. */
   toldTo = Number.POSITIVE_INFINITY;
   /** While true, append completions are held back. */
   stalled = false;
@@ -97,7 +97,7 @@ export class BenchJoiner<M extends TypedMessage> {
     this.wake();
   }
 
-  /** Polls a new session for its cost estimate for `ms`, and returns the last estimate. */
+  /** Polls a new sync session for `ms` milliseconds, and returns its last cost estimate. */
   estimate(ms: number, sentMeanwhile?: { readonly count: number; readonly bytes: number }): SyncCost | null {
     const bench = this.#bench;
     const session = this.#newSession();

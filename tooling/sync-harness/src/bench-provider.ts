@@ -17,7 +17,7 @@ import { viewOf } from './log-view.ts';
 import { identityOf } from './source.ts';
 import type { SyncBench, TypedMessage } from './sync-bench.ts';
 
-/** The part of the source log that a provider has. Default: all of it. */
+/** The part of the source log that a sync provider has. Default: all of it. */
 export interface ProviderPart {
   readonly last?: number;
   /** Entries before this index are compacted. */
@@ -33,7 +33,7 @@ export class BenchProvider<M extends TypedMessage> {
   bonded = true;
   paused = false;
   boot = 0;
-  /** Counts the provider's bonds. Messages in flight are lost when a bond ends. */
+  /** The number of peer connections that the sync provider has had. Messages in flight are lost when a connection ends. */
   epoch = 0;
   committed: Cursor;
   /** The lane's capacity in bytes, for both directions together, or null for no limit. */
@@ -48,7 +48,7 @@ export class BenchProvider<M extends TypedMessage> {
   lie: ((message: M) => M) | null = null;
   /** If true, the provider's messages cannot be decoded. */
   garbled = false;
-  /** The node's pacer lets the provider start no response before this time. */
+  /** The node's pacer, which throttles background work, keeps the sync provider from starting a response before this time. */
   pacedUntil = 0;
   /** The size that the runtime reports for each entry, or null if it reports no sizes. */
   entryBytes: number | null = null;
@@ -120,7 +120,7 @@ export class BenchProvider<M extends TypedMessage> {
     this.#bench.joiner.wake();
   }
 
-  /** Ends the provider's bond, which drops all messages in flight. */
+  /** Ends the provider's bond (peer connection), which drops all messages in flight. */
   leave(): void {
     this.bonded = false;
     this.#unbond();

@@ -1,6 +1,6 @@
 import type { GroupLog, Index, LogView } from '@smalti/core';
 
-/** Returns a strategy's view of a log. */
+/** Returns a sync strategy's view of a log. */
 export function viewOf(log: GroupLog, read: LogView['read']): LogView {
   return {
     get base() {

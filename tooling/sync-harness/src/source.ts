@@ -32,7 +32,7 @@ export function makeLog(
   });
 }
 
-/** Builds entries of one term. Their payloads differ only in the index and term that they name. */
+/** Builds entries of one term. Their payloads differ only in the index and term that they contain. */
 export function sealed(first: number, last: number, term: number, bytes = 8): Entry[] {
   const drafts = Array.from({ length: Math.max(0, last - first + 1) }, (_, i) => {
     const payload = new Uint8Array(bytes).fill(first + i);

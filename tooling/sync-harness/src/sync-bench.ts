@@ -51,7 +51,7 @@ export interface Delivered<M> {
   readonly message: M;
 }
 
-/** A joiner and several providers, on virtual time. */
+/** A test harness with one lagging node (the joiner) and several sync providers, on virtual time. */
 export abstract class SyncBench<
   M extends TypedMessage,
   P extends BenchProvider<M> = BenchProvider<M>,

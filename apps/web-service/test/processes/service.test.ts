@@ -33,7 +33,7 @@ async function startService() {
   onTestFinished(() => stop().then(() => rmSync(data, { recursive: true })));
   return {
     stop,
-    /** Returns the groups of each match in the output. */
+    /** Returns the regex capture groups of each match in the output. */
     matches: (pattern: string) =>
       [...output.matchAll(new RegExp(pattern, 'g'))].map((match) => match.slice(1)),
     request: (replica: number, path: string, cookie = '', form?: Record<string, string>) =>
@@ -54,7 +54,7 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
     (await request(replica, '/login', '', { user })).headers.get('set-cookie')?.split(';')[0];
   await until(() => starts().length === 3 && reports().length > 0);
 
-  // Each replica creates a session and counts an invitation, so it does not matter which one dies.
+  // Each replica creates a session and counts an invitation, so it does not matter which replica dies.
   const replicas = [1, 2, 3];
   const cookies = await Promise.all(replicas.map((replica) => logIn(replica, `user${replica}`)));
   const accepted: string[] = [];
@@ -68,7 +68,7 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
     202, 202, 202,
   ]);
 
-  // The victim is in the middle of a mail.
+  // The victim is a replica that is in the middle of sending a mail.
   const [victim] = await until(() => matches('replica (\\d): sending mail \\S+ to early').at(-1));
   process.kill(Number(starts().find(([replica]) => replica === victim)?.[1]), 'SIGKILL');
   const killedAt = Date.now();
@@ -92,7 +92,7 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   for (let time = Date.parse(reports()[0]?.[1] ?? ''); time < killedAt + 3_000; time += 1_000)
     await until(() => isReported(time));
   await stop();
-  // An interrupted mail is sent again under its id. An occurrence that was enqueued twice would have two ids.
+  // An interrupted mail is sent again with the same id. A cron occurrence that was enqueued twice would have two ids.
   const occurrences = [...new Map(reports().map(([id, at]) => [id, at])).values()];
   expect(occurrences).toEqual([...new Set(occurrences)]);
   expect(matches('exited with (\\S+)').flat()).toEqual(['SIGKILL', '0', '0', '0']);

@@ -17,7 +17,7 @@ const DEFAULT_ATTEMPTS = 8;
 const MAX_CONCURRENT_REQUESTS = 8;
 const MAX_LISTED_OBJECTS = 1_000_000;
 
-/** The ports that the code for archives uses. */
+/** The platform interfaces that the archive code depends on. */
 export interface ArchivePorts {
   readonly clock: Clock;
   readonly random: Random;

@@ -14,13 +14,19 @@ import { PackWriter } from './pack-writer.ts';
 import { DEFAULT_RETENTION, deleteGeneration, expiredGenerations, type Retention } from './retention.ts';
 
 const PACK_BYTES = 8 * 1024 * 1024;
-/** A generation is full at this multiple of the checkpoint's size, but not below two packs, or at this age or number of checkpoints. */
+/**
+ * A generation is full when its size exceeds both `MAX_GROWTH` times the checkpoint's size and the size of two packs. A generation is
+ * also full when it reaches the maximum age or the maximum number of checkpoints (the next two constants).
+ */
 const MAX_GROWTH = 3;
 const MAX_GENERATION_MS = 7 * 86_400_000;
 const MAX_GENERATION_CHECKPOINTS = 500;
-/** An upload gives up after it has had to move to another generation this often. */
+/** An upload gives up after it has had to move to another generation this many times. */
 const MAX_MOVES = 4;
-/** Corruption starts a full copy at most this often, or an archive that corrupts every pack would fill up quickly. */
+/**
+ * The minimum interval between full uploads that are triggered by corruption. Without it, an archive that corrupts every pack would fill
+ * up quickly.
+ */
 const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
 /** The options of an {@link ArchiveUploader}. */
@@ -43,19 +49,22 @@ export interface Upload {
 }
 
 /**
- * Uploads checkpoints to an archive, sending only the parts that the newest generation lacks, and applies retention. It needs no lock and
- * no proof of leadership: several uploaders may use one archive at once. Each runs one upload at a time.
+ * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
+ * needs no lock and no proof of leadership: several uploaders may use one archive at once. Each uploader runs one upload at a time.
  */
 export class ArchiveUploader {
-  /** The size of the packs that this uploader has sent. */
+  /** The total size of the packs that this uploader has sent. */
   uploadedBytes = 0;
-  /** The cluster's newest checkpoint and the size of its objects, according to the last listing. Null before the first listing. */
+  /**
+   * The cluster's newest checkpoint and the size of the cluster's archived objects, according to the last listing. Null before the first
+   * listing.
+   */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
   readonly #client: ArchiveClient;
   readonly #options: Required<UploaderOptions>;
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
-  /** The last generation in which a corrupt pack was found, and when. */
+  /** The last generation in which a corrupt pack was found, and the time of the discovery. */
   #damaged: { readonly generation: string; readonly at: number } | null = null;
 
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
@@ -69,8 +78,8 @@ export class ArchiveUploader {
    * Resolves when the checkpoint is in the archive. From then on the archive always holds this checkpoint or one with a higher index.
    * Uploading an archived checkpoint again checks that it is still complete, and sends only its manifest.
    *
-   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT` if a local part is missing. The
-   *   next upload reuses the packs that a failed one has sent.
+   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_RANGE` if the checkpoint is not agreed; `STORAGE_CORRUPT` if a local chunk is missing.
+   * The next upload reuses the packs that a failed upload has sent.
    */
   async upload(given: Upload): Promise<ArchivedCheckpoint> {
     requireAgreed(given.manifest);
@@ -93,7 +102,8 @@ export class ArchiveUploader {
       const packs = await this.#writePacks(generation, upload);
       const isIntact = await this.#verifyOne(packs, upload);
       const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
-      // An uploader that has started a higher generation may delete this one without ever having seen the new manifest.
+      // List the generations again. Another uploader that has started a higher generation may delete our generation without ever having
+      // seen the new manifest.
       generations = await this.#list(root, signal);
       const highest = generations.at(-1);
       if (highest?.generation !== generation.generation || !packs.every((pack) => isListed(pack, highest)))
@@ -120,7 +130,7 @@ export class ArchiveUploader {
     this.#options.warn(`generation ${generation} has a corrupt pack: uploading a full copy`);
   }
 
-  /** Within one history, group time never falls as the log index rises. */
+  /** Warns if the archive holds a forked history. Within one history, group time never falls as the log index rises. */
   #warnOfFork({ index, time }: ArchivedCheckpoint): void {
     const newest = this.listed?.newest ?? null;
     if (newest === null || newest.index <= index || newest.time >= time) return;
@@ -137,7 +147,10 @@ export class ArchiveUploader {
     return generations;
   }
 
-  /** Continues the highest generation unless it is full or damaged. An incomplete one is never full, or a slow upload would never end. */
+  /**
+   * Chooses the generation to upload into. Reuses the highest generation unless it is full or damaged. A generation without a checkpoint
+   * never counts as full, because otherwise a slow upload would never end.
+   */
   #chooseGeneration(highest: Generation | undefined, root: CheckpointRoot, manifest: Manifest): Generation {
     if (highest !== undefined && highest.generation !== this.#damaged?.generation) {
       const { checkpoints, bytes } = highest;
@@ -152,7 +165,7 @@ export class ArchiveUploader {
     return nextGeneration(root.cluster, highest, toHex(this.#client.ports.random.bytes(4)));
   }
 
-  /** Writes the parts that the generation lacks. Returns the packs that the checkpoint needs. */
+  /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
   async #writePacks(
     generation: Generation,
     { manifest, parts, signal, pace }: Required<Upload>,
@@ -163,7 +176,7 @@ export class ArchiveUploader {
     const name = { cluster: generation.cluster, generation: generation.generation };
     const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
     const needed = new Set<Pack>();
-    // The whole tree is walked: an interrupted upload leaves inner nodes without their leaves.
+    // Walk the whole Merkle tree, because an interrupted upload may have stored inner nodes without their leaves.
     const batches = reachedParts({ manifest, parts, hasher }, (part) => {
       const pack = stored.packOf(part);
       if (pack !== undefined) needed.add(pack);
@@ -217,7 +230,7 @@ export class ArchiveUploader {
     return this.#packs.verify(pack, signal, pace);
   }
 
-  /** A failed deletion does not fail the upload. The next upload deletes the rest. */
+  /** Deletes expired generations. A failed deletion does not fail the upload. The next upload deletes the rest. */
   async #sweep(
     generations: readonly Generation[],
     uploaded: ArchivedCheckpoint,

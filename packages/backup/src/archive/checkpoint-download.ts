@@ -5,16 +5,16 @@ import { type ArchivedCheckpoint, listGenerations, packKey } from './layout.ts';
 import { readManifestObject } from './objects.ts';
 import { PackSet } from './pack-set.ts';
 
-/** The approximate size of the parts that are in memory at once. */
+/** The approximate total size of the chunks that are in memory at once. */
 const BATCH_BYTES = 16 * 1024 * 1024;
 const MAX_READ_BYTES = 2 * 1024 * 1024;
 
 /** Called with the bytes read so far and the checkpoint's size. */
 type Progress = (done: number, all: number) => void;
 
-/** Reads one checkpoint from an archive, once, and verifies every part against its root. */
+/** Reads one checkpoint from an archive, once, and verifies every chunk against the checkpoint's root hash. */
 export class CheckpointDownload {
-  /** The number of parts read so far. */
+  /** The number of chunks read so far. */
   parts = 0;
   readonly #client: ArchiveClient;
   readonly #checkpoint: ArchivedCheckpoint;
@@ -32,7 +32,7 @@ export class CheckpointDownload {
 
   /**
    * Reads the checkpoint's manifest, indexes and root.
-   * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_CORRUPT` if an object is missing or corrupt. So do the other methods.
+   * @throws SmaltiError `ARCHIVE_FAILED`, or `STORAGE_CORRUPT` if an object is missing or corrupt. The other methods throw the same errors.
    */
   static async open(
     client: ArchiveClient,
@@ -53,12 +53,12 @@ export class CheckpointDownload {
     return this.#plan.bytes.total;
   }
 
-  /** Reads all parts, and discards them. */
+  /** Reads all chunks, and discards them. */
   async verify(progress: Progress = () => {}): Promise<void> {
     for await (const _ of this.#batches(progress));
   }
 
-  /** Stores all parts except the root in the target, and commits the target's checkpoint last. */
+  /** Stores all chunks except the root in the target, and commits the target's checkpoint last. */
   restore(target: Target, progress: Progress = () => {}): Promise<void> {
     return fillTarget(target, this.#batches(progress));
   }

@@ -35,7 +35,7 @@ export interface Generation extends GenerationName {
   /** The sizes of the packs and of the indexes, by pack id. */
   readonly packs: Map<string, number>;
   readonly indexes: Map<string, number>;
-  /** In ascending order of log index. A generation is complete once it has one. */
+  /** The generation's checkpoints, in ascending order of log index. A generation is complete once it has a checkpoint. */
   readonly checkpoints: ArchivedCheckpoint[];
   /** The size of all objects. */
   bytes: number;

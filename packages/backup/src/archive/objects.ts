@@ -19,10 +19,10 @@ import type { ArchiveClient } from './archive-client.ts';
 import { type ArchivedCheckpoint, manifestKey } from './layout.ts';
 
 const NAME_BYTES = 32;
-/** No object is larger. Reads are limited to this size, whatever the archive holds. */
+/** The maximum size of an archive object. Reads are limited to this size, whatever the archive holds. */
 export const MAX_OBJECT_BYTES = 16 * 1024 * 1024;
 
-/** A part's place in its pack. */
+/** The location of a chunk in its pack. */
 export interface IndexEntry {
   readonly name: PartName;
   readonly offset: number;
@@ -32,7 +32,7 @@ export interface IndexEntry {
 /** The content of a manifest object. */
 export interface ManifestObject {
   readonly manifest: Manifest;
-  /** The ids of the packs that hold the checkpoint's parts. */
+  /** The ids of the packs that hold the checkpoint's chunks. */
   readonly packs: readonly string[];
 }
 

@@ -4,7 +4,7 @@ import { type Generation, type GenerationName, indexKey, packKey } from './layou
 import { decodeIndex, type IndexEntry, MAX_OBJECT_BYTES } from './objects.ts';
 import { type PartPlace, PartTable } from './part-table.ts';
 
-/** Parts that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
+/** Chunks that are at most this far apart are fetched with one request, because a request costs more than the bytes between them. */
 const MAX_GAP_BYTES = 64 * 1024;
 
 /** A pack whose index is loaded. */
@@ -16,7 +16,7 @@ export interface Pack {
 
 type Placed = PartPlace & { readonly name: PartName };
 
-/** Some packs of an archive, with the place of each of their parts. */
+/** A subset of an archive's packs, with the location of each chunk in those packs. */
 export class PackSet implements ArchivedParts {
   readonly packs: Pack[] = [];
   readonly #client: ArchiveClient;
@@ -57,7 +57,7 @@ export class PackSet implements ArchivedParts {
     });
   }
 
-  /** Reads a whole pack back. Returns false if it or its index is missing or corrupt. */
+  /** Reads a whole pack back. Returns false if the pack or its index is missing or corrupt. */
   async verify(pack: Pack, signal: AbortSignal, pace: () => Promise<void>): Promise<boolean> {
     const entries = await this.#readIndex(pack, signal);
     const bytes = await this.#client.get(
@@ -100,7 +100,7 @@ export class PackSet implements ArchivedParts {
     const run = async (signal: AbortSignal): Promise<(Uint8Array | null)[]> => {
       const range = await this.#client.get(packKey(generation, id), { offset, length }, signal);
       return parts.map((part) => {
-        // A view would keep the gaps in memory too.
+        // Copy the bytes. A view would also keep the gaps between the chunks in memory.
         const bytes = new Uint8Array(range?.subarray(part.offset - offset, endOf(part) - offset) ?? []);
         return isNameOf(part.name, bytes, this.#client.ports.hasher) ? bytes : null;
       });

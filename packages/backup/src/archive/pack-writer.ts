@@ -6,7 +6,7 @@ import type { Pack, PackSet } from './pack-set.ts';
 
 const MAX_PACKS_IN_FLIGHT = 2;
 
-/** Collects parts into packs, and uploads each pack and then its index. */
+/** Collects chunks into packs, and uploads each pack and then its index. */
 export class PackWriter {
   /** The packs that this writer has started to upload. */
   readonly written: Pack[] = [];
@@ -34,7 +34,7 @@ export class PackWriter {
     this.#signal = signal;
   }
 
-  /** Returns true if the part is in the pack that is being filled. */
+  /** Returns true if the chunk is in the pack that is being filled. */
   has(name: PartName): boolean {
     return this.#entries.has(name);
   }
@@ -45,7 +45,7 @@ export class PackWriter {
     this.#content.raw(bytes);
   }
 
-  /** Resolves when all parts are durable in the archive. */
+  /** Resolves when all chunks are durable in the archive. */
   async finish(): Promise<void> {
     await this.#flush();
     await Promise.all(this.#inFlight);
@@ -63,7 +63,7 @@ export class PackWriter {
     this.#packs.add(pack, entries);
     this.written.push(pack);
     const upload = this.#upload(id, content, index);
-    // A failure is thrown when the upload is awaited, which may be after it has happened.
+    // Prevent an unhandled rejection: the upload may fail before it is awaited. The error is thrown when it is awaited.
     upload.catch(() => {});
     this.#inFlight.push(upload);
   }

@@ -4,7 +4,7 @@ import { listGenerations } from './layout.ts';
 import { readManifestObject } from './objects.ts';
 import { PackSet } from './pack-set.ts';
 
-/** Returns an archive as a source of parts, for `StateSync.withArchive`. */
+/** Returns an archive as a source of checkpoint chunks, for `StateSync.withArchive`. */
 export function partArchive(client: ArchiveClient): PartArchive {
   return {
     async open(cluster, root, signal, progress) {
@@ -21,7 +21,8 @@ export function partArchive(client: ArchiveClient): PartArchive {
         await packs.load(holder, object.packs, signal, progress);
         return packs;
       }
-      // The checkpoint has not been uploaded yet, or has lost a pack. It shares parts with the newest complete generation and with an upload in progress.
+      // The checkpoint has not been uploaded yet, or has lost a pack. Look elsewhere for its chunks: the checkpoint shares chunks with
+      // the newest complete generation and with an upload in progress.
       const complete = generations.findLast(({ checkpoints }) => checkpoints.length > 0);
       for (const generation of new Set([generations.at(-1), complete])) {
         if (generation !== undefined)

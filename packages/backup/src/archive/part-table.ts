@@ -1,11 +1,14 @@
 import type { PartName } from '@smalti/core';
 
-/** A row has the name in eight words, and then the pack's number, the offset and the length. A length of 0 marks a free row. */
+/**
+ * A row holds the chunk's name in eight 32-bit words, and then the pack's number, the offset and the length. A length of 0 marks a free
+ * row.
+ */
 const NAME_WORDS = 8;
 const ROW_WORDS = NAME_WORDS + 3;
 const FIRST_ROWS = 256;
 
-/** Where a part is stored. */
+/** Where a chunk is stored. */
 export interface PartPlace {
   /** The number that the table's owner gave the pack. */
   readonly pack: number;
@@ -13,7 +16,10 @@ export interface PartPlace {
   readonly length: number;
 }
 
-/** A hash table from part names to their places, at about 80 bytes per part. It keeps whole names, because an upload trusts a match. */
+/**
+ * A hash table from chunk names to chunk locations, at about 80 bytes per chunk. It stores whole names, because an upload trusts a match
+ * without reading the chunk.
+ */
 export class PartTable {
   #rows = new Uint32Array(FIRST_ROWS * ROW_WORDS);
   #size = 0;
@@ -27,7 +33,7 @@ export class PartTable {
       : { pack: this.#rows[at] as number, offset: this.#rows[at + 1] as number, length };
   }
 
-  /** Keeps the earlier place if the part has one. */
+  /** Adds a chunk's location. If the chunk is already in the table, its earlier location is kept. */
   add(name: PartName, { pack, offset, length }: PartPlace): void {
     if (this.#size * ROW_WORDS * 4 > this.#rows.length * 3) this.#grow();
     this.#parse(name).set([pack, offset, length], NAME_WORDS);

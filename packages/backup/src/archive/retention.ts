@@ -5,9 +5,12 @@ const DAY_MS = 86_400_000;
 
 /** Which generations are kept. A generation is deleted only if neither rule keeps it. */
 export interface Retention {
-  /** The number of newest complete generations, at least 1. */
+  /** How many of the newest complete generations are kept; at least 1. */
   readonly generations: number;
-  /** The last checkpoint of each of this many days (UTC) before the newest one is kept, with its generation. */
+  /**
+   * The retention window, in days (UTC) before the newest checkpoint. The last checkpoint of each day in the window is kept, with its
+   * generation.
+   */
   readonly days: number;
 }
 
@@ -16,8 +19,9 @@ export const DEFAULT_RETENTION: Retention = Object.freeze({ generations: 2, days
 /**
  * Returns the generations that may be deleted. Any node may act on the result at any later time, also after it has lost leadership.
  *
- * @param generations a listing that began after `uploaded` was written, and shows no higher generation than that of `uploaded`. Every upload
- *   that has succeeded or will succeed in a lower generation is in that listing: it would otherwise see the higher one and move there.
+ * @param generations the result of a listing that began after `uploaded` was written. It must contain no generation higher than that of
+ * `uploaded`. Every upload
+ *   that has succeeded or will succeed in a lower generation is in that listing: otherwise the upload would see the higher generation and move there.
  */
 export function expiredGenerations(
   generations: readonly Generation[],
@@ -35,7 +39,7 @@ export function expiredGenerations(
   return generations.filter(
     (each) =>
       each.generation < uploaded.generation &&
-      // A deposed leader's upload can be older than a checkpoint in a lower generation.
+      // Compare the log indexes too: a deposed leader may have uploaded a checkpoint that is older than one in a lower generation.
       each.checkpoints.every(({ index }) => index <= uploaded.index) &&
       !kept.has(each),
   );

@@ -32,7 +32,7 @@ export class ArchiveSource {
   }
 
   /**
-   * Lists the archive that the settings name. Returns null if they name a backup file.
+   * Lists the archive that `source` specifies. Returns null if `source` specifies a backup file.
    * @throws UsageError; SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`, or `STORAGE_ACCESS` if there is no checkpoint.
    */
   static async open(source: BackupSource): Promise<ArchiveSource | null> {
@@ -65,7 +65,8 @@ export class ArchiveSource {
   }
 
   /**
-   * Passes the selected checkpoint to `use`. If it is damaged, the error names other checkpoints, but none is ever used instead.
+   * Passes the selected checkpoint to `use`. If that checkpoint is damaged, the error suggests other checkpoints, but this method never
+   * falls back to one.
    * @throws UsageError if the selection is ambiguous or empty; SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
    */
   async read<T>(use: (download: CheckpointDownload) => Promise<T>): Promise<T> {
@@ -74,7 +75,7 @@ export class ArchiveSource {
       return await use(await this.#open(selected));
     } catch (error) {
       if (!(error instanceof SmaltiError) || error.details.generation !== selected.generation) throw error;
-      // The checkpoints of one generation share their packs, so only the last of each is suggested.
+      // The checkpoints of one generation share their packs, so only the last checkpoint of each generation is suggested.
       const rest = this.checkpoints.filter((each) => each !== selected);
       const others = [...new Map(rest.map((each) => [each.generation, each])).values()];
       const advice = others.length === 0 ? 'the archive has no other checkpoint' : `try ${flagsOf(others)}`;
@@ -85,7 +86,7 @@ export class ArchiveSource {
     }
   }
 
-  /** An upload that replaces a lost pack writes a second manifest for the same state, and only that one is complete. */
+  /** An upload that replaces a lost pack writes a second manifest for the same state, and only the second manifest has all its packs. */
   async #open(selected: ArchivedCheckpoint): Promise<CheckpointDownload> {
     const copies = this.checkpoints.filter(
       (each) => each !== selected && each.root === selected.root && each.generation === selected.generation,
@@ -125,7 +126,7 @@ export class ArchiveSource {
         `matches no checkpoint; use ${flagsOf(this.checkpoints)}`,
       );
     }
-    // Within one history, group time never falls as the log index rises.
+    // Detect a forked history. Within one history, group time never falls as the log index rises.
     const later = matches.findLast(({ index, time }) => index < selected.index && time > selected.time);
     if (later !== undefined) {
       const rule = `is missing: the data directories were rolled back or copied, and the archive has two histories; use ${flagsOf([selected, later])}`;
@@ -150,7 +151,7 @@ function clustersOf(checkpoints: readonly ArchivedCheckpoint[]): string {
     .join(', ');
 }
 
-/** Returns the flags that select each of the newest of these checkpoints. */
+/** Returns the command-line flags that select a checkpoint, for each of the newest few `checkpoints`. */
 function flagsOf(checkpoints: readonly ArchivedCheckpoint[]): string {
   return checkpoints
     .toSorted((a, b) => b.index - a.index)

@@ -17,7 +17,7 @@ export class BackupFile implements ByteSource {
   readonly name: string;
   length: number;
   readonly #handle: FileHandle;
-  /** Names the file in errors about writing. */
+  /** The location that write errors show for this file. */
   readonly #place: string;
 
   private constructor(name: string, length: number, handle: FileHandle, place = name) {
@@ -112,7 +112,7 @@ export class BackupFile implements ByteSource {
     return this.#writing(() => this.#handle.sync());
   }
 
-  /** Closes the file. It may be called again. */
+  /** Closes the file. Calling it twice is safe. */
   close(): Promise<void> {
     return this.#handle.close();
   }

@@ -6,14 +6,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { syncFolder, UsageError } from '@smalti/node/internal';
 import { BackupFile, writeError } from './backup-file.ts';
 
-/** How long a named pipe may be without a reader, and how often that is checked. */
+/** How long to wait for a named pipe to get a reader, and how often to check for a reader. */
 const READER_WAIT_MS = 5_000;
 const READER_CHECK_MS = 50;
 
 /** The standard output of the process. */
 export type Stdout = Writable & { readonly fd?: number; readonly isTTY?: boolean };
 
-/** Where a backup goes. It is downloaded to `staged` and verified there, so the destination never receives a corrupt backup. */
+/**
+ * The destination of a backup. The backup is downloaded to `staged` and verified there, so the destination never receives a corrupt
+ * backup.
+ */
 export interface Destination {
   readonly staged: BackupFile;
   /** True if the backup goes to standard output, which must then carry nothing else. */
@@ -53,7 +56,7 @@ export async function openDestination(name: string, force: boolean, stdout: Stdo
   });
 }
 
-/** The backup is `NAME.part` until it is complete and on disk. */
+/** The backup is named `NAME.part` until it is complete and on disk. */
 async function fileDestination(name: string, force: boolean): Promise<Destination> {
   const file = await followLinks(name);
   const part = `${file}.part`;
@@ -63,7 +66,7 @@ async function fileDestination(name: string, force: boolean): Promise<Destinatio
     }
   };
   await checkFile();
-  // The file of an interrupted run would keep its permissions.
+  // Remove a file left by an interrupted run, because reusing it would keep its old permissions.
   if (await isRegularFile(part)) await rm(part).catch(() => {});
   const staged = await BackupFile.create(part);
   return {
@@ -134,7 +137,7 @@ async function followLinks(name: string): Promise<string> {
   return target === null ? name : await followLinks(resolve(await realpath(dirname(name)), target));
 }
 
-/** Returns false if nothing exists at the path. @throws UsageError if something other than a regular file does. */
+/** Returns false if nothing exists at the path. @throws UsageError if something other than a regular file exists there. */
 async function isRegularFile(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => null);
   if (found === null || found.isFile()) return found !== null;

@@ -27,10 +27,10 @@ const MAX_ANSWER_BYTES = 64 * 1024;
 
 /** A request for a backup. */
 export interface ArchiveRequest {
-  /** Asks for a new checkpoint. With null, the node sends its newest existing one. */
+  /** Asks for a new checkpoint. With null, the node sends its newest existing checkpoint. */
   readonly take: { readonly quorumTimeoutMs: number } | null;
   readonly credentials: Credentials;
-  /** How long the checkpoint may make no progress, or the node may be silent. */
+  /** The request fails if the checkpoint makes no progress, or the node is silent, for this long. */
   readonly timeoutMs: number;
   readonly progress: ProgressCallback;
 }
@@ -46,7 +46,7 @@ interface CheckpointsStatus {
   readonly cutting?: CheckpointSize | null;
 }
 
-/** Returns the newest agreed checkpoint of a node and the one that it is writing, or null if the node does not respond. */
+/** Returns a node's newest agreed checkpoint and the checkpoint that the node is writing. Returns null if the node does not respond. */
 export async function checkpointsOf(
   address: string,
   credentials: Credentials,
@@ -71,7 +71,7 @@ export async function fetchArchive(
   into: BackupFile,
 ): Promise<Failure | null> {
   const { take, credentials, timeoutMs, progress } = request;
-  // Released nodes send an old checkpoint unless `fresh` is given.
+  // Nodes of earlier releases send an old checkpoint unless `fresh` is given.
   const query = new URLSearchParams({ timeout: String(timeoutMs), fresh: String(take !== null) });
   if (take !== null) query.set('quorumTimeout', String(take.quorumTimeoutMs));
   const { tls = null } = credentials;
@@ -89,7 +89,7 @@ export async function fetchArchive(
     answered.signal.addEventListener('abort', () => clearTimeout(silence));
     if (take !== null) void showCheckpoint(address, request, answered.signal, () => silence.refresh());
     onceConnected(call, () => (connected = true));
-    // Once the response has begun, its reader gets the error too.
+    // Once the response has begun, the code that reads the response body gets the error too.
     call.on('error', (error: NodeJS.ErrnoException) => {
       const answer = connected
         ? unanswered(address, failureOf(error), false)

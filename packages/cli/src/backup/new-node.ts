@@ -20,7 +20,7 @@ import type { OfflineSettings } from '../settings/index.ts';
 export interface NewNodeSettings extends OfflineSettings {
   readonly data: string;
   readonly id: string;
-  /** The address at which other nodes will reach it. */
+  /** The address at which other nodes will reach the new node. */
   readonly address: string;
   readonly network: string;
 }

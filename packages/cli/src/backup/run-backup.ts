@@ -12,7 +12,7 @@ import { type BackupSummary, showSummary, summaryOf } from './summary.ts';
 
 /** How long each node waits for a majority before an older checkpoint is considered. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
-/** Failures that the command line causes, so that asking another node does not help. */
+/** Failures caused by the command-line arguments, for which asking another node does not help. */
 const USAGE_FAILURES: ReadonlySet<string> = new Set([
   'UNAUTHORIZED',
   'PROTECTED_MODE',
@@ -20,14 +20,14 @@ const USAGE_FAILURES: ReadonlySet<string> = new Set([
   'BAD_REQUEST',
   'BAD_OPTION',
 ]);
-/** Failures of a transfer. They do not show that a current backup is impossible. */
+/** Transfer failures. They do not prove that an up-to-date backup is impossible. */
 const TRANSFER_FAILURES: ReadonlySet<string> = new Set(['UNREACHABLE', 'NO_ANSWER', 'OVERLOADED']);
 
 /**
- * Downloads a backup, verifies it and delivers it. It holds everything that was acknowledged before the call. If no node can take such a
- * checkpoint and `fresh` is not set, it is the newest existing one, with a warning. Returns the exit code.
+ * Downloads a backup, verifies it and delivers it. The backup holds everything that was acknowledged before the call. If no node can take such a
+ * checkpoint and `fresh` is not set, the newest existing checkpoint is used, with a warning. Returns the exit code.
  *
- * @throws SmaltiError if the destination cannot be written, or the download is corrupt; then there is no file.
+ * @throws SmaltiError if the destination cannot be written, or the download is corrupt; no backup file is left in that case.
  */
 export async function runBackup(
   settings: BackupSettings,
@@ -86,7 +86,7 @@ interface Download {
   readonly stale: boolean;
 }
 
-/** Asks every node for a current backup before it accepts an older one: the first node may merely be cut off. */
+/** Asks every node for a current backup before it accepts an older one: the first node may merely be partitioned from the others. */
 async function download(settings: BackupSettings, into: BackupFile, output: Output): Promise<Download> {
   const { http, fresh, token, password = null, tls = null, timeoutMs, json } = settings;
   const credentials = { token, password, tls };

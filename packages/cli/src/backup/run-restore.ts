@@ -23,13 +23,14 @@ import { startCommands } from './start-commands.ts';
 /** A node under construction, and its initial checkpoint. */
 interface Restored extends Target {
   readonly node: NewNode;
-  /** The root of the backup. */
+  /** The root of the checkpoint in the backup, which belongs to the old cluster. */
   readonly old: CheckpointRoot;
   readonly checkpoint: Founding;
 }
 
 /**
- * Restores a backup as the first node of a new cluster. A file is verified before anything is written, and an archive while it is read. No node can start in the
+ * Restores a backup as the first node of a new cluster. A backup file is verified before anything is written. An archive is verified while
+ * it is read. No node can start in the
  * directory until the restore is complete. Returns the exit code.
  * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
  * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.

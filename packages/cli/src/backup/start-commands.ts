@@ -10,21 +10,21 @@ export interface MadeNode {
   readonly keyFile: string;
   /** The address to listen on. */
   readonly listen: string;
-  /** The address at which peers will reach it; empty if the node determines that at run time. */
+  /** The address at which peers will reach the node; empty if the node determines its address at run time. */
   readonly address: string;
-  /** The config module, which the node needs for its plugins and its machine. */
+  /** The config module, which the node needs for its plugins and its state machine. */
   readonly config?: string | undefined;
-  /** Set for a custom machine, whose node has no Redis port. */
+  /** Set if the node runs a custom state machine, and therefore has no Redis port. */
   readonly machine?: unknown;
 }
 
-/** The client ports are this far below the peer port, as with `smalti start`. */
+/** The client port numbers are lower than the peer port by these offsets, as with `smalti start`. */
 const RESP = 2_000;
 const HTTP = 1_000;
 const FIRST_FREE_PORT = 1_024;
 const USUAL_PORT = 9_001;
 
-/** Returns instructions with the complete commands that start the node and join other nodes to it. */
+/** Returns instructions with the complete commands that start the node and join other nodes to its cluster. */
 export function startCommands(node: MadeNode): string {
   const { id, data, cluster, network, keyFile, listen, address } = node;
   const { port } = splitAddress(listen);

@@ -8,7 +8,7 @@ const STATUS = { method: 'GET', path: '/status', body: null } as const;
 /** The nodes that serve the Redis protocol. */
 export interface FoundNodes {
   readonly ids: readonly string[];
-  /** Their Redis addresses. */
+  /** The Redis addresses of the nodes. */
   readonly resp: readonly string[];
   /** The reasons why other nodes cannot be used. */
   readonly failures: readonly Failure[];

@@ -81,7 +81,7 @@ class LoadClient {
     this.#addresses = addresses;
     this.#entrance = entrance;
     this.#tries = number;
-    // Each client starts at a different key, and cycles through all of them.
+    // Each client starts at a different key, and cycles through all keys.
     this.#next = Math.floor((number * keys.count) / trial.connections);
   }
 

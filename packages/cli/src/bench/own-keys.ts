@@ -54,7 +54,7 @@ export class OwnKeys {
 
   /**
    * Deletes the keys.
-   * @throws Error that says when they will expire, if they cannot be deleted.
+   * @throws Error if they cannot be deleted; the message says when they will expire.
    */
   async remove(): Promise<void> {
     try {

@@ -7,7 +7,10 @@ export interface AdminRequest {
   readonly body: string | null;
   /** True for a read-only request that still needs the admin token. */
   readonly isForOperator?: boolean;
-  /** The command that shows whether a change without a response was applied. Default: `members`. */
+  /**
+   * The command to suggest if a change request gets no response, so that the operator can check whether the change was applied. Default:
+   * `members`.
+   */
   readonly checkWith?: string;
 }
 
@@ -45,7 +48,7 @@ export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSet
   }
 }
 
-/** Omits the fields that were not given, because the node may know them. */
+/** Omits the fields that were not given, because the node may already know their values. */
 function newMember(command: Extract<GroupCommand, { name: 'add' }>): string {
   const { id, incarnation, address, preference } = command;
   const said = Object.entries({ id, incarnation, address, preference });

@@ -14,8 +14,8 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Tries the nodes in turn until one accepts the request. It moves on only if a node certainly did nothing: every request is safe to repeat,
- * but an operator should inspect an unknown outcome.
+ * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node certainly did nothing.
+ * Every request is safe to repeat, but an operator should inspect an unknown outcome.
  */
 export async function askAny(settings: ClientSettings, request: AdminRequest): Promise<NodeAnswer> {
   let last: NodeAnswer | null = null;
@@ -23,7 +23,7 @@ export async function askAny(settings: ClientSettings, request: AdminRequest): P
     last = await askNode(address, request, settings, settings.timeoutMs);
     if (last.ok) return last;
     const { failure } = last;
-    // Without a reason, it is the path that was not found.
+    // `NOT_FOUND` without a reason means that the node does not know the URL path.
     if (failure.code === 'NOT_FOUND' && failure.reason === null) {
       const message = `${address}: this node runs a release without this command; upgrade it, or name an upgraded node with --http`;
       last = { ok: false, failure: { ...failure, message } };
@@ -33,7 +33,7 @@ export async function askAny(settings: ClientSettings, request: AdminRequest): P
   return last;
 }
 
-/** A skip must go to the leader, because only the leader knows where the other nodes' state machines have failed. */
+/** A `skip` command must go to the leader, because only the leader knows at which log entry the other nodes' state machines have failed. */
 function isForAnother({ code, reason }: Failure): boolean {
   return ELSEWHERE.has(code) || (code === 'SKIP_REFUSED' && reason === 'not-leader');
 }

@@ -85,7 +85,7 @@ export function askNode(
 export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   if (error.code?.startsWith('HPE_') !== true) return error.message;
   const said = error.rawPacket?.toString('latin1') ?? '';
-  // A node's reply on the wrong port includes its HTTP address.
+  // If the request reached the wrong port of a node, the node's reply includes the correct HTTP address.
   const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(said) ?? [];
   const what = /^[-+:$*]/.test(said) ? 'this is a Redis port, not an HTTP port' : 'this is not an HTTP port';
   return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
@@ -117,7 +117,8 @@ export function authorizationOf(
   { token, password = null }: Credentials,
   needsToken: boolean,
 ): { authorization?: string } {
-  // Both the token and the password authenticate. With only the password, the node replies that a request needs the token.
+  // Either the token or the password authenticates a request. If a request needs the token and only the password is sent, the node's
+  // reply says so.
   if (token !== null && (needsToken || password === null)) return { authorization: `Bearer ${token}` };
   if (password === null) return {};
   return { authorization: `Basic ${Buffer.from(`default:${password}`).toString('base64')}` };

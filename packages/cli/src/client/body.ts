@@ -26,7 +26,7 @@ export function printable(text: string): string {
   });
 }
 
-/** Applies {@link printable} to each line, and ends the last one. */
+/** Applies {@link printable} to each line, and ends the last line with a newline. */
 export function printableLines(text: string): string {
   return `${text.split('\n').map(printable).join('\n')}\n`;
 }

@@ -1,9 +1,10 @@
 import { type Body, cell, listOf } from './body.ts';
 
-/** Returns whether the reporting node considers the member reachable; null if the response does not say. */
+/** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
 export function isHeard(member: Body, { id }: Body): boolean | null {
   if (typeof member.heard === 'boolean') return member.heard;
-  // Nodes of release 0.1.0 report only whether they are connected to a member, which is false for the node itself.
+  // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false for the reporting node
+  // itself.
   return typeof member.bonded === 'boolean' ? member.bonded || member.id === id : null;
 }
 
@@ -36,7 +37,7 @@ function silentLine(body: Body): string[] {
   return [`${up} of ${voters.length} voters are up (down: ${names}): ${rest}`];
 }
 
-/** Describes two nodes that were started with the same id. The later one is usually not a voter. */
+/** Describes two nodes that were started with the same id. The node that started later is usually not a voter. */
 function twiceLine(one: Body, other: Body): string {
   const [stays, goes] = one.role === 'voter' ? [one, other] : [other, one];
   const { id, incarnation, address } = goes;

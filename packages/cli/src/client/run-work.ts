@@ -54,7 +54,10 @@ async function list(command: ListCommand, settings: ClientSettings, output: Outp
   return ExitCode.done;
 }
 
-/** Follows the pages of a listing up to the command's limit, and joins them. The rows are in the field with the command's name. */
+/**
+ * Fetches the pages of a listing up to the command's limit, and concatenates them. Each page has its rows in the field that is named
+ * after the command.
+ */
 async function readPages(command: ListCommand, settings: ClientSettings): Promise<Listing> {
   const rows: Body[] = [];
   for (let after: string | null = null; ; ) {
@@ -72,7 +75,7 @@ async function readPages(command: ListCommand, settings: ClientSettings): Promis
   }
 }
 
-/** Returns the cursor that follows a queue, a lock or a schedule. Schedules are in the order of their queues. */
+/** Returns the pagination cursor that continues after this queue, lock or schedule. Schedules are sorted by queue. */
 function cursorOf(row: Body = {}): string {
   return String(((row.queue ?? row) as Body).encodedName);
 }

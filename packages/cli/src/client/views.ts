@@ -17,7 +17,7 @@ export function showMembers(body: Body): string {
     cell(member.incarnation),
   ]);
   const order = ([, role = '']: readonly string[]): number => ORDER.indexOf(role);
-  // The node lists them by name, and the stable sort keeps that order within a role.
+  // The node lists the members by name, and the stable sort keeps that order within a role.
   rows.sort((a, b) => order(a) - order(b));
   const head = ['NODE', 'ROLE', 'HEARD', 'PREFERENCE', 'ON DISK', 'ADDRESS', 'INCARNATION'];
   const voters = members.filter(({ role }) => role === 'voter').length;
@@ -30,7 +30,10 @@ const HEARD: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 
 const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
-/** Formats a row for each queried node, their resources and plugins, and the membership problems that the leader, or else another node, reports. */
+/**
+ * Formats a row for each queried node, then the nodes' resources and plugins, and then the membership problems. The problems come from
+ * the leader's response if there is one, and otherwise from another node's.
+ */
 export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]): string {
   const rows = answers.map(([address, answer]) => {
     if (!answer.ok) return [NONE, address, NONE, NONE, NONE, NONE, NONE, NONE, answer.failure.code];

@@ -14,7 +14,7 @@ import type { ChangeCommand, ListCommand } from '../settings/index.ts';
 import { NONE, printable, printableLines, timeCell } from './body.ts';
 import { table } from './table.ts';
 
-/** The characters of a job's data or error that fit into a table cell. */
+/** The number of characters of a job's data or error that fit into a table cell. */
 const MAX_CELL_LENGTH = 60;
 
 /** A queue with its throughput, if that was measured. */
@@ -141,7 +141,7 @@ function showLocks({ locks, time }: LockListing): string {
   );
 }
 
-/** Every cell of a listing passes here, so no control character of a user's text reaches the terminal. */
+/** Every cell of a listing passes through this function, so no control character in user text reaches the terminal. */
 function tableOf(subject: string, head: readonly string[], rows: readonly (readonly string[])[]): string {
   if (rows.length === 0) return `there are no ${subject}\n`;
   return table(

@@ -3,7 +3,7 @@ import { copyKey, type KeyOutcome } from './copy-key.ts';
 import type { CopyState } from './copy-state.ts';
 import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.ts';
 
-/** The number of keys that one SCAN examines. They are copied concurrently. */
+/** The number of keys that one SCAN examines. The keys of one SCAN are copied concurrently. */
 const BATCH_KEYS = 256;
 /** Keys above this size are copied one at a time, because a string or a page of elements is held in memory whole. */
 const LARGE_KEY_BYTES = 1024 * 1024;
@@ -13,7 +13,7 @@ const DATABASES = 16;
 /** The facts about a server that `INFO` gives. */
 export interface ServerInfo {
   readonly runId: string;
-  /** The same for all connections to one Redis server or one Smalti cluster. */
+  /** Identifies the server. The value is the same for all connections to one Redis server or one Smalti cluster. */
   readonly identity: string;
   readonly majorVersion: number;
   /** True for a node of a Redis Cluster, which has only some of the keys. */
@@ -45,7 +45,7 @@ export interface Copy {
 
 /** @param only the number of the only database to include, or null for all. */
 export async function serverInfo(connection: RedisConnection, only: number | null): Promise<ServerInfo> {
-  // A node answers INFO from its own state, which a linearizable read brings up to date.
+  // A node answers INFO from its local state. DBSIZE is a linearizable read, and brings that state up to date first.
   await connection.call('DBSIZE');
   const text = await connection.call<string>('INFO');
   const databases = [...text.matchAll(/^db(\d+):keys=(\d+)(.*)/gm)].map(([, db, keys, rest = '']) => ({
@@ -107,7 +107,7 @@ async function copyDatabase(
   do {
     signal.throwIfAborted();
     const [cursor, found] = await source.call<[string, string[]]>('SCAN', state.cursor, ...options);
-    // Two concurrent copies of one key would mix their elements.
+    // Remove duplicates, because two concurrent copies of one key would mix their elements.
     const keys = [...new Set(found)];
     const sizes = await Promise.all(keys.map((key) => sizeOf(source, key)));
     let lastLarge: Promise<unknown> = Promise.resolve();
@@ -131,7 +131,7 @@ async function copyDatabase(
   } while (state.db === db);
 }
 
-/** Returns the approximate bytes of a key, or 0 if the server does not report them. */
+/** Returns the approximate size of a key in bytes, or 0 if the server does not report the size. */
 async function sizeOf(source: RedisConnection, key: string): Promise<number> {
   try {
     return (await source.call<number | null>('MEMORY', 'USAGE', key)) ?? 0;
@@ -141,7 +141,10 @@ async function sizeOf(source: RedisConnection, key: string): Promise<number> {
   }
 }
 
-/** Like `Promise.all`, but after a failure it waits until the other keys are complete or deleted. */
+/**
+ * Like `Promise.all`, but if one key fails, this function rejects only after every other key has been either completely copied or
+ * deleted.
+ */
 async function allFinished(copies: readonly Promise<KeyOutcome>[]): Promise<KeyOutcome[]> {
   await Promise.allSettled(copies);
   return Promise.all(copies);

@@ -1,7 +1,7 @@
 import { READERS, type SourceKey, type Words } from './key-commands.ts';
 import { type RedisConnection, type Reply, ReplyError } from './redis-connection.ts';
 
-/** The key to copy. Both connections have its database selected. */
+/** The key to copy. Both connections have already selected the key's database. */
 export interface KeyCopy extends SourceKey {
   readonly target: Pick<RedisConnection, 'call'>;
   readonly signal: AbortSignal;
@@ -13,18 +13,21 @@ export interface KeyOutcome {
   readonly problem: string | null;
 }
 
-/** A key waits for the target's replies after this many commands or bytes. */
+/** While a key is being copied, the sender waits for the target's replies after this many commands or bytes. */
 const MAX_UNANSWERED_COMMANDS = 256;
 const MAX_UNANSWERED_BYTES = 1024 * 1024;
-/** A key with a TTL gets this much more while it is incomplete, so that an interrupted copy does not leave it without one. */
+/**
+ * While a key with a TTL is being copied, the target key gets the source's TTL plus this grace period, so that an interrupted copy does
+ * not leave the key without a TTL.
+ */
 const INCOMPLETE_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
-/** The errors of a failover, and of a key that was replaced while it was read. Copying the key again is always safe. */
+/** The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is always safe. */
 const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
 const HYPERLOGLOG_MAGIC = 'HYLL';
 
 /**
- * Replaces a key in the target with that of the source. If the target refuses a part of it, the key is deleted there.
+ * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is deleted from the target.
  * @throws Error if the copy as a whole cannot go on, as when a connection is lost or the target is out of memory.
  */
 export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
@@ -36,7 +39,7 @@ export async function copyKey(copy: KeyCopy): Promise<KeyOutcome> {
   for (let attempt = 1; ; attempt++) {
     try {
       const outcome = await attemptCopy(copy, write);
-      // The key has left the source since an earlier attempt.
+      // The key has disappeared from the source since an earlier attempt.
       if (!outcome.copied && isTouched) await write(['DEL', copy.key]);
       return outcome;
     } catch (error) {
@@ -71,7 +74,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
       if (words[0] === 'XCLAIM' && String(reply) === '')
         problem = 'copied, except for pending entries that refer to deleted stream entries';
     });
-    // Its failure is reported when the batch is awaited.
+    // Prevent an unhandled rejection. The command's failure is reported when the batch is awaited.
     answered.catch(() => {});
     unanswered.push(answered);
     for (const word of words) bytes += word.length;

@@ -1,13 +1,13 @@
 import type { RedisConnection, Reply } from './redis-connection.ts';
 
-/** A command for the target, in latin1 words. */
+/** A command for the target, as a list of latin1 strings (name and arguments). */
 export type Words = readonly string[];
 
-/** The key that is read, and what the target understands. */
+/** The source key to read, and the features that the target supports. */
 export interface SourceKey {
   readonly source: Pick<RedisConnection, 'call'>;
   readonly key: string;
-  /** False for a target older than Redis 7.0, which does not count the entries that a stream has had. */
+  /** False for a target older than Redis 7.0, which does not count the entries ever added to a stream. */
   readonly hasStreamCounters: boolean;
 }
 
@@ -16,11 +16,17 @@ type Strings = readonly string[];
 
 /** The number of elements that one read asks for. */
 const PAGE_SIZE = 256;
-/** The size of a piece of a string, and the size from which elements go into the next command. */
+/**
+ * A string is copied in pieces of this size. A command that carries collection elements is also limited to about this size. The
+ * remaining elements go into the next command.
+ */
 const PIECE_BYTES = 256 * 1024;
 const MAX_SEQUENCE = 2n ** 64n - 1n;
 
-/** For each type, a generator of the commands that rebuild a key where it does not exist. It reads the source in pages. */
+/**
+ * For each type, a generator of the commands that recreate a key on a target where the key does not exist. Each generator reads the
+ * source in pages.
+ */
 export const READERS: ReadonlyMap<string, Reader> = new Map(
   Object.entries<Reader>({
     string: readString,
@@ -33,7 +39,7 @@ export const READERS: ReadonlyMap<string, Reader> = new Map(
 );
 
 async function* readString({ source, key }: SourceKey): AsyncGenerator<Words> {
-  // One GET sees a single version of the value, which several GETRANGE calls would not.
+  // One GET sees a single version of the value, whereas several GETRANGE calls could see different versions.
   const value = await source.call<string | null>('GET', key);
   if (value === null) return;
   yield ['SET', key, value.slice(0, PIECE_BYTES)];
@@ -69,7 +75,7 @@ function scanning(scan: string, add: string, toArguments: (items: Strings) => re
   };
 }
 
-/** Yields commands that start with `head`, and together have all groups of arguments. */
+/** Spreads the argument groups over as many commands as needed. Each command starts with `head`. */
 function* packed(head: Words, groups: readonly Words[]): Generator<Words> {
   let [words, bytes] = [[...head], 0];
   for (const group of groups) {
@@ -88,7 +94,7 @@ async function* readStream(from: SourceKey): AsyncGenerator<Words> {
   const { source, key, hasStreamCounters } = from;
   const info = fieldsOf(await source.call<Reply[]>('XINFO', 'STREAM', key));
   const lastId = String(info.get('last-generated-id'));
-  // Only the creation of a group can create an empty stream.
+  // The only way to create an empty stream is to create a consumer group.
   yield ['XGROUP', 'CREATE', key, 'copy', '0', 'MKSTREAM'];
   yield ['XGROUP', 'DESTROY', key, 'copy'];
   const entries = byId<[string, Strings]>((start) =>

@@ -13,7 +13,7 @@ export interface RedisEndpoint extends Entrance {
   readonly user: string | null;
 }
 
-/** A connection to Redis or to a node. The calls of one turn are sent as one pipeline. */
+/** A connection to Redis or to a node. The calls made in one event loop turn are sent as one pipeline. */
 export class RedisConnection {
   readonly address: string;
   readonly #socket: Socket;

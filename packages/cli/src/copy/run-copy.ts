@@ -17,7 +17,7 @@ const ONE_SHARD =
 
 /**
  * Runs `smalti import` or `smalti export`, and returns the exit code.
- * @param signal stops the copy, which the same command then resumes.
+ * @param signal stops the copy. Running the same command again resumes it.
  */
 export async function runCopy(settings: CopySettings, output: Output, signal: AbortSignal): Promise<number> {
   const {
@@ -91,7 +91,7 @@ function keysIn({ info }: Side): number {
   return info.databases.reduce((sum, { keys }) => sum + keys, 0);
 }
 
-/** @throws UsageError if the copy would overwrite data without permission, or the source itself. */
+/** @throws UsageError if the copy would overwrite data without permission, or if the target is the source itself. */
 function checkTarget(source: Side, target: Side, mayReplace: boolean): void {
   const { address } = target.connection;
   if (source.info.identity !== '' && source.info.identity === target.info.identity)

@@ -30,7 +30,7 @@ export interface NodeReport {
   readonly usedBy: string | null;
   readonly groups: readonly GroupReport[];
   readonly checkpoints: readonly CheckpointReport[];
-  /** The cluster that was recovered from the directory, if its own was abandoned. */
+  /** The new cluster that was recovered from this directory, if the directory's original cluster was abandoned. */
   readonly successor: Successor | null;
   readonly space: Space;
   readonly findings: readonly Finding[];
@@ -60,7 +60,7 @@ export async function examineNode(
   }
   if (!first.findings.some(({ weight }) => weight === 'damage')) return { ...first, usedBy };
   if (existsSync(join(directory, STORE_RECORD))) {
-    // Nothing guarantees that a plugin's files are consistent while it writes them.
+    // Nothing guarantees that a plugin's files are consistent while the plugin writes them.
     const advice = 'the node was writing, so stop it and run doctor again to be certain';
     return {
       ...first,
@@ -122,7 +122,7 @@ function givenUp(directory: string, { cluster, data }: Successor): Finding {
   return note('STORAGE_FOREIGN', text);
 }
 
-/** Without a checkpoint, only the directory's record names a custom machine. */
+/** Without a checkpoint, the name of a custom state machine is known only from the record in the data directory. */
 function withRecordedMachine(report: GroupReport, directory: string): GroupReport {
   const signature = report.machine.signature ?? recordedMachine(directory);
   return signature === KEYSPACE_SIGNATURE ? report : { ...report, machine: { ...report.machine, signature } };

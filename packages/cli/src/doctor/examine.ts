@@ -14,7 +14,7 @@ import { type Marker, readMarker } from '../start/marker.ts';
 import { examineNode, type NodeReport } from './examine-node.ts';
 import { damageOf, type Finding } from './finding.ts';
 
-/** Runs one phase of the examination, such as that of a node, and shows its progress under the label `what`. */
+/** Runs one phase of the examination, such as the check of one node, and shows its progress under the label `what`. */
 export type Section = <T>(what: string, work: (onProgress: ProgressCallback) => Promise<T>) => Promise<T>;
 
 /** The result of examining a path. */

@@ -14,7 +14,7 @@ export interface Finding {
 /** Converts an error of a store or node into a finding. Any other error is a bug, and is rethrown. */
 export function damageOf(error: unknown): Finding {
   if (error instanceof DecodeError) return damage('STORAGE_CORRUPT', `the data is invalid: ${error.message}`);
-  // A store that is wrongly configured is no damage to the data.
+  // A misconfigured store is not data damage, so its error is rethrown too.
   if (!(error instanceof SmaltiError) || error instanceof OtherStore || error.code === 'PLUGIN_MISMATCH')
     throw error;
   return { weight: 'damage', code: error.code, message: error.message.replaceAll(/\s+/g, ' ') };

@@ -1,7 +1,7 @@
 import type { LogFields, Logger } from '@smalti/core';
 import { damage, type Finding, note } from './finding.ts';
 
-/** Explains a store's warning to a user who has only its files. */
+/** Explains a store's warning to a user who has only the store's files. */
 export type Meaning = (message: string, fields: LogFields, where: string) => Finding;
 
 /** Returns a logger that turns a store's warnings about recoverable damage into findings. */
@@ -33,7 +33,10 @@ export const meaningOfLog: Meaning = (message, { tail }, where) => {
   return damage('STORAGE_CORRUPT', `${where}: ${message}. The next start recreates it`);
 };
 
-/** Explains the warnings of the checkpoint store. Chunks that are needed and missing are reported for each checkpoint separately. */
+/**
+ * Explains the warnings of the checkpoint store. A missing chunk that a checkpoint needs is reported separately, for each such
+ * checkpoint.
+ */
 export const meaningOfCheckpoints: Meaning = (message, { batch, name }, where) => {
   const place = typeof name === 'string' ? `${where}/${name}` : where;
   if (batch !== undefined)

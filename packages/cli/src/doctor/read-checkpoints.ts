@@ -28,7 +28,7 @@ export interface CheckpointReport {
   readonly bytes: number;
   /** The number of chunks. Equal chunks are stored only once on disk. */
   readonly parts: number;
-  /** The number of those chunks that are missing or corrupt. */
+  /** The number of the checkpoint's chunks that are missing or corrupt. */
   readonly missing: number;
 }
 
@@ -89,7 +89,7 @@ function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: 
   return damage('STORAGE_CORRUPT', text);
 }
 
-/** Checks that every chunk of a checkpoint exists. Only chunks that refer to others are read, since the store has verified them all. */
+/** Checks that every chunk of a checkpoint exists. Only chunks that refer to others are read, since the store has verified all chunks. */
 async function lookAt(
   store: SnapshotStore,
   { root: name }: Manifest,
@@ -117,7 +117,7 @@ async function lookAt(
   }
 }
 
-/** Returns the root of a checkpoint that is known to be complete, as `findRemains` needs it. */
+/** Returns the root of a checkpoint that is known to be complete. `findRemains` needs this lookup. */
 export function rootIn(
   { roots }: Pick<ReadCheckpoints, 'roots'>,
   { root, anchor }: Manifest,

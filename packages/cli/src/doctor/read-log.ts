@@ -31,7 +31,7 @@ const ONLY_IN_CHECKPOINTS =
   'have their data, remove the directory and the node rejoins; otherwise restore the group from a backup. ' +
   'The checkpoints covered the log up to entry';
 
-/** A node's data of one group. */
+/** The data that a node stores for one group. */
 export interface GroupReport {
   readonly group: GroupId;
   readonly cluster: ClusterId;
@@ -43,7 +43,7 @@ export interface GroupReport {
   readonly committed: number;
   /** The highest term that the node has seen. */
   readonly term: number;
-  /** `signature` is null for the keyspace while there is no checkpoint. */
+  /** The group's state machine. For the built-in keyspace, `signature` is null until there is a checkpoint. */
   readonly machine: { readonly signature: string | null; readonly version: number };
 }
 

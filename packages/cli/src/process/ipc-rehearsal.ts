@@ -10,7 +10,10 @@ import {
 import { type ParentMessage, sendToParent } from './node-messages.ts';
 import { SteadyWrites } from './steady-writes.ts';
 
-/** Forwards the requests from this node's dashboard to `smalti start`, and carries out that process's instructions on this node. */
+/**
+ * Forwards demo requests from this node's dashboard to the parent process (`smalti start`), and carries out the parent's instructions on
+ * this node.
+ */
 export class IpcRehearsal implements KvRehearsal {
   view: RehearsalView | null = null;
   readonly #node: KvNode<AnyStateMachine>;

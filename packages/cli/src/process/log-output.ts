@@ -32,9 +32,12 @@ export class LogOutput {
   readonly #clock: Clock;
   #waiting = '';
   #writing = false;
-  /** The buffer is full. New lines are dropped until it is being written, which leaves one gap instead of many. */
+  /**
+   * True when the buffer is full. New lines are dropped until the buffered lines start to be written. The output then has one gap
+   * instead of many.
+   */
   #full = false;
-  /** The last write ended in the middle of a line whose rest is lost. */
+  /** True if the last write ended in the middle of a line, and the rest of that line is lost. */
   #torn = false;
   #lost = 0;
   #because = '';
@@ -87,7 +90,7 @@ export class LogOutput {
 
   #succeeded(): void {
     this.#torn = false;
-    // The report of the loss belongs after the buffered lines, so it waits while the buffer is full.
+    // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is full.
     if (!this.#untold || this.#full) return;
     this.#untold = false;
     this.#onLostLines(this.#lost, this.#because);
@@ -109,8 +112,8 @@ export class LogOutput {
 
 /** Returns a log destination for standard output or standard error. Lines that are still buffered are written at exit. */
 export function standardOutput(descriptor: 1 | 2, onLostLines: LostLinesCallback): LogOutput {
-  // Creating the stream makes Node.js set a pipe to non-blocking. Otherwise a write to a full pipe would block a thread, and the process
-  // could not even exit.
+  // Accessing the stream creates it, and Node.js then puts a pipe into non-blocking mode. Otherwise a write to a full pipe would block a
+  // thread, and the process could not even exit.
   void (descriptor === 1 ? process.stdout : process.stderr);
   const output = new LogOutput((bytes, done) => write(descriptor, bytes, done), onLostLines);
   process.once('exit', () => {

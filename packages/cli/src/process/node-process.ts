@@ -21,9 +21,9 @@ import { sendToParent } from './node-messages.ts';
 import { NodeSignals } from './signals.ts';
 import { StartupReporter } from './startup-reporter.ts';
 
-/** How long a shutdown may take before the process exits anyway. This is longer than the servers take to drain. */
+/** How long a shutdown may take before the process exits anyway. The limit is longer than the time that the servers take to drain. */
 const STOP_MS = 8_000;
-/** How often an offline node reports the reason. */
+/** How often an offline node reports why it is offline. */
 const WAITING_MS = 5_000;
 
 type LineWriter = Pick<LogOutput, 'write'>;
@@ -38,7 +38,7 @@ export async function runNodeProcess(
   const warnings = checkEnvironment(process.env, hasPassword);
   paceCollector(processHeap, process.execArgv);
   const output = standardOutput(2, (count, because) => {
-    // Log this as an error whatever the log level is, because the lost lines had already passed that filter.
+    // Log this as an error whatever the log level is, because the lost lines had already passed the log level filter.
     logger.error('log lines were dropped', { count, because });
   });
   const lastLine = lastLineHere((text) => output.write(text));
@@ -87,7 +87,7 @@ export async function runNodeProcess(
   }
 }
 
-/** Runs a node that has started. */
+/** Runs a node after its startup has finished. */
 async function runNode(
   node: KvNode<AnyStateMachine>,
   settings: ProcessSettings,

@@ -1,13 +1,13 @@
 import { isatty } from 'node:tty';
 
-/** A terminal that closes may send SIGHUP shortly before it goes away. */
+/** How long to wait after SIGHUP before checking for the terminal. A closing terminal may send SIGHUP shortly before it goes away. */
 const TERMINAL_CHECK_MS = 1_000;
 
 /** Handles the signals of a node process, from before the node starts. */
 export class NodeSignals {
   /** Resolves with the reason when the node should stop. */
   readonly stop: Promise<string>;
-  /** Aborts at the same time. */
+  /** Aborts when `stop` resolves. */
   readonly stopping: AbortSignal;
   #reload: (() => void) | null = null;
   #isReloadPending = false;
@@ -19,14 +19,14 @@ export class NodeSignals {
     this.stop = new Promise((resolve) =>
       this.stopping.addEventListener('abort', () => resolve(this.stopping.reason)),
     );
-    // The terminal and the parent process may both send a signal, so a second one changes nothing.
+    // The terminal and the parent process may both send a signal, so a second signal has no further effect.
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop(signal));
 
     const stopOrphan = (): void => stop('the parent process exited');
     process.on('disconnect', stopOrphan);
     if (process.connected === false) stopOrphan();
 
-    // SIGHUP asks for a reload, unless the terminal was closed. On Windows it means only the latter.
+    // SIGHUP asks for a reload, unless the terminal was closed. On Windows it only ever means that the terminal was closed.
     const hadTerminal = isatty(0);
     process.on('SIGHUP', () => {
       if (process.platform === 'win32') return stop('the terminal was closed');
@@ -37,7 +37,7 @@ export class NodeSignals {
     });
   }
 
-  /** Calls `reload` on every SIGHUP, and at once if one has arrived during startup. */
+  /** Calls `reload` on every SIGHUP, and at once if a SIGHUP has arrived during startup. */
   onReload(reload: () => void): void {
     this.#reload = reload;
     if (this.#isReloadPending) reload();

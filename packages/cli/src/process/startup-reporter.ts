@@ -5,7 +5,7 @@ import { sendToParent } from './node-messages.ts';
 
 /** How often the node's progress is polled. */
 const LOOK_MS = 250;
-/** How often the progress is logged. */
+/** How often the startup progress is logged. */
 const LOG_MS = 5_000;
 
 /** Reports a node's startup progress to its parent process, or else on its terminal, or else in its log. */

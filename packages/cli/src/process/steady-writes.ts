@@ -17,7 +17,7 @@ const PADDING = 'smalti '.repeat(1_000);
 /** Generates the demo's load, modelled on a small shop: a few hundred commands and 3 MB per second, with 30 MB stored at a time. */
 export class SteadyWrites {
   readonly #service: KvService;
-  /** No user has keys under this prefix, because it is random. */
+  /** The prefix is random, so it cannot collide with a user's keys. */
   readonly #prefix = `smalti-demo:${randomBytes(6).toString('hex')}:`;
   #timer: NodeJS.Timeout | null = null;
   #open = 0;

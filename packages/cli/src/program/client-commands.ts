@@ -45,7 +45,8 @@ export function addClientCommands(program: Command, run: Run): void {
     "Skip the command in a log entry at which every replica's state machine has failed.",
   ).option('--reason <text>', 'the reason, which is recorded in the log (required)');
 
-  // A node without a password lists its data under a DNS name only with the admin token, so these commands accept one.
+  // These commands accept the admin token, because listings can need it: a node that has no password requires the token if the request
+  // addresses the node by a DNS name.
   const list = (
     name: ClientCommand['name'],
     usage: string,

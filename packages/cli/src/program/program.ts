@@ -136,7 +136,10 @@ async function runBackupCommand(
   return actions.restore(settings, readKeyFile(settings.keyFile));
 }
 
-/** Returns the exit code for a fatal error. Supervisors do not restart after `usage`, so a temporary condition never gets it. */
+/**
+ * Returns the exit code for a fatal error. Supervisors do not restart a process that exits with `ExitCode.usage`, so a temporary
+ * condition never gets that code.
+ */
 export function exitCodeOf(error: unknown): number {
   const isUsage = error instanceof SmaltiError && error.code === 'BAD_OPTION' && !error.retryable;
   return isUsage ? ExitCode.usage : ExitCode.failed;
@@ -237,7 +240,7 @@ function addSettings(command: Command, keys: readonly SettingKey[]): Command {
   return command;
 }
 
-/** `keyFile` is `key-file` on the command line and in the file. */
+/** Converts Commander's option names to flag names: `keyFile` is spelled `key-file` on the command line and in the config file. */
 function byFlag(options: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [dashed(name), value]));
 }

@@ -9,6 +9,6 @@ function quoteForSh(word: string): string {
 
 function quoteForCmd(word: string): string {
   if (/^[\w./\\:=-]+$/.test(word)) return word;
-  // Backslashes before a quote escape it unless they are doubled.
+  // Backslashes before a quote escape the quote unless they are doubled.
   return `"${word.replace(/(\\+)(?="|$)/g, '$1$1').replaceAll('"', '""')}"`;
 }

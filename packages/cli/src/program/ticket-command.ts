@@ -50,7 +50,7 @@ export function ticketOf(flags: Flags): Promise<string> {
     throw new UsageError('--subject', undefined, 'is missing: name the holder, as in --subject ada');
   if (given.length === 0)
     throw new UsageError('the ticket', undefined, 'grants nothing: add a grant, such as --read prices');
-  // Splitting at commas would grant too much if the comma belongs to the name.
+  // Splitting a value at commas would grant access to too many names if the comma is part of a single name.
   for (const [name, names] of given) {
     const list = Array.isArray(names) ? names.find((each) => each.includes(',')) : undefined;
     if (list !== undefined)

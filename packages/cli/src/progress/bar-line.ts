@@ -5,7 +5,7 @@ export interface Stage {
   readonly what: string;
   readonly unit: 'bytes' | 'entries';
   readonly done: number;
-  /** The total. If it is unknown, this is at most `done`. */
+  /** The total. A value that is not greater than `done` is used if the total is unknown. */
   readonly all: number;
 }
 

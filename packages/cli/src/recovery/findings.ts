@@ -17,7 +17,7 @@ export interface Findings {
   readonly committed: number;
   /** The number of entries at the end of the log that may or may not have been committed. */
   readonly uncertain: number;
-  /** The number of entries after the last one that are known to have been committed. */
+  /** The number of entries that are known to have been committed, but lie beyond the last entry of this log. */
   readonly lost: number;
   /** The highest term that the node has seen. */
   readonly term: number;

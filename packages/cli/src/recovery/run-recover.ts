@@ -65,7 +65,7 @@ export async function runRecover(
   }
 }
 
-/** Refuses nested directories, because deleting or reinitializing one of them later would destroy the other. */
+/** Refuses nested directories, because deleting or reinitializing one directory later would destroy the other. */
 async function refuseNested(old: string, made: string): Promise<void> {
   const [from, to] = [await realPath(old), await realPath(made)];
   if (!isWithin(from, to) && !isWithin(to, from)) return;
@@ -125,7 +125,7 @@ async function makeNode(
     } finally {
       await node.close();
     }
-    // Mark the old directory first, so that nodes can never start in both.
+    // Mark the old directory as abandoned first, so that nodes can never start in both the old and the new directory.
     await giveUp(from, { cluster: node.founder.cluster, data });
     await finishRestore(data);
     const detail = `abandon the cluster of ${from}, and recover its data as cluster ${node.founder.cluster}`;

@@ -41,7 +41,7 @@ export class SurvivingNode implements GroupStores {
   }
 
   /**
-   * @param settings `data` is the directory, and `id` is its node.
+   * @param settings `data` is the directory, and `id` is the id of the node that owns it.
    * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it belongs to another node or group;
    * `STORAGE_RANGE` if it has no log; `STORAGE_*`.
    */

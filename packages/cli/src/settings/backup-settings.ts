@@ -22,11 +22,11 @@ export interface BackupSettings {
   readonly password?: string | null;
   /** The TLS settings for the nodes; null to connect without TLS. */
   readonly tls?: ClientTls | null;
-  /** Fail if no new checkpoint can be taken, instead of using an older one. */
+  /** Fail if no new checkpoint can be taken, instead of using an older checkpoint. */
   readonly fresh: boolean;
   /** Replace an existing file. */
   readonly force: boolean;
-  /** How long the checkpoint may make no progress. */
+  /** The backup fails if the checkpoint makes no progress for this long. */
   readonly timeoutMs: number;
   readonly json: boolean;
 }
@@ -35,10 +35,10 @@ export interface BackupSettings {
 export interface BackupSource {
   /** A backup file, or the directory or URL of an archive. */
   readonly file: string;
-  /** The archive at that location, if it comes from a config module. */
+  /** The archive object for the location in `file`, if a config module provides the archive. */
   readonly archive?: CheckpointArchive | undefined;
   readonly cluster?: string | undefined;
-  /** The log index. */
+  /** The log index of the checkpoint to read. */
   readonly at?: number | undefined;
   readonly generation?: string | undefined;
   readonly root?: string | undefined;
@@ -75,11 +75,14 @@ export interface NewPlace {
 export interface RecoverSettings extends OfflineSettings {
   /** The directory of the surviving node. */
   readonly data: string;
-  /** The id of that node, which the new node keeps. */
+  /** The id of the surviving node. The new node gets the same id. */
   readonly id: string;
   readonly network: string;
   readonly keyFile: string;
-  /** The id of the old group, if the key that it was bootstrapped with has been removed; otherwise null. */
+  /**
+   * The id of the old group. It is needed only if the group's original shared key (the key used at bootstrap) has been removed.
+   * Otherwise it is null.
+   */
   readonly group: GroupId | null;
   /** Null for a dry run, which only shows the possible data loss. */
   readonly into: NewPlace | null;

@@ -1,7 +1,7 @@
 import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
 import { type ClientSettings, clientAccess, clientTimeout } from './client-settings.ts';
 
-/** The validated settings of `smalti bench`. Every combination of the lists' values is measured. */
+/** The validated settings of `smalti bench`. Every combination of the values in the list settings is measured. */
 export interface BenchSettings
   extends Pick<ClientSettings, 'http' | 'password' | 'tls' | 'timeoutMs' | 'json'> {
   /** The Redis addresses of the nodes in `http`, in the same order; null to use the addresses that they report. */

@@ -39,7 +39,7 @@ export interface ClientSettings {
   readonly command: ClientCommand;
   /** The HTTP addresses of nodes. `status` and `audit` query all of them; other commands use the first that responds. */
   readonly http: readonly string[];
-  /** The ids of those nodes if they come from `smalti start`; empty if `--http` was given or `start` has created none. */
+  /** The ids of the nodes in `http`, if `smalti start` created them. Empty if `--http` was given or `smalti start` has created no nodes. */
   readonly started?: readonly string[];
   readonly token: string | null;
   /** The nodes' client password; null if none is set. */
@@ -55,7 +55,7 @@ export interface ClientSettings {
 const DEFAULT_HTTP = '127.0.0.1:8001';
 const DEFAULT_TOKEN_FILE = `${START_DATA}/admin.token`;
 const MAX_TIMEOUT_MS = 300_000;
-/** The largest number with the 15 digits that `wholeNumber` accepts. */
+/** The largest 15-digit number. `wholeNumber` accepts at most 15 digits. */
 const MAX_INDEX = 999_999_999_999_999;
 
 /** @throws UsageError naming the flag or the argument, what was given, and what to do. */

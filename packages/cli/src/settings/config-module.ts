@@ -14,7 +14,7 @@ import {
 const MODULE_FILE = /\.[cm]?[jt]s$/;
 
 /**
- * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with its default export added.
+ * Imports the config module that `--config` or `SMALTI_CONFIG` names, and returns the flags with the module's default export added.
  * A JSON file is left to `SettingsSource`.
  * @throws UsageError.
  */
@@ -40,7 +40,7 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
 }
 
 /**
- * Returns the flags of an offline command, completed from a node's configuration: its plugins and machine, and the settings in `keys`.
+ * Returns the flags of an offline command, with values added from a node's configuration: the plugins, the state machine, and the settings in `keys`.
  * @throws UsageError.
  */
 export async function withNodeConfig(

@@ -12,7 +12,7 @@ export interface CopySettings
     readonly password: string | null;
     readonly tls: ClientTls | null;
   };
-  /** The Redis address of a node; null to ask the nodes in `http` for theirs. */
+  /** The Redis address of a node; null to ask the nodes in `http` for their Redis addresses. */
   readonly resp: string | null;
   /** The only database to copy, and the pattern of the keys to copy; null for all. */
   readonly database: number | null;
@@ -23,7 +23,10 @@ export interface CopySettings
 }
 
 const REDIS_PORT = '6379';
-/** A node can take ten seconds to fail a command during a failover, and the copy then sends it again. */
+/**
+ * The default timeout allows for a failover: a node can take ten seconds to fail a command, after which the copy sends the command
+ * again.
+ */
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 3_600_000;
 

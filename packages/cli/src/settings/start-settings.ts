@@ -10,7 +10,7 @@ import {
 } from '@smalti/node/internal';
 import { START_DATA, START_PORT } from './started-nodes.ts';
 
-/** More nodes on one machine would demonstrate nothing new. */
+/** More nodes on one host would demonstrate nothing new. */
 const MAX_NODES = 25;
 /** The offset of the peer ports from the base port. */
 const HIGHEST_OFFSET = 2_000;

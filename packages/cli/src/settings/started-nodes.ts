@@ -13,7 +13,8 @@ export function startedNodes(data = START_DATA): readonly Pick<NodePlace, 'id' |
     const areNumbers = Number.isInteger(nodes) && Number.isInteger(basePort);
     return areNumbers ? layoutOf(data, Number(nodes), Number(basePort)).nodes : [];
   } catch {
-    // `start` reports an invalid marker. Other commands can still contact other nodes.
+    // Ignore an invalid marker file (the file in which `smalti start` records its nodes). `smalti start` reports the problem, and other
+    // commands can still contact other nodes.
     return [];
   }
 }

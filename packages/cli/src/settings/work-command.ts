@@ -15,7 +15,7 @@ export type ChangeCommand =
   | {
       readonly name: 'retry-jobs' | 'delete-jobs';
       readonly queue: string;
-      /** Either `ids` is empty, or `state` is null. */
+      /** The jobs are selected by id or by state, never both: either `ids` is empty, or `state` is null. */
       readonly ids: readonly string[];
       readonly state: string | null;
     };

@@ -49,7 +49,7 @@ export class ChildNode {
     } finally {
       closeSync(log);
     }
-    // A write fails if the node has just exited, which `ended` reports.
+    // Ignore write errors. A write fails if the node has just exited, and `ended` reports that exit.
     this.#process.stdin?.on('error', () => {});
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;

@@ -10,7 +10,7 @@ import { Rehearsal } from './rehearsal.ts';
 
 /** How long the nodes may take to stop. This is longer than their own shutdown timeout. */
 const GRACE_MS = 10_000;
-/** Package managers forward the Ctrl-C that the terminal has sent too. Signals within this time count as one. */
+/** Signals within this interval count as one. A single Ctrl-C can arrive twice: from the terminal, and forwarded by a package manager. */
 const SAME_SIGNAL_MS = 500;
 /** How often the nodes that are not online yet are listed. */
 const WAITING_REPORT_INTERVAL_MS = 10_000;
@@ -117,7 +117,7 @@ export class Cluster {
     this.#rehearsal.share();
   }
 
-  /** Shows the progress of the node that is furthest from being online, in the status line. */
+  /** Updates the status line with the progress of the node that is furthest from being online. */
   #showStage(): void {
     const busy = this.#nodes.flatMap(({ place, stage }) => (stage === null ? [] : [{ id: place.id, stage }]));
     const [last] = busy.toSorted((a, b) => a.stage.done / a.stage.all - b.stage.done / b.stage.all);

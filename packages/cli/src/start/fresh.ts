@@ -13,13 +13,15 @@ const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
 /** The names of the checkpoint store's files. */
 const CHECKPOINT_FILES =
   /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;
-/** The lock keeps this file open, and Windows cannot delete an open file, so it is removed after the lock is released. */
+/** The lock keeps this file open, and Windows cannot delete an open file, so the file is removed after the lock is released. */
 const HELD_LOCK_FILE = `.smalti-${NODE_LOCK}`;
 
 /**
- * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker is removed
+ * Removes only the files that `start` and its nodes created, by name. Other files stay, and links are not followed. The marker file, which
+ * identifies the directory as created by `start`, is removed
  * last, so that an interrupted run can be repeated. Returns the paths that were left.
- * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive its `start`. Nothing is removed then.
+ * @throws SmaltiError `STORAGE_LOCKED` if one of the nodes is running, since a node can outlive the `smalti start` process that launched
+ * it. Nothing is removed then.
  */
 export async function removeMade(directory: string, { nodes }: Marker): Promise<string[]> {
   const ids = Array.from({ length: nodes }, (_, at) => nodeId(at + 1));
@@ -61,7 +63,7 @@ async function removeNodeData(directory: string, ids: readonly string[]): Promis
     for (const name of await removeStore(join(directory, inside), CHECKPOINT_FILES))
       kept.push(join(inside, name));
     for (const name of await removeStore(join(directory, id), NODE_FILES, HELD_LOCK_FILE)) {
-      // The files that remain among the checkpoints are listed already.
+      // The files left in the checkpoint directory have already been added to the list.
       if (name !== CHECKPOINTS) kept.push(join(id, name));
     }
   }
@@ -76,7 +78,7 @@ async function isFolder(path: string): Promise<boolean> {
   return (await lstat(path).catch(() => null))?.isDirectory() ?? false;
 }
 
-/** Removes the files of a store, except `held`, and returns the names that are not the store's. */
+/** Removes the files of a store, except `held`, and returns the names of the files that do not belong to the store. */
 async function removeStore(directory: string, files: RegExp, held?: string): Promise<string[]> {
   const found = await lstat(directory).catch(() => null);
   if (found === null) return [];

@@ -8,9 +8,9 @@ import { FileName } from './layout.ts';
 /** Marks a directory as created by `start`, and records what it contains. */
 export interface Marker {
   readonly nodes: number;
-  /** The id of the cluster that was bootstrapped there; null until it is known. */
+  /** The id of the cluster that was bootstrapped in this data directory; null until it is known. */
   readonly cluster: string | null;
-  /** The base port of the last start; absent if an older release wrote the marker. */
+  /** The base port of the last start; absent if an older release wrote the marker file. */
   readonly basePort?: number;
 }
 
@@ -19,7 +19,7 @@ const FORMAT = 1;
 const MAX_NODES = 1_000;
 
 /**
- * Returns the directory's marker, or null if the directory is empty or missing.
+ * Returns the directory's marker file, or null if the directory is empty or missing.
  * @throws SmaltiError `STORAGE_FOREIGN` if `start` did not create the directory, `STORAGE_VERSION` if its format is unknown,
  * `STORAGE_ACCESS`.
  */
@@ -35,7 +35,7 @@ export async function readMarker(directory: string): Promise<Marker | null> {
   return parse(directory, content);
 }
 
-/** Writes the marker atomically. A crash leaves the old marker, the new one, or none. */
+/** Writes the marker file atomically. A crash leaves the old file, the new one, or none. */
 export async function writeMarker(directory: string, { nodes, cluster, basePort }: Marker): Promise<void> {
   const path = join(directory, FileName.marker);
   const file = await open(`${path}.new`, 'w', 0o600);
@@ -81,7 +81,7 @@ function parse(directory: string, content: string): Marker {
 }
 
 async function emptyOrForeign(directory: string): Promise<null> {
-  // Ignore the files that a crash can leave before the marker is written.
+  // Ignore the files that a crash can leave before the marker file is written.
   const others = (await contentOf(directory)).filter(
     (name) => name !== FileName.lock && name !== `${FileName.marker}.new`,
   );

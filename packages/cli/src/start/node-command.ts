@@ -2,7 +2,7 @@ import type { StartSettings } from '@smalti/node/internal';
 import type { Layout, NodePlace } from './layout.ts';
 
 /**
- * Returns the command that runs one node of the layout. The first node bootstraps the group, which is ignored once the group exists.
+ * Returns the command that runs one node of the layout. The first node bootstraps the group; its bootstrap flag is ignored once the group exists.
  * @param program the command that started this program: the interpreter, its options and the script.
  */
 export function nodeCommand(
@@ -36,7 +36,7 @@ export function nodeCommand(
   };
   const args = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
   if (tls?.optional) args.push('--tls-optional');
-  // Once the cluster id is known, pin every node to it, so that none bootstraps another cluster.
+  // Once the cluster id is known, pin every node to that id, so that no node bootstraps another cluster.
   if (cluster !== null) return [...program, 'node', ...args, '--cluster', cluster];
   const founds = place === layout.nodes[0] ? ['--bootstrap'] : [];
   return [...program, 'node', ...args, ...founds];

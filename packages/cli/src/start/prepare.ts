@@ -20,11 +20,11 @@ const DEFAULT_NODES = 3;
 /** A directory that is ready for its nodes. */
 export interface Prepared {
   readonly layout: Layout;
-  /** False if the directory continues from an earlier start. */
+  /** False if the directory is reused from an earlier start. */
   readonly made: boolean;
   /** The cluster id that an earlier start recorded, or null. */
   readonly cluster: string | null;
-  /** The files that `--fresh` left, because `start` had not created them. */
+  /** The files that `--fresh` did not delete, because `start` had not created them. */
   readonly kept: readonly string[];
   /** Releases the directory's lock. Call it once all nodes have exited. */
   release(): Promise<void>;
@@ -44,13 +44,13 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   await checkPorts(layout, basePort, settings.machineName === undefined);
 
   await makeDirectory(data);
-  // The lock keeps two starts from sharing a directory, and from wiping it under running nodes.
+  // The lock keeps two `smalti start` processes from sharing a directory, and from wiping it under running nodes.
   const release = await lockDirectory(data, layout.lock, 'another smalti start');
   try {
     const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
     const made = fresh || marker === null;
     const cluster = made ? null : (marker?.cluster ?? null);
-    // Other commands read the marker to find the nodes.
+    // Other commands read the marker file to find the nodes.
     if (made || marker?.basePort !== basePort) await writeMarker(data, { nodes, cluster, basePort });
     for (const file of [layout.keyFile, layout.tokenFile]) if (!(await isWritten(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };
@@ -83,7 +83,7 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
 }
 
 async function makeKey(path: string): Promise<void> {
-  // Open for appending, so that existing content is never overwritten, whatever the earlier check found.
+  // Open for appending, so that existing content is never overwritten, even if the file has appeared since it was checked.
   const file = await open(path, 'a', 0o600);
   try {
     if ((await file.stat()).size > 0) return;

@@ -26,14 +26,14 @@ export class Rehearsal {
     this.share();
   }
 
-  /** Sends the state of all nodes to each of them. */
+  /** Sends the state of all nodes to every node. */
   share(): void {
     const nodes = this.#parts.nodes();
     const states = nodes.map(
       (node): RehearsedNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
     const view = { nodes: states, writes: this.#writes };
-    // The writer must be able to reach its peers, so it may change each time.
+    // One node generates the demo writes. Choose that node again each time, because it must be able to reach its peers.
     const writer = this.#writes ? nodes.find((node) => node.online && stateOf(node) === 'runs') : undefined;
     for (const node of nodes) {
       node.send({ type: 'rehearsal', view });

@@ -38,7 +38,10 @@ import { writeMarker } from '../../src/start/marker.ts';
 const GROUP = toGroupId('a1'.repeat(32));
 const SECTOR = 512;
 const platform = nodePlatform({ logger: silentLogger });
-/** The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Tests use copies. */
+/**
+ * The directory of one of three nodes, with 20 entries and an agreed checkpoint at entry 12. Each test works on a copy of this
+ * directory.
+ */
 let made: string;
 let dir: string;
 let data: string;

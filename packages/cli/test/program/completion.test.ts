@@ -15,7 +15,10 @@ async function scriptFor(shell: string) {
   return { code: await runProgram(['completion', shell], NOTHING, output), ...reported };
 }
 
-/** Returns bash's completions after these words, split as bash splits them. `files` or `directories` means that bash completes paths. */
+/**
+ * Returns bash's completions for a command line. `words` must be split the way bash splits a line. `files` or `directories` means that
+ * bash completes paths.
+ */
 async function offered(...words: string[]): Promise<string[]> {
   const { out } = await scriptFor('bash');
   const program = `${out}

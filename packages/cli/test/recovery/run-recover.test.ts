@@ -50,7 +50,7 @@ let settings: RecoverSettings;
 /** The transport at n1's address. It belongs to no group until a test adds one. */
 let transport: Transport;
 
-/** Create the directory of n3, one of three nodes: 20 entries, of which it knows 17 to be committed. */
+/** Create the directory of n3, one of three nodes: its log has 20 entries, and n3 knows that 17 of them are committed. */
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'smalti-recover-'));
   settings = {
@@ -67,7 +67,7 @@ beforeEach(async () => {
   const voters = ['n1', 'n2', 'n3'].map((id, i) => ({
     id: toPeerId(id),
     incarnation: toIncarnation(`${i + 1}`.repeat(32)),
-    // Nothing listens on the lowest ports.
+    // The other nodes are unreachable, because nothing listens on the lowest port numbers.
     address: id === 'n1' ? transport.address : `127.0.0.1:${i}`,
     preference: 'normal' as const,
   }));

@@ -3,7 +3,7 @@ import type { ParentMessage } from '../../src/process/index.ts';
 import type { ChildNode } from '../../src/start/child-node.ts';
 import { Rehearsal } from '../../src/start/rehearsal.ts';
 
-/** Records the actions on a node, in place of a process. */
+/** A stand-in for a node's process, which records the actions taken on the node. */
 class FakeNode {
   readonly place: { readonly id: string; readonly http: string };
   readonly done: string[] = [];

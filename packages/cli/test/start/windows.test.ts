@@ -1,4 +1,7 @@
-/** `smalti start` with the platform and the errors of Windows injected. `pnpm try-windows` runs it under Wine. */
+/**
+ * Tests `smalti start` with a simulated Windows platform and injected Windows errors. `pnpm try-windows` runs the real command under
+ * Wine.
+ */
 import { existsSync, mkdirSync, mkdtempSync, promises, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
@@ -16,7 +19,7 @@ function refuseOpenFiles(scanned: Set<string>): void {
     const remove = promises[name];
     vi.spyOn(promises, name).mockImplementation(async (target: unknown) => {
       const path = String(target);
-      // The holder writes the file `lock`, and removes it when it releases `.smalti-lock`.
+      // The lock holder writes the file `lock`, and removes that file when releasing `.smalti-lock`.
       const isHeld = basename(path) === '.smalti-lock' && existsSync(join(dirname(path), 'lock'));
       if (isHeld || scanned.delete(basename(path)))
         throw Object.assign(new Error('EBUSY'), { code: 'EBUSY' });
@@ -59,7 +62,7 @@ it('--fresh deletes no file that it holds open, and retries files that another p
 
 describe('a node without signals', () => {
   const source = pathToFileURL(join(import.meta.dirname, '../../src/process/ipc-rehearsal.ts'));
-  /** After a pause, it reports whether the file `resumed` existed when its event loop continued. */
+  /** After a pause, this program reports whether the file `resumed` existed when its event loop continued. */
   const program = `
     import { existsSync } from 'node:fs';
     import { IpcRehearsal } from '${source}';
@@ -73,7 +76,7 @@ describe('a node without signals', () => {
     const command = [process.execPath, '--input-type=module', '--eval', program, join(data, 'resumed')];
     const node = onWindows(() => new ChildNode(place, command, { changed() {}, advanced() {}, wished() {} }));
     const kill = vi.spyOn(node, 'kill');
-    // A repeated request must not need a second resume.
+    // Pausing twice must not require resuming twice.
     node.pause(true);
     node.pause(true);
     await expect.poll(() => node.waitsFor, { timeout: 30_000 }).toBe('pausing');

@@ -22,14 +22,15 @@ export interface Host {
   clearTimeout(timer: unknown): void;
 }
 
-/** The wall clock must gain this much on the monotonic clock in one step to count as a sleep. */
+/** The host is assumed to have slept if, between two readings, the wall clock has advanced this much more than the monotonic clock. */
 const MIN_SLEEP_MS = 50;
 /** A long timer checks the clock at this interval, so that it fires soon after a sleep. */
 const TIMER_STEP_MS = 1_000;
 
 /**
- * A monotonic clock that keeps running while a laptop sleeps or a serverless function is frozen. The host's own may stand still then, and a
- * holder would wake up believing that its lease is valid. A wall clock that jumps ahead only ends a lease early.
+ * A monotonic clock that keeps running while a laptop sleeps or a serverless function is frozen. The host's monotonic clock may stand
+ * still during that time, and a lease holder would wake up believing that its lease is valid. A wall clock that jumps ahead only ends a
+ * lease early.
  */
 export class WakefulClock implements Clock {
   readonly #host: Pick<Host, 'Date' | 'performance' | 'setTimeout' | 'clearTimeout'>;

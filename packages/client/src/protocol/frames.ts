@@ -20,7 +20,7 @@ export type Answer = smalti.client.v1.Answer;
 export type Failure = smalti.client.v1.Failure;
 export type Change = smalti.client.v1.Change;
 
-/** Messages that are sent may leave fields out. */
+/** In an outgoing message, fields may be omitted. */
 export type OutgoingRequest = smalti.client.v1.Request.$Properties;
 export type OutgoingReply = smalti.client.v1.Reply.$Properties;
 export type OutgoingAnswer = smalti.client.v1.Answer.$Properties;
@@ -83,7 +83,7 @@ export function decodeNodeFrame(bytes: Uint8Array): NodeFrame {
   }
 }
 
-/** Converts an error for a client. The id of a command is left out, because a client must not act on one. */
+/** Converts an error to the form that is sent to a client. The command id is left out, because a client must not act on that id. */
 export function failureOf(error: SmaltiError, outcome = error.outcome): smalti.client.v1.Failure.$Properties {
   const { code, message, retryable, cause } = error;
   const details = JSON.stringify({ ...error.details, id: undefined }, (_, value: unknown) =>

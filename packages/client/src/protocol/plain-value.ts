@@ -2,8 +2,8 @@ import { DecodeError } from '@smalti/core';
 import { fieldBytes, Latin1Reader, Latin1Writer, varintBytes } from '@smalti/keyspace/wire';
 
 /*
- * The keyspace's commands, queries and conditions travel as self-describing values, and not in the encoding of the log. That encoding needs the
- * operation table, which would double the size of the client. Strings are latin1, as everywhere in the keyspace.
+ * The keyspace's commands, queries and conditions travel as self-describing values, and not in the encoding of the log. The log encoding
+ * needs the operation table, which would double the size of the client. Strings are latin1, as everywhere in the keyspace.
  */
 
 const Tag = {
@@ -19,7 +19,7 @@ const Tag = {
 } as const;
 
 const MAX_DEPTH = 8;
-/** Bounds the memory of a decoded value. The gateway admits far fewer keys and members in one command. */
+/** Bounds the memory of a decoded value. The node's own limit on the keys and members of one command is far lower. */
 const MAX_PARTS = 1_000_000;
 const MAX_NATURAL = 0xffff_ffff;
 
@@ -108,7 +108,8 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
       const object: Record<string, unknown> = {};
       for (let count = reader.varint(); count > 0; count--) {
         const name = reader.field();
-        // With a `length`, an object could pass for a string of any size in the keyspace's encoder.
+        // Reject these property names. With a `length` property, an object could pass for a string of any size in the keyspace's
+        // encoder.
         if (name === '__proto__' || name === 'length') throw new DecodeError(`a field is named ${name}`, 0);
         object[name] = read(reader, left, depth + 1);
       }

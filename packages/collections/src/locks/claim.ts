@@ -7,7 +7,7 @@ import type { Terms } from './options.ts';
 /** A granted lock. */
 export interface Permit {
   readonly token: number;
-  /** The lease is safe until this time on the monotonic clock of this process. */
+  /** The holder can rely on the lease until this time on the monotonic clock of this process. */
   readonly until: number;
 }
 
@@ -15,13 +15,13 @@ export interface Permit {
 export interface Refusal {
   /** Ask again after this many milliseconds at the latest. */
   readonly retryMs: number;
-  /** The group time of the answer, if it has one. */
+  /** The group time of the answer, if the answer includes a time. */
   readonly time: number | null;
 }
 
 const ASK_AGAIN: Refusal = { retryMs: 0, time: null };
 
-/** The caller's place among the waiters of all processes: see the `lock` operation. */
+/** The caller's position among the waiters of all processes: see the `lock` operation. */
 export interface Rank {
   readonly process: string | null;
   readonly since: number | null;
@@ -30,9 +30,15 @@ export interface Rank {
 
 export const NOT_WAITING: Rank = { process: null, since: null, next: null };
 
-/** The share of a lease that its holder relies on. Group time follows the wall clocks of a majority, which may run faster than the local clock. */
+/**
+ * The fraction of a lease's TTL that its holder relies on. The rest is a safety margin: group time follows the wall clocks of a
+ * majority, which may run faster than the local clock.
+ */
 export const SAFE_SHARE = 0.9;
-/** The share of a lease that is left of its safe part when it is renewed: a third of the lease has passed then. */
+/**
+ * A lease is renewed when the time left until its safety margin begins falls to this fraction of the TTL. At that point a third of the
+ * TTL has passed.
+ */
 export const RENEW_SHARE = SAFE_SHARE - 1 / 3;
 const ID_BYTES = 16;
 
@@ -54,7 +60,7 @@ export class Claim {
     this.holder = randomId(client);
   }
 
-  /** False while it is certain that the group has granted nothing. */
+  /** True if the group may have granted the lock to this holder; false if it certainly has not. */
   get mayHold(): boolean {
     return this.#mayHold;
   }
@@ -72,7 +78,8 @@ export class Claim {
     }
     if (result.kind !== 'integer') return ASK_AGAIN;
     const { clock } = this.client;
-    // A request that waited, for a leader or behind a burst, has used up much of its lease. The work must not begin with what is left.
+    // A request that had to wait, for a leader or behind a burst of writes, has used up much of its lease. Renew the lease first, so
+    // that the work does not begin with only the remainder.
     const safeUntil = until - clock.now() < RENEW_SHARE * ttl ? await this.renew(call) : until;
     // The answer can arrive after the lease has ended, if this process was paused.
     if (safeUntil === null || clock.now() >= safeUntil) return ASK_AGAIN;
@@ -101,7 +108,7 @@ export class Claim {
     command: KvCommand,
     call: CallOptions,
   ): Promise<{ readonly result: KvResult; readonly until: number }> {
-    // The lease counts from before the command is sent, so it ends here before it ends in the group.
+    // Count the lease from before the command is sent, so that the lease expires in this process before it expires in the group.
     const until = this.client.clock.now() + SAFE_SHARE * this.terms.ttlMs;
     this.#mayHold = true;
     const { result } = await execute(this.client, command, call);

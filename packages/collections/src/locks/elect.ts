@@ -8,7 +8,7 @@ import type { ProcessLocks } from './process-locks.ts';
 
 /** The options of an election. */
 export interface ElectOptions extends Omit<LockOptions, 'permits'> {
-  /** Withdraws this process from the election, and aborts the signal of a running term. */
+  /** Withdraws this process from the election, and aborts the signal of the `lead` function if it is running. */
   readonly signal?: AbortSignal;
 }
 
@@ -17,7 +17,7 @@ export const ELECT_OPTIONS: OptionNames<ElectOptions> = { ttlMs: true, note: tru
 /** The work that a process does while it is elected. */
 export type Lead = (held: Held) => void | Promise<void>;
 
-/** The pause after a term or a failed campaign, so that neither becomes a busy loop. */
+/** The pause after a period of leadership or a failed campaign, so that neither becomes a busy loop. */
 const PAUSE_MS = 100;
 
 /** Campaigns for the lock and runs `lead` under it, again and again, until the signal aborts or this process closes. */

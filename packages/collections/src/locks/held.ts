@@ -1,5 +1,5 @@
-// `Held` is `AsyncDisposable`, which a consumer without the types of Node.js gets from nowhere else.
-/// <reference lib="esnext.disposable" preserve="true" />
+// `Held` is `AsyncDisposable`, and a consumer without the Node.js types has no other source for that type. / <reference
+// lib="esnext.disposable" preserve="true" />
 import { SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
 import { isFinal } from '../typed/results.ts';
@@ -9,25 +9,25 @@ import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';
 
-/** The share of the TTL after which a failed renewal is retried. */
+/** The fraction of the TTL after which a failed renewal is retried. */
 const RETRY_SHARE = 0.1;
 /** The longest wait for the release of a lock that is already lost. */
 const MAX_RELEASE_MS = 10_000;
 
 interface HeldDeps {
   readonly shutdown: Shutdown;
-  /** The `stop` signal of the shutdown as it was when the lock was requested. */
+  /** The value that `shutdown.stop` had when the lock was requested. */
   readonly closing: AbortSignal;
   readonly caller: AbortSignal | undefined;
-  /** Called when renewals end. */
+  /** Called when this process stops renewing the lock. */
   readonly ended: () => void;
 }
 
 /** A lock that this process holds. It is renewed until it is released or lost. */
 export class Held implements AsyncDisposable {
   /**
-   * The fencing token, which is greater than that of every earlier holder. A resource that stores the greatest token it has seen and rejects
-   * lower ones is safe from a paused process that does not know yet that it has lost the lock.
+   * The fencing token, which is greater than that of every earlier holder. A resource that stores the greatest token it has seen and
+   * rejects lower tokens is safe from a paused process that does not know yet that it has lost the lock.
    */
   readonly token: number;
   /**
@@ -35,24 +35,27 @@ export class Held implements AsyncDisposable {
    * released. In the first two cases the lock is still held and renewed, so the work can finish safely.
    */
   readonly signal: AbortSignal;
-  /** Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another process may hold it from then on. */
+  /**
+   * Aborts only when the lock is lost, or is no longer renewed because `close()` has timed out. Another process may hold the lock from
+   * then on.
+   */
   readonly lostSignal: AbortSignal;
-  /** A condition for a transaction: it is applied only if this is still the holder. */
+  /** A condition for a transaction: the transaction is applied only if this holder still has the lock. */
   readonly held: KvCondition;
   readonly #claim: Claim;
   readonly #shutdown: Shutdown;
   readonly #stop = new AbortController();
   readonly #lost = new AbortController();
-  /** Aborts when renewals end. */
+  /** Aborts when this process stops renewing the lock. */
   readonly #over = new AbortController();
   /** The end of the lease on the local clock. */
   #until = 0;
   #timers: readonly Timer[] = [];
-  /** Returns the reason why the program may no longer rely on the lock. */
+  /** The reason why the program may no longer rely on the lock. */
   #error: SmaltiError | null = null;
   #released: Promise<void> | null = null;
 
-  /** `Lock` creates it. */
+  /** Instances are created by `Lock`. */
   constructor(claim: Claim, permit: Permit, { shutdown, closing: closeSignal, caller, ended }: HeldDeps) {
     const { client, terms } = claim;
     this.#claim = claim;
@@ -66,7 +69,7 @@ export class Held implements AsyncDisposable {
       new SmaltiError('LOCK_LOST', `${terms.where}: close() was called, so end the work under this lock`, {
         details: { reason: 'closing' },
       });
-    // If `close` began during the wait, the work gets the time to add its listener before the signal aborts.
+    // If `close` began during the wait for the lock, abort the signal from a timer, so that the work has time to add its listener first.
     const lateStop = closeSignal.aborted ? client.clock.setTimer(0, () => this.#stop.abort(closing())) : null;
     const stop = (): void => {
       if (lateStop === null) this.#stop.abort(closing());
@@ -115,7 +118,8 @@ export class Held implements AsyncDisposable {
       );
     this.#error = this.#notHeld('it was released');
     this.#stop.abort(this.#error);
-    // The release waits behind the holder's unawaited writes. Renewals go on until it is applied, so that those do not land under the next holder.
+    // The release is queued behind any writes that the holder has not awaited. Keep renewing until the release is applied, so that those
+    // writes are not applied while the next holder has the lock.
     void this.#shutdown.track(this.#claim.release()).then(() => this.#endRenewals());
     await firstOf(client.clock, Number.POSITIVE_INFINITY, aborting(this.#over.signal));
   }

@@ -20,21 +20,23 @@ export interface Holder {
 }
 
 /**
- * A distributed lock, or with `permits` a semaphore. Waiters get it in order of arrival, across all processes. It is not reentrant. A holder
- * that fails to renew it within `ttlMs` loses it, possibly without knowing: {@link Held.token} protects against that.
+ * A distributed lock, or with `permits` a semaphore. Waiters get the lock in order of arrival, across all processes. It is not
+ * reentrant. A holder that fails to renew within `ttlMs` loses the lock, possibly without knowing: the fencing token, {@link
+ * Held.token}, protects against such a holder.
  */
 export class Lock {
   readonly #locks: ProcessLocks;
   readonly #terms: Terms;
 
-  /** `Collections.lock` creates it. */
+  /** Instances are created by `Collections.lock`. */
   constructor(locks: ProcessLocks, terms: Terms) {
     this.#locks = locks;
     this.#terms = terms;
   }
 
   /**
-   * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release it when the work is done: `close()` waits for that.
+   * Waits for the lock, without a limit unless `timeoutMs` or `signal` is given. Release the lock when the work is done, because `close()`
+   * waits for the release.
    *
    * @example
    * ```ts
@@ -56,7 +58,7 @@ export class Lock {
   }
 
   /**
-   * Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined. @throws SmaltiError of the group.
+   * Takes the lock if it is free and no caller waits for it. Otherwise it returns undefined. @throws SmaltiError if the group fails the request.
    *
    * @example
    * ```ts

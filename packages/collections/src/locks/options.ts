@@ -12,7 +12,7 @@ export interface LockOptions {
   readonly ttlMs?: number;
   /** How many holders the lock can have at once. Use the same number in all processes. Default 1. */
   readonly permits?: number;
-  /** A text about the holder, such as its host name, that `holders()` and timeout errors show. */
+  /** A note about the holder, such as its host name. The note is shown by `holders()` and in timeout errors. */
   readonly note?: string;
 }
 

@@ -11,9 +11,12 @@ import { Held } from './held.ts';
 import type { Terms } from './options.ts';
 import { Waiters } from './waiters.ts';
 
-/** A wait for a lock that this process itself holds is logged as a possible deadlock after this time. */
+/** If this process waits this long for a lock that it already holds, a possible deadlock is logged. */
 const SELF_WAIT_MS = 5_000;
-/** A client reads the notes of the holders from its node. That may delay the error of a timeout by this long. */
+/**
+ * The timeout for reading the holders' notes, which a client must fetch from its node. The read can delay a `TIMEOUT` error by this
+ * long.
+ */
 const NOTES_TIMEOUT_MS = 100;
 const NOT_REENTRANT = 'locks are not reentrant, so taking a lock inside its own work deadlocks';
 
@@ -23,7 +26,7 @@ interface Holding {
   warning: Timer | null;
 }
 
-/** Acquires locks for this process, and knows which it holds. */
+/** Acquires locks for this process, and tracks which locks the process holds. */
 export class ProcessLocks {
   readonly client: Backend;
   readonly shutdown: Shutdown;
@@ -36,7 +39,7 @@ export class ProcessLocks {
     this.#waiters = new Waiters(client, (command) => void shutdown.track(command));
   }
 
-  /** @param caller aborts the signal of the held lock. */
+  /** @param caller the caller's signal. When it aborts, so does the signal of the held lock. */
   async acquire(terms: Terms, options: CallOptions, caller: AbortSignal | undefined): Promise<Held> {
     let timeoutText: string | undefined;
     const message = (timeoutMs: number): string => {
@@ -68,7 +71,7 @@ export class ProcessLocks {
     return this.#request(terms, options, async (claim, { signal, timeoutMs }) => {
       let permit: Permit | null = null;
       try {
-        // A timeout of 0 means not to wait for the lock. The one round trip still has the default timeout.
+        // A timeout of 0 means not to wait for the lock. The single request to the group still has the default timeout.
         const answer = await claim.ask(NOT_WAITING, timeoutMs ? { signal, timeoutMs } : { signal });
         if ('token' in answer) permit = answer;
       } finally {
@@ -78,7 +81,7 @@ export class ProcessLocks {
     });
   }
 
-  /** Runs a request that `close` ends once all work has drained. */
+  /** Runs a lock request. `close` aborts the request once all work has drained. */
   async #request<T>(
     terms: Terms,
     options: CallOptions,
@@ -116,7 +119,10 @@ export class ProcessLocks {
     return new Held(claim, permit, { shutdown: this.shutdown, closing, caller, ended });
   }
 
-  /** A nested call cannot be told from an independent caller in the same process, so it gets a warning and no error. */
+  /**
+   * Warns of a possible deadlock instead of throwing, because a nested call cannot be distinguished from an independent caller in the
+   * same process.
+   */
   #warnOfSelfWait({ name, where, permits }: Terms): void {
     const holding = this.#holdings.get(name);
     if (holding === undefined || holding.count < permits) return;

@@ -7,13 +7,16 @@ import { aborting, type Deadline } from '../waiting/deadline.ts';
 import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 import { type Claim, NOT_WAITING, type Permit, randomId } from './claim.ts';
 
-/** A waiter asks after a permit has been free for this long, which starts the eviction of the process that does not take its turn. */
+/**
+ * If a free permit is reserved for another process for this long, a waiter sends a request anyway. That request starts evicting the
+ * other process from the wait queue, since that process is not claiming its permit.
+ */
 const NUDGE_MS = 250;
 
 interface Waiter {
-  /** The time of its arrival on the local clock. */
+  /** When the waiter arrived, on the local clock. */
   readonly arrivedAt: number;
-  /** The group time of its arrival; null until that is known. */
+  /** When the waiter arrived, in group time; null until that time is known. */
   since: number | null;
 }
 
@@ -21,13 +24,13 @@ interface Waiter {
 interface Registration {
   /** False while it is certain that this process is not registered. */
   mayExist: boolean;
-  /** The arrival time that is registered, and when it must be refreshed on the local clock. */
+  /** The registered arrival time, and the local time at which the registration must be refreshed. */
   known: { readonly since: number; readonly refreshAt: number } | null;
 }
 
 /**
- * Waits for locks in order of arrival. The waiters of this process queue locally and remember when they arrived. Only the first of them sends
- * commands, and the group compares its arrival time with those of the other processes.
+ * Waits for locks in order of arrival. The waiters of this process queue locally and remember when they arrived. Only the first local
+ * waiter sends commands, and the group compares that waiter's arrival time with those of the other processes.
  */
 export class Waiters {
   readonly #client: Backend;
@@ -35,7 +38,7 @@ export class Waiters {
   readonly #lines = new WaitQueues<Waiter, Registration>(() => ({ mayExist: false, known: null }));
   #id: string | null = null;
 
-  /** @param track receives the commands that are sent without being awaited. They never reject. */
+  /** @param track receives the commands that are sent without being awaited. The promises of those commands never reject. */
   constructor(client: Backend, track: (command: Promise<unknown>) => void = () => {}) {
     this.#client = client;
     this.#track = track;
@@ -46,7 +49,7 @@ export class Waiters {
     return this.#lines.has(name);
   }
 
-  /** Resolves when the claim has a permit. If it rejects, a permit that may have been granted is released. */
+  /** Resolves when the claim has a permit. If the call fails, any permit that may have been granted is released. */
   async acquire(claim: Claim, deadline: Deadline): Promise<Permit> {
     const { name, permits } = claim.terms;
     const waiter: Waiter = { arrivedAt: this.#client.clock.now(), since: null };
@@ -95,7 +98,10 @@ export class Waiters {
     }
   }
 
-  /** Returns the group time of a waiter's arrival. A process that has just started does not know group time yet, and works it out later. */
+  /**
+   * Returns the group time of a waiter's arrival. A process that has just started does not know group time yet, and computes the arrival
+   * time later.
+   */
   #sinceOf(waiter: Waiter): number | null {
     const time = waiter.since === null ? this.#client.time() : null;
     if (time !== null)
@@ -129,7 +135,10 @@ export class Waiters {
     }
   }
 
-  /** A registration that no waiter is behind would delay other processes, so it is removed. */
+  /**
+   * Removes a waiter from the local queue. If this process's registration in the group's wait queue no longer represents a waiter, the
+   * registration is removed too, because it would delay other processes.
+   */
   #leave(claim: Claim, place: Place<Waiter, Registration>, isGranted: boolean): void {
     const { line } = place;
     const isStale = isGranted ? line.size === 1 : place.isFirst();

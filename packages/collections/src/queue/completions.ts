@@ -15,8 +15,8 @@ interface Batch {
 }
 
 /**
- * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next take. If no take follows at once, they are
- * sent by themselves. This needs machine version 4.
+ * Collects the acknowledgements of a queue's workers, so that they share one log entry with the next request for jobs (a take). If no
+ * take follows at once, the acknowledgements are sent alone. Sharing an entry requires state machine version 4.
  */
 export class Completions {
   readonly #at: StoredKey;
@@ -34,7 +34,10 @@ export class Completions {
     return this.#batch.lost.then((lost) => !lost.has(id));
   }
 
-  /** Sends the collected acknowledgements with a take, and returns the result; null if none are collected. */
+  /**
+   * Sends the collected acknowledgements together with the request for the next jobs, and returns the result. Returns null if there are
+   * no acknowledgements.
+   */
   send(next: Take | null): Promise<KvResult> | null {
     if (this.#batch === null) return null;
     const { leases, timer, sent } = this.#batch;

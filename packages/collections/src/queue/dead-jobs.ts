@@ -10,15 +10,15 @@ import { type QueueState, stateOf } from './state.ts';
 /** A job in the dead-letter queue. */
 export interface DeadJob<V> {
   readonly id: string;
-  /** Undefined if the queue's codec cannot decode it. */
+  /** The job's data; undefined if the queue's codec cannot decode it. */
   readonly value: V | undefined;
   /** The number of attempts. */
   readonly attempts: number;
-  /** How many of those attempts lost their lease. The others failed. */
+  /** How many of the job's attempts lost their lease. The other attempts failed. */
   readonly lostLeases: number;
-  /** Why it was moved to the dead-letter queue, in one line. */
+  /** Why the job was moved to the dead-letter queue, in one line. */
   readonly reason: string;
-  /** The error of its last attempt, if that threw one. */
+  /** The error that the job's last attempt threw, if any. */
   readonly error?: JobError;
   readonly diedAt: Date;
 }
@@ -30,7 +30,7 @@ export class DeadJobs<V> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
 
-  /** `WorkQueue` creates it. */
+  /** Instances are created by `WorkQueue`. */
   constructor(at: StoredKey, values: Values<V>) {
     this.#at = at;
     this.#values = values;

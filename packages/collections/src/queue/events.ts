@@ -6,10 +6,13 @@ import { toText } from '../typed/texts.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import { RETRY_MS } from './taker.ts';
 
-/** An attempt or a job has ended. `failed` means that the job will be retried; after its last attempt the event is `dead`. */
+/**
+ * An event that reports the end of an attempt or of a job. `failed` means that the job will be retried; after its last attempt the event
+ * is `dead`.
+ */
 export interface JobEvent {
   readonly type: JobEventView['type'];
-  /** Pass it as `after` to resume after this event, in any process. */
+  /** The event's sequence number. Pass it as `after` to resume after this event, in any process. */
   readonly sequence: number;
   readonly id: string;
   readonly attempt: number;
@@ -28,7 +31,7 @@ export interface JobEventsLagged {
 export interface JobEventOptions {
   /** Ends the loop. */
   readonly signal?: AbortSignal;
-  /** The `sequence` of the last event that the reader has seen. Default: the events start with this call. */
+  /** The `sequence` of the last event that the reader has seen. Default: only events that happen after this call are yielded. */
   readonly after?: number;
 }
 
@@ -67,7 +70,7 @@ export async function* eventsOf(
   }
 }
 
-/** Returns no events if the read should be repeated. */
+/** Reads the events after the sequence number `after`. Returns an empty list if the caller should repeat the read. */
 async function readEvents(at: StoredKey, after: number): Promise<readonly JobEventView[]> {
   try {
     const query = { op: 'jobevents', name: at.key, after, count: EVENTS_PER_QUERY } as const;

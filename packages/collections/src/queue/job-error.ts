@@ -23,7 +23,7 @@ export interface Failure {
   readonly isUnrecoverable: boolean;
 }
 
-/** These limits bound the size of a dead job. Nested errors get a quarter of the lengths. */
+/** These limits bound the size of a dead job. Nested errors get a quarter of each length limit. */
 const MAX_MESSAGE_LENGTH = 1_000;
 const MAX_STACK_LENGTH = 2_000;
 const MAX_NAME_LENGTH = 100;
@@ -33,13 +33,13 @@ const MAX_NESTED_ERRORS = 7;
 export function failureOf(thrown: unknown): Failure {
   const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
   const reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
-  // The name also identifies the errors of another copy of this package.
+  // Check the name too, to recognize errors that were created by another copy of this package.
   const isUnrecoverable =
     error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable };
 }
 
-/** Returns the failure for a reason that the program has written itself. */
+/** Returns the failure for a reason that the caller has given as text. */
 export function statedFailure(reason: string): Failure {
   return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error: undefined, isUnrecoverable: false };
 }
@@ -64,7 +64,7 @@ function describe(thrown: unknown, share: number, budget: { left: number }): Job
     values.flatMap((each) => (budget.left-- > 0 ? [describe(each, 1 / 4, budget)] : []));
   const [described] = cause === undefined ? [] : nested([cause]);
   const all = nested(attempt(() => (Array.isArray(errors) ? errors.slice(0, MAX_NESTED_ERRORS) : []), []));
-  // A stack begins with the message, which must not push the frames out.
+  // A stack trace begins with the message. A long message must not push the stack frames past the length limit.
   const frames =
     typeof stack === 'string' ? stack.replace(message, () => message.slice(0, MAX_NAME_LENGTH)) : null;
   return {
@@ -81,7 +81,7 @@ function describe(thrown: unknown, share: number, budget: { left: number }): Job
   };
 }
 
-/** Errors of other realms fail `instanceof`, so a stack counts as well. */
+/** Errors of other realms fail `instanceof`, so a value with a stack trace also counts as an error. */
 function isError(value: unknown): boolean {
   return attempt(() => value instanceof Error, false) || typeof field(value, 'stack') === 'string';
 }

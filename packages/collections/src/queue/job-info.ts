@@ -21,7 +21,7 @@ export interface JobStatus<R = unknown> {
   readonly state: JobState;
   /** How often the job was taken. */
   readonly attempts: number;
-  /** How many of those attempts lost their lease. */
+  /** How many of the job's attempts lost their lease. */
   readonly lostLeases: number;
   readonly priority: number;
   readonly key?: string;
@@ -32,17 +32,17 @@ export interface JobStatus<R = unknown> {
   readonly endedAt?: Date;
   /** The last value of `job.progress`, until the job ends. */
   readonly progress?: unknown;
-  /** What the handler of a completed job returned. */
+  /** The value that the handler returned, if the job has completed. */
   readonly result?: R;
   /** Why a dead job was moved to the dead-letter queue, in one line. */
   readonly reason?: string;
-  /** The error of a dead job's last attempt, if that threw one. */
+  /** The error that a dead job's last attempt threw, if any. */
   readonly error?: JobError;
 }
 
 /** The state of a job, with its data. */
 export interface JobInfo<V, R = unknown> extends JobStatus<R> {
-  /** Undefined after the job has completed or was cancelled, or if the queue's codec cannot decode it. */
+  /** The job's data. It is undefined after the job has completed or was cancelled, or if the queue's codec cannot decode it. */
   readonly value: V | undefined;
 }
 
@@ -78,7 +78,10 @@ export function statusOf<R>(view: JobView): JobStatus<R> {
   };
 }
 
-/** Returns undefined if there is no payload, or if the codec rejects it. One such job must not hide the others. */
+/**
+ * Returns undefined if there is no payload, or if the codec rejects it. One undecodable job must not prevent the other jobs from being
+ * listed.
+ */
 export function decodedValue<V>(values: Values<V>, payload: string | null | undefined): V | undefined {
   try {
     return payload == null ? undefined : values.fromStored(payload);

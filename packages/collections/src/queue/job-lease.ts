@@ -32,7 +32,7 @@ export class JobLease {
   #controller: AbortController | null = null;
   #abortReason: unknown;
   #lostReason: unknown;
-  /** The progress report that is sent next, and the sending of all that are pending. */
+  /** The next progress report to send, and a promise that resolves when all pending reports have been sent. */
   #nextProgress: string | null = null;
   #progressSent: Promise<void> | null = null;
   /** The end of the lease on the local clock. */
@@ -41,12 +41,12 @@ export class JobLease {
   #renewal: Timer | null = null;
   #isRunning = false;
   #isReported = false;
-  /** The command that ends the job, once it is sent. The first one counts, unless it fails. */
+  /** The command that ends the job, once it is sent. Only the first such command counts, unless it fails. */
   #end: Promise<void> | null = null;
-  /** Set once it is certain that the job is not this worker's any more. */
+  /** Set once it is certain that the job no longer belongs to this worker. */
   #refusal: SmaltiError | null = null;
 
-  /** @param sentAt the local time before the job was requested, from which the lease counts. */
+  /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
   constructor(at: StoredKey, shutdown: Shutdown, job: TakenJob, terms: JobTerms, sentAt: number) {
     this.at = at;
     this.job = job;
@@ -140,7 +140,10 @@ export class JobLease {
     return this.#settle(() => this.#send(this.completion(result), options));
   }
 
-  /** Like {@link done}, but the command may be shared with other jobs and a take. Only machine version 4 hands out tracked jobs. */
+  /**
+   * Like {@link done}, but the acknowledgement may share one command with those of other jobs and with the next request for jobs.
+   * Sharing a command requires a tracked job, and only state machine version 4 hands out tracked jobs.
+   */
   doneAmong(completions: Completions, result: unknown): Promise<void> {
     if (!this.job.isTracked || this.job.extras.keepResultMs > 0) return this.done({}, result);
     return this.#settle(async () => {
@@ -148,7 +151,10 @@ export class JobLease {
     });
   }
 
-  /** Returns the command that completes the job. A result that cannot be stored is dropped, because the work is done. */
+  /**
+   * Returns the command that completes the job. A result that cannot be stored is dropped, and the job still completes, because its work
+   * is done.
+   */
   completion(result: unknown): KvPlainCommand {
     const { id, token, extras } = this.job;
     if (extras.keepResultMs === 0) return this.command('done');
@@ -191,7 +197,7 @@ export class JobLease {
     return this.#progressSent;
   }
 
-  /** Gives the job back without charging an attempt. */
+  /** Gives the job back without counting the attempt. */
   giveBack(delayMs = 0): Promise<void> {
     return this.#settle(() => this.#send(this.command('back', delayMs), {}));
   }
@@ -199,14 +205,15 @@ export class JobLease {
   async extend(options: CallOptions): Promise<void> {
     const until = this.at.client.clock.now() + SAFE_SHARE * this.terms.leaseMs;
     const { result } = await this.at.execute(this.command('keep', this.terms.leaseMs), options);
-    // An extension can overtake the command that ends the job, or follow it.
+    // A lease extension can be applied before or after the command that ends the job, so a refused extension is an error only if the job
+    // has not ended.
     if (integerOf(result) !== 1 && !this.isEnded) throw this.#refuse();
     if (integerOf(result) !== 1 || this.#expiry === null) return;
     this.#until = Math.max(this.#until, until);
     this.#watchExpiry();
   }
 
-  /** Logs that the job's outcome has not reached the group, unless its loss is already logged. */
+  /** Logs that the job's outcome has not reached the group, unless the loss of its lease has already been logged. */
   reportUnsettled(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error);
     this.#warn(this.#notMine(`its outcome could not be recorded, so it may run again: ${why}`));
@@ -274,7 +281,10 @@ export class JobLease {
     return new SmaltiError('REJECTED', text, { outcome: 'not-applied', details: { reason: 'lost' } });
   }
 
-  /** The handler may still be running, so the job stays invisible for the rest of its lease. The attempt is refunded. */
+  /**
+   * Gives the job back without counting the attempt. The handler may still be running, so the job stays invisible to other workers for
+   * the rest of its lease.
+   */
   #handBack(): void {
     if (!this.isEnded && this.#refusal === null) {
       const leftMs = this.#until + (1 - SAFE_SHARE) * this.terms.leaseMs - this.at.client.clock.now();
@@ -299,7 +309,7 @@ export class JobLease {
     this.#expiry?.cancel();
     this.#expiry = clock.setTimer(Math.max(0, this.#until - clock.now()), () => {
       const text = `${this.at.where}: the lease of job ${this.id} expired: the job was not finished or extended within ${this.terms.leaseMs} ms`;
-      // If the job is being ended, the answer shows whether the lease was lost.
+      // If the job is being ended, the reply to that command will show whether the lease was lost.
       if (!this.isEnded) this.#lose(new SmaltiError('TIMEOUT', text));
       if (!this.#isRunning) this.#dispose();
     });

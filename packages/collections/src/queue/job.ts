@@ -17,9 +17,12 @@ const DONE_OPTIONS: OptionNames<DoneOptions> = { ...CALL_OPTIONS, result: true }
 
 /** The options of {@link Job.retry}. */
 export interface RetryOptions extends CallOptions {
-  /** Why the attempt failed. It is stored if the job moves to the dead-letter queue. */
+  /** Why the attempt failed. The reason is stored if the job moves to the dead-letter queue. */
   readonly reason?: string;
-  /** The error of the attempt. It is stored in the same case, and gives the reason if there is none. An `UnrecoverableError` ends the job. */
+  /**
+   * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given.
+   * An `UnrecoverableError` moves the job to the dead-letter queue without further attempts.
+   */
   readonly error?: unknown;
 }
 
@@ -27,12 +30,12 @@ const RETRY_OPTIONS: OptionNames<RetryOptions> = { ...CALL_OPTIONS, reason: true
 
 /**
  * A job that this process has taken. Jobs run at least once: if the worker neither ends the job nor extends its lease within `leaseMs`,
- * another worker takes it, and the first worker's calls on it are rejected.
+ * another worker takes it, and the first worker's calls on the job are rejected.
  */
 export class Job<V> {
-  /** The job's id, which stays the same across attempts. It suits as an idempotency key. */
+  /** The job's id, which stays the same across attempts. It can serve as an idempotency key. */
   readonly id: string;
-  /** How often the job was taken, from 1 on. A run that a shutdown interrupted does not count. */
+  /** The number of this attempt, starting at 1. A run that a shutdown interrupted does not count. */
   readonly attempt: number;
   /** How many earlier attempts have failed. */
   readonly failures: number;
@@ -40,12 +43,15 @@ export class Job<V> {
   readonly lostLeases: number;
   /** The `key` with which the job was put. */
   readonly key: string | undefined;
-  /** A condition for a transaction: it is applied only if no other worker has the job. `tx.done` adds it by itself. */
+  /**
+   * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done` adds this condition
+   * automatically.
+   */
   readonly held: Condition;
   readonly #lease: JobLease;
   readonly #values: Values<V>;
 
-  /** `WorkQueue` creates it. */
+  /** Instances are created by `WorkQueue`. */
   constructor(lease: JobLease, values: Values<V>) {
     const { at, job } = lease;
     this.id = lease.id;
@@ -84,8 +90,8 @@ export class Job<V> {
   }
 
   /**
-   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while one is being sent, only the newest of the next
-   * is kept, and one that the group does not store is dropped. The promise need not be awaited, and never rejects.
+   * Reports how far the job has come, as JSON of up to 16 KiB. Reports are best effort: while a report is being sent, only the newest of
+   * the later reports is kept, and a report that the group does not store is dropped. The promise need not be awaited, and never rejects.
    *
    * @throws SmaltiError `ENCODING` if the value is too large or is not JSON.
    */
@@ -102,7 +108,7 @@ export class Job<V> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
     const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
-    // Programs also pass the error itself as the reason.
+    // Callers may also pass the error itself as `reason`.
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
     const stated = typeof reason === 'string' ? statedFailure(reason) : failure;
@@ -114,17 +120,17 @@ export class Job<V> {
     if (!this.ended) await this.#lease.extend(options);
   }
 
-  /** Gives the job back as if it had not been taken, so no attempt is charged. */
+  /** Gives the job back as if it had not been taken, so the attempt is not counted. */
   giveBack(): Promise<void> {
     return this.#lease.giveBack();
   }
 
-  /** The step by which `tx.done` acknowledges the job. */
+  /** The transaction step with which `tx.done` acknowledges the job. */
   get ending(): KvPlainCommand {
     return this.endingWith(undefined);
   }
 
-  /** The same step, with a result. */
+  /** Returns the same transaction step as `ending`, but with a result. */
   endingWith(result: unknown): KvPlainCommand {
     return this.#lease.completion(result);
   }

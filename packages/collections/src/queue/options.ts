@@ -18,11 +18,11 @@ import type { Name } from '../typed/texts.ts';
 
 /** An exponential backoff. */
 export interface Backoff {
-  /** The delay after the first failure, in milliseconds. It doubles with each further one. */
+  /** The delay after the first failure, in milliseconds. It doubles with each further failure. */
   readonly delayMs: number;
   /** Default: five minutes, and at least `delayMs`. */
   readonly maxDelayMs?: number;
-  /** Up to this share of each delay is taken off at random, from 0 to 1. Default 0. */
+  /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
   readonly jitter?: number;
 }
 
@@ -32,8 +32,9 @@ export interface Backoff {
  */
 export interface JobOptions {
   /**
-   * A worker keeps a job for this many milliseconds without extending the lease; after that another worker can take it. `work` extends the
-   * lease for as long as the handler runs. If both the producer and the worker set it, the longer lease applies. Default 30,000.
+   * A worker keeps a job for this many milliseconds without extending the lease; after that another worker can take it. `work` extends
+   * the lease for as long as the handler runs. If both the producer and the worker set this option, the longer lease applies. Default
+   * 30,000.
    */
   readonly leaseMs?: number;
   /** A job moves to the dead-letter queue when it has failed this often. Lost leases and shutdowns do not count. Default 5. */
@@ -61,7 +62,10 @@ export const JOB_OPTIONS: OptionNames<JobOptions> = {
 export interface ProducerOptions {
   /** Jobs with a higher priority are taken first, from 0 to 1,023. Default 0. */
   readonly priority?: number;
-  /** The job's outcome is retained for this many milliseconds after it has completed or was cancelled. `result` needs that. Default 0. */
+  /**
+   * The job's outcome is retained for this many milliseconds after the job has completed or was cancelled. `WorkQueue.result` works only
+   * if the outcome is retained. Default 0.
+   */
   readonly keepResultMs?: number;
 }
 
@@ -76,7 +80,7 @@ export const WORK_QUEUE_OPTIONS: OptionNames<WorkQueueOptions<unknown>> = {
   ...PRODUCER_OPTIONS,
 };
 
-/** A key of 1 to 256 bytes, or a function that returns one for each value. */
+/** A key of 1 to 256 bytes, or a function that returns such a key for each value. */
 export type JobKey<V> = Name | ((value: V) => Name);
 
 /** The options of `put` and `putAll`. */
@@ -88,8 +92,8 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   /** The job is not added while another job holds the same deduplication key. */
   readonly dedupKey?: JobKey<V>;
   /**
-   * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a number of
-   * milliseconds whatever happens to it. Default `finished`.
+   * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a
+   * number of milliseconds whatever happens to the job. Default `finished`.
    */
   readonly dedupUntil?: 'finished' | 'started' | { readonly afterMs: number };
 }
@@ -122,7 +126,10 @@ export function jobTermsOf(where: string, options: JobOptions, base = NO_TERMS):
   };
 }
 
-/** Like {@link jobTermsOf}, for the options that need machine version 4. It returns `NO_EXTRAS` itself if none is set. */
+/**
+ * Like {@link jobTermsOf}, for the options that need state machine version 4. If none of those options is set, it returns the
+ * `NO_EXTRAS` object itself.
+ */
 export function jobExtrasOf(
   where: string,
   options: JobOptions & ProducerOptions,

@@ -16,19 +16,19 @@ import { type JobKey, jobExtrasOf, jobTermsOf, milliseconds, type PutOptions } f
 
 /** The result of `put`. `changed` is false for a duplicate. */
 export interface PutResult extends Changed {
-  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from machine version 3. */
+  /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3. */
   readonly id: string | null;
 }
 
 /** The result of `putAll`. `changed` is true if at least one job was added. */
 export interface PutAllResult extends Changed {
-  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from machine version 3. */
+  /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3. */
   readonly ids: readonly string[] | null;
 }
 
 /**
- * Checks the options of a put, and returns the function that builds its command. The command is `addjobs`, which version 3 refuses, only if an
- * option needs it.
+ * Checks the options of a put, and returns the function that builds its command. State machine version 3 refuses `addjobs`, so that command is
+ * used only if an option needs it.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -79,7 +79,7 @@ function dedupOf(where: string, until: PutOptions['dedupUntil'] = 'finished') {
   } as const;
 }
 
-/** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction it is a placeholder. */
+/** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
 export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
     return { changed: true, ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`) };

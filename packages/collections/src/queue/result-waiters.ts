@@ -16,7 +16,10 @@ export interface ResultOptions extends CallOptions {
 }
 
 const IDS_PER_QUERY = 1_000;
-/** Every change makes this process look up all awaited jobs, so it pauses for one millisecond for each this many of them. */
+/**
+ * Every change of the queue makes this process look up all awaited jobs. To limit the load, the process then pauses. The pause in
+ * milliseconds is the number of jobs divided by this constant.
+ */
 const IDS_PER_PAUSE_MS = 50;
 
 interface Waiter {
@@ -27,7 +30,10 @@ interface Waiter {
   failure?: unknown;
 }
 
-/** The calls of one process that await jobs of one queue. They share one observation, and their jobs are looked up in batches. */
+/**
+ * The calls in one process that await job results from one queue. They share one subscription to the queue's changes, and their jobs are
+ * looked up in batches.
+ */
 export class ResultWaiters {
   readonly #at: StoredKey;
   readonly #emptied: () => void;
@@ -77,7 +83,7 @@ export class ResultWaiters {
     this.#woken.notify();
   }
 
-  /** Observes before it looks up, so that no change falls between the two. It never rejects. */
+  /** Subscribes to the queue's changes before the first lookup, so that no change is missed between the two. It never rejects. */
   async #follow(): Promise<void> {
     const { client, key: name } = this.#at;
     this.#isFollowing = true;
@@ -103,10 +109,11 @@ export class ResultWaiters {
     this.#emptied();
   }
 
-  /** Updates all waiters, and returns how long to pause afterwards. @throws an error that a retry would meet again. */
+  /** Updates all waiters, and returns how long to pause afterwards. @throws any error that retrying would not fix. */
   async #lookUp(): Promise<number> {
     const waiters = [...this.#waiters];
-    // A stale copy may lack a new job. Later reads are at least as new as this one.
+    // The first lookup of a job is linearizable, because a stale replica may lack a new job. Later reads can be weak, since they are at
+    // least as new as that lookup.
     let consistency: 'strong' | 'weak' = waiters.some(({ view }) => view === undefined) ? 'strong' : 'weak';
     try {
       for (let from = 0; from < waiters.length; consistency = 'weak') {

@@ -9,7 +9,7 @@ import { Deadline } from '../waiting/deadline.ts';
 import { MAX_COUNT } from './options.ts';
 import { RETRY_MS } from './taker.ts';
 
-/** Limits that apply to all workers of a queue together. They are stored in the group, and one that is not given stays as it is. */
+/** Limits that apply to all workers of a queue together. They are stored in the group, and a limit that is not given keeps its value. */
 export interface QueueLimits {
   /** At most `limit` jobs start within any `windowMs`. `false` removes the limit. */
   readonly rateLimit?: RateLimit | false;
@@ -66,12 +66,12 @@ export function configuredIn(result: KvResult): { readonly changed: boolean; rea
 }
 
 /**
- * Sends an idempotent command until the group has applied it, and logs the first failure. It outwaits a group that still runs an older machine
- * version: a replica that exited instead would halt the rolling upgrade that it waits for.
+ * Sends an idempotent command until the group has applied it, and logs the first failure. It keeps retrying while the group still runs an
+ * older state machine version. If the process exited instead, it would halt the rolling upgrade that it is waiting for.
  *
  * @param build is called for each try.
- * @param what completes "cannot".
- * @throws SmaltiError `ABORTED`, or an error that a retry would meet again.
+ * @param what the action, as the phrase that follows "cannot" in messages.
+ * @throws SmaltiError `ABORTED`, or any error that retrying would not fix.
  */
 export async function sendUntilApplied(
   at: StoredKey,

@@ -9,7 +9,10 @@ export interface QueueState {
   readonly time: number;
   /** The number of waiting and running jobs. */
   readonly size: number;
-  /** The same for the jobs that wait to be run in isolation, which `due` leaves out. It is 0 if one can be taken now. */
+  /**
+   * Like `due`, but for suspects: jobs that keep losing their lease and wait to be run in isolation. `due` leaves those jobs out. The
+   * value is 0 if a suspect can be taken now.
+   */
   readonly suspectDue: number | null;
   readonly deadSize: number;
   /** One page of the dead jobs, as they are stored. */

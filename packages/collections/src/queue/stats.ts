@@ -9,14 +9,17 @@ import { toText } from '../typed/texts.ts';
 /** The numbers of a queue's jobs in each state, and its settings. */
 export interface QueueStats {
   readonly name: string;
-  /** The jobs that are due, including those that wait for their key. */
+  /** The number of jobs that are due, including those that wait for another job with the same key. */
   readonly waiting: number;
   readonly delayed: number;
   readonly running: number;
   readonly dead: number;
   /** The time since which the oldest waiting job has been due; null if none waits. */
   readonly oldestWaitingAt: Date | null;
-  /** Running totals of completed jobs, failed attempts and deaths. They restart at 0 when no job has ended for one to two days. */
+  /**
+   * Running totals of completed jobs, failed attempts and dead-lettered jobs. They restart at 0 when no job has ended for one to two
+   * days.
+   */
   readonly totals: QueueCounters;
   readonly paused: boolean;
   readonly rateLimit: RateLimit | null;

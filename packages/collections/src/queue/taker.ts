@@ -24,13 +24,13 @@ import { type QueueState, stateOf } from './state.ts';
 
 /** The pause after a call that the group has not answered. */
 export const RETRY_MS = 1_000;
-/** The least pause after a request that found no job, because the local estimate of group time may be ahead. */
+/** The minimum pause after a request that found no job, because the local estimate of group time may be ahead of the real group time. */
 const MIN_POLL_MS = 10;
 
-/** Ends a wait for ordinary jobs. */
+/** A condition that interrupts a worker's wait for ordinary jobs. */
 export interface Interrupt {
   holds(): boolean;
-  /** The event after which `holds` may have changed, besides a change of the queue. */
+  /** An event after which `holds` must be checked again. `holds` is also checked after each change of the queue. */
   readonly changed: Listen;
 }
 
@@ -54,7 +54,7 @@ export class Taker {
     this.#shutdown = shutdown;
   }
 
-  /** Follows the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} need that. */
+  /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
   async following<T>(work: () => Promise<T>): Promise<T> {
     this.#followers++;
     this.#observation ??= viewOf(this.at.client).observe({
@@ -73,29 +73,35 @@ export class Taker {
     }
   }
 
-  /** True if the queue is known to have a job that can be taken to be run in isolation. */
+  /**
+   * True if the queue is known to have a suspect that can be taken now. A suspect is a job that keeps losing its lease, and is run in
+   * isolation.
+   */
   get hasSuspects(): boolean {
     const { suspectDue, time } = this.#state;
     return suspectDue !== null && suspectDue <= (this.at.client.time() ?? time);
   }
 
-  /** Makes the next request go out at once, because a command in flight may make a job ready. The two then share an entry or a commit. */
+  /**
+   * Makes the next request for jobs go out at once, because a command in flight may make a job ready. The request and that command then
+   * share a log entry or a commit.
+   */
   expectJob(): void {
     this.#isJobExpected = true;
     this.#expected.notify();
   }
 
-  /** The events that the queue has changed, and that this process has left the group. */
+  /** Two events to listen for: the queue has changed, and this process has left the group. */
   get changes(): readonly Listen[] {
     const ended = aborting(this.at.client.ended);
     return this.#observation === null ? [ended] : [this.#observation.changed, ended];
   }
 
   /**
-   * Waits for jobs, and takes up to `count()`, which is read for each request. It returns none at the timeout.
+   * Waits for jobs, and takes up to `count()` of them. `count` is called again for each request. Returns no jobs at the timeout.
    *
-   * @param interrupt is given by a worker, which isolates suspects: it gets none, and no jobs once `interrupt` holds. Other callers get
-   *   suspects like any job.
+   * @param interrupt is given by a worker, which runs suspects (jobs that keep losing their lease) in isolation. A worker gets no suspects
+   * from this call, and no jobs at all once `interrupt` holds. Other callers get suspects like any other job.
    */
   async take(
     count: () => number,
@@ -106,7 +112,7 @@ export class Taker {
     const request = (): Promise<readonly JobLease[]> =>
       this.#request(count(), interrupt === null, options.signal, deadline);
     if (options.timeoutMs !== undefined) {
-      // The local copy may lag, and a caller with a timeout expects every job that was put before the call.
+      // Ask the group at once. The local replica may lag, and a caller with a timeout expects every job that was put before the call.
       const leases = await request();
       if (leases.length > 0) return leases;
     }
@@ -129,7 +135,10 @@ export class Taker {
     }
   }
 
-  /** Takes a suspect, or an ordinary job if another worker was faster. It does not wait for one. */
+  /**
+   * Takes a suspect (a job that keeps losing its lease), or an ordinary job if another worker took the suspect first. It does not wait
+   * for a job.
+   */
   async takeSuspect(signal: AbortSignal): Promise<JobLease | undefined> {
     return (await this.#request(1, true, signal, this.#deadline({ signal })))[0];
   }
@@ -138,16 +147,17 @@ export class Taker {
     return new Deadline(this.at.client.clock, options, () => `${this.at.where} has no job`);
   }
 
-  /** Waits until the queue has a due job. Returns false if it was interrupted. */
+  /** Waits until the queue has a due job. Returns false if the wait was interrupted. */
   async #untilDue(deadline: Deadline, minWaitMs: number, interrupt: Interrupt | null): Promise<boolean> {
     const { client } = this.at;
-    // After this process has left the group, the request fails with the reason.
+    // Once this process has left the group, stop waiting. The request that follows then fails with the reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
       if (interrupt?.holds() === true) return false;
       if (this.#isJobExpected) break;
       const { due, suspectDue, time } = this.#state;
       const now = client.time() ?? time;
-      // A worker that may not take a suspect now is woken by `interrupt.changed`.
+      // If the worker is not allowed to take a suspect (a job to be run in isolation) right now, it needs no timer for a suspect that is
+      // already due. `interrupt.changed` wakes the worker instead.
       const next = interrupt !== null && (suspectDue ?? 0) <= now ? null : suspectDue;
       const waitMs = Math.max(
         min,
@@ -189,7 +199,7 @@ export class Taker {
     }
   }
 
-  /** An abort does not cancel the command: its answer is needed to give back the jobs that it has taken. */
+  /** An abort does not cancel the command: the reply is needed to give back any jobs that the command has taken. */
   #sendUnlessAborted(
     count: number,
     suspect: boolean,
@@ -225,8 +235,8 @@ export class Taker {
   }
 
   /**
-   * Returns the local time from which a job's lease counts. A request that waited, for a leader or behind a burst, has used up much of the
-   * lease by that count, so the lease is extended before the job starts.
+   * Returns the local time from which a job's lease counts. If the request had to wait, for a leader or behind a burst of writes, much
+   * of the lease may already be used up. In that case the lease is extended before the job starts.
    */
   async #leaseStart({ id, token, terms }: TakenJob, sentAt: number): Promise<number> {
     const { leaseMs } = effectiveTerms(terms, this.terms);
@@ -245,7 +255,7 @@ export class Taker {
     return answer !== null && integerOf(answer.result) === 1 ? now : sentAt;
   }
 
-  /** A worker that has crashed cannot log its lost leases, so the worker that finds them does. */
+  /** A worker that has crashed cannot log its lost leases, so the worker that finds the expired leases logs them. */
   #logExpired({ id, lostLeases, isDead }: ExpiredLease): void {
     const { client, where, key } = this.at;
     const job = shownId(id);

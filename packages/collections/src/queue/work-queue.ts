@@ -56,7 +56,7 @@ export class WorkQueue<V, R = unknown> {
   readonly #extras: JobExtras;
   readonly #workers: ProcessWorkers;
 
-  /** `Collections.queue` creates it. */
+  /** Instances are created by `Collections.queue`. */
   constructor(client: Backend, name: Name, options: WorkQueueOptions<V>, workers: ProcessWorkers) {
     this.#workers = workers;
     this.#at = new StoredKey(client, 'queue', name);
@@ -119,7 +119,8 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /**
-   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits for that. It waits until there
+   * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
+   * `take` waits until there
    * is a job, or returns undefined after `timeoutMs`.
    *
    * @example
@@ -267,7 +268,7 @@ export class WorkQueue<V, R = unknown> {
     const start = stored.then((result) =>
       Math.min(after ?? Number.POSITIVE_INFINITY, configuredIn(result).lastSequence),
     );
-    // The loop reports a failure, if the caller starts one.
+    // Prevent an unhandled rejection. If the caller iterates over the events, the iterator throws the error.
     start.catch(() => {});
     return eventsOf(at, start, signal);
   }

@@ -14,7 +14,7 @@ import type { ResultWaiters } from './result-waiters.ts';
 import { configureCommand, QUEUE_LIMITS, type QueueLimits, sendUntilApplied } from './settings.ts';
 import { RETRY_MS, type Taker } from './taker.ts';
 
-/** The options of a worker. It stores the limits that are given before it takes its first job. */
+/** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
 export interface WorkOptions extends QueueLimits {
   /** Stops the worker from taking more jobs. */
   readonly signal?: AbortSignal;
@@ -37,13 +37,16 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
 /** Handles one job. What it returns is the job's result. */
 export type Work<V> = (job: Job<V>) => unknown;
 
-/** A longer delay from `retryMs`, such as Infinity, is cut to this: a century. */
+/** A longer delay from `retryMs`, such as Infinity, is capped at this value, a century. */
 const MAX_DELAY_MS = 100 * 365 * 86_400_000;
 
 /** The state that all queues and workers of a process share. */
 export class ProcessWorkers {
   readonly shutdown: Shutdown;
-  /** A crash ends the whole process, so it runs only one suspect at a time, across all queues. */
+  /**
+   * True while this process isolates a suspect (a job that keeps losing its lease). A crash ends the whole process, so the process runs
+   * only one suspect at a time, across all queues.
+   */
   isIsolating = false;
   readonly isolationEnded = new Notifier();
   /** Keyed by the names of the queues whose results are awaited. */
@@ -66,9 +69,9 @@ export class Worker<V> {
   readonly #limits: ReturnType<typeof configureCommand>;
   readonly #stop: AbortSignal;
   readonly #jobEnded = new Notifier();
-  /** The jobs whose handlers are running. */
+  /** The number of jobs whose handlers are running. */
   #running = 0;
-  /** Those jobs, and the jobs whose outcome the group has not confirmed yet. */
+  /** The number of running jobs, plus the jobs whose outcome the group has not confirmed yet. */
   #unsettled = 0;
 
   /** @throws SmaltiError `BAD_OPTION` */
@@ -126,8 +129,9 @@ export class Worker<V> {
   }
 
   /**
-   * Runs a job that keeps losing its lease on its own, so that another crash is charged to that job alone. The worker pauses for at most one
-   * lease before and one after starting it, so that a long job cannot stall the queue.
+   * Runs a suspect (a job that keeps losing its lease) in isolation, so that another crash counts against that job alone. The worker
+   * stops taking other jobs. That pause lasts at most one lease duration before the suspect starts, and at most one lease duration after
+   * it has started. These limits keep a long job from stalling the queue.
    */
   async #isolateSuspect(): Promise<void> {
     const taker = this.#taker;
@@ -173,8 +177,8 @@ export class Worker<V> {
   }
 
   /**
-   * Runs a job and records its outcome. The job's place is free before the group has confirmed that, so the next take shares the log entry
-   * of an acknowledgement, and the commit of any other outcome.
+   * Runs a job and records its outcome. The job's concurrency slot is freed before the group has confirmed the outcome. The next request
+   * for jobs can therefore share a log entry with an acknowledgement, or share a commit with any other outcome.
    */
   async #handle(lease: JobLease): Promise<void> {
     let end: () => Promise<void>;
@@ -232,7 +236,7 @@ export class Worker<V> {
   /** Logs a failed attempt, and returns the call that records it. */
   #failure(lease: JobLease, thrown: unknown): () => Promise<void> {
     const { at, id, job, terms, lostReason } = lease;
-    // The handler has stopped because its lease ran out. That is counted as a lost lease, and is already logged.
+    // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     const failure = failureOf(thrown);
     const { reason, error } = failure;

@@ -6,10 +6,11 @@ import { Cron } from 'croner';
 const DAY_MS = 86_400_000;
 
 /**
- * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are here.
+ * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are
+ * implemented in this class.
  *
- * An expression with fixed hours runs once for each local time: at the change if the clocks skip that time, and in the first pass if they
- * repeat it. An expression whose hour starts with `*` runs whenever the clocks show a matching time.
+ * An expression with fixed hours runs once for each local time: if the clocks skip that time, it runs when they change, and if they repeat
+ * that time, it runs only the first time. An expression whose hour starts with `*` runs whenever the clocks show a matching time.
  */
 export class Calendar {
   readonly #cron: Cron;
@@ -33,7 +34,8 @@ export class Calendar {
   /**
    * Returns the first occurrence after the instant `after`; null if there is none.
    *
-   * @param lastLocal the local time of the previous occurrence. Fixed hours continue after it, even if it was computed with other zone rules.
+   * @param lastLocal the local time of the previous occurrence. An expression with fixed hours continues after that local time, even if the
+   * previous occurrence was computed with other time zone rules.
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
     let [since, offset] = [after, this.#offsetAt(after)];
@@ -43,7 +45,8 @@ export class Calendar {
       if (local === undefined) return null;
       const change = this.#changeBetween(since, local - offset, offset);
       if (change === null) {
-        // Two changes may lie between, and the search has then found the second pass of a repeated time.
+        // The search may have crossed two changes of the UTC offset. In that case it has found the second pass through a repeated local
+        // time.
         const isRepeat = this.#hasFixedHours && this.#latestLocal(local - offset) > local;
         return [local - (isRepeat ? this.#offsetAt(local - offset - DAY_MS) : offset), local];
       }
@@ -53,14 +56,20 @@ export class Calendar {
     }
   }
 
-  /** Returns the latest local time that the clocks have shown up to `time`. While they repeat an hour, that is the end of its first pass. */
+  /**
+   * Returns the latest local time that the clocks have shown up to `time`. While the clocks repeat an hour, the result is the end of the
+   * first pass through that hour.
+   */
   #latestLocal(time: number): number {
     const earlier = this.#offsetAt(time - DAY_MS);
     const change = this.#changeBetween(time - DAY_MS, time, earlier) ?? Number.NEGATIVE_INFINITY;
     return Math.max(time + this.#offsetAt(time), change - 1 + earlier);
   }
 
-  /** Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if it is the same at `to` and after a day. */
+  /**
+   * Returns an instant in (`from`, `to`] at which the zone's offset changes from `offset`; null if the offset is still `offset` both at
+   * `to` and one day after `from`.
+   */
   #changeBetween(from: number, to: number, offset: number): number | null {
     let high = [Math.min(to, from + DAY_MS), to].find((time) => this.#offsetAt(time) !== offset);
     if (high === undefined) return null;

@@ -14,21 +14,21 @@ import { withSignal } from '../waiting/abort.ts';
 import type { Calendar } from './calendar.ts';
 import { Scheduler, type Spec } from './scheduler.ts';
 
-/** The options of `schedule`. Those of {@link JobOptions} apply to each run. */
+/** The options of `schedule`. The options inherited from {@link JobOptions} apply to each run. */
 export interface ScheduleOptions extends JobOptions {
   /** An IANA time zone, such as `Europe/Berlin`. Default `UTC`. */
   readonly timeZone?: string;
   /** An occurrence counts as missed if it could not be enqueued within this many milliseconds. Default 60,000. */
   readonly graceMs?: number;
-  /** Missed occurrences are made up for by a single run (`once`), or not at all (`skip`). Default `once`. */
+  /** How missed occurrences are handled: `once` runs a single job for all of them, and `skip` runs none. Default `once`. */
   readonly missed?: 'once' | 'skip';
-  /** Stops this process from enqueuing and running the schedule's jobs. The schedule stays stored. */
+  /** Aborting this signal stops this process from enqueuing and running the schedule's jobs. The schedule stays stored. */
   readonly signal?: AbortSignal;
 }
 
 /** The value of a schedule's job. */
 export interface ScheduledRun {
-  /** The occurrence. For a run that makes up for missed occurrences, it is the first of them. */
+  /** The time of the occurrence. For a run that makes up for missed occurrences, it is the time of the first missed one. */
   readonly scheduledAt: Date;
 }
 
@@ -37,7 +37,7 @@ export interface ScheduleInfo extends Spec {
   readonly name: string;
   /** The name of the queue that holds its jobs. */
   readonly queue: string;
-  /** Null if the expression has no further occurrence. It is in the past while no process runs the schedule. */
+  /** The next occurrence; null if the expression has no further occurrence. The time is in the past while no process runs the schedule. */
   readonly nextAt: Date | null;
   /** The last occurrence that was enqueued or skipped. */
   readonly lastAt: Date | null;
@@ -59,7 +59,10 @@ const runs: Codec<ScheduledRun> = {
   decode: (bytes) => ({ scheduledAt: new Date(json.decode(bytes).scheduledAt) }),
 };
 
-/** Once it is loaded, no call waits for the module loader, whose timing a simulation cannot control. */
+/**
+ * Caches the calendar module, so that after the first load no call waits for the module loader, whose timing a simulation cannot
+ * control.
+ */
 let calendars: typeof import('./calendar.ts') | undefined;
 
 function queueOf(client: Backend, name: string): StoredKey {

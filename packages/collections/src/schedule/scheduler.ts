@@ -7,7 +7,7 @@ import { toStored } from '../typed/texts.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Calendar } from './calendar.ts';
 
-/** A declaration of a schedule. Processes that declare equal ones share it. */
+/** A declaration of a schedule. Processes that make identical declarations share a single stored declaration. */
 export interface Spec {
   readonly expression: string;
   readonly timeZone: string;
@@ -15,22 +15,31 @@ export interface Spec {
   readonly graceMs: number;
 }
 
-/** The pause after a command, because the local estimate of group time may be ahead. */
+/** The pause after a command, because the local estimate of group time may be ahead of the real group time. */
 const MIN_PAUSE_MS = 20;
 /** The longest sleep, because group time can jump. */
 const MAX_SLEEP_MS = 5_000;
 /** The pause while this process does not know group time. */
 const UNKNOWN_TIME_PAUSE_MS = 200;
 
-/** Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each from only one process. */
+/**
+ * Keeps one process's declaration of a schedule alive, and proposes its occurrences. The group accepts each occurrence from only one
+ * process.
+ */
 export class Scheduler {
   readonly #at: StoredKey;
   readonly #spec: Spec;
   readonly #storedSpec: string;
   readonly #calendar: Calendar;
-  /** The declaration is refreshed when it has this long left. The time differs between processes, so that one refresh serves them all. */
+  /**
+   * The declaration is refreshed when it has this long left. The value is random for each process, so that one process refreshes first
+   * and the others need not.
+   */
   readonly #refreshMs: number;
-  /** The group refuses a first occurrence that has passed, so a slow process must look further ahead. */
+  /**
+   * How far ahead to look for the first occurrence. The group refuses a first occurrence that is already in the past, so a slow process
+   * must look further ahead.
+   */
   #leadMs = 0;
   /** The token of the declaration, with which it keeps its age if it lapses. */
   #since: number | null = null;
@@ -69,7 +78,10 @@ export class Scheduler {
     }
   }
 
-  /** Returns the function that builds the next command, or the milliseconds until there is one. A retry builds it for a later time. */
+  /**
+   * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry, the function builds the
+   * command again with the current time.
+   */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
     const { client, key: name } = this.#at;
     const { missed, graceMs } = this.#spec;
@@ -93,12 +105,13 @@ export class Scheduler {
     if (record?.spec !== spec || record.next === null) return refreshAt - now;
     const [at, local] = record.next;
     if (at > now) return Math.min(at, refreshAt) - now;
-    // Occurrences within the grace period each get their job. Older ones are missed, and `at` stands for them all.
+    // Each occurrence within the grace period gets its own job. Older occurrences count as missed, and the occurrence `at` represents
+    // all of them.
     const following = () => this.#calendar.next(Math.max(at, time() - graceMs), local);
     return () => ({ op: 'fire', name, revision: record.revision, at, next: following() });
   }
 
-  /** True if this declaration is in force, but the record is not made from it yet. */
+  /** True if this declaration is the active one, but the stored schedule record has not been updated to match it yet. */
   #awaitsSwitch({ record, declarations }: ScheduleView): boolean {
     return declarations[0]?.spec === this.#storedSpec && record?.spec !== this.#storedSpec;
   }

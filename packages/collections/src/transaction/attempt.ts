@@ -12,20 +12,26 @@ import { type Source, sourceOf } from './sources.ts';
 export interface Transaction {
   /** Returns a view of the collection whose reads and writes belong to this transaction. @throws SmaltiError `BAD_OPTION` */
   on<C extends object>(collection: C): InTransaction<C>;
-  /** Acknowledges the job, with its result if it keeps one. The transaction is applied only if no other worker has the job. */
+  /**
+   * Acknowledges the job, and stores `result` if the job retains its result. The transaction is applied only if no other worker has the
+   * job.
+   */
   done(job: Job<unknown>, result?: unknown): void;
 }
 
 /** The function of a transaction. */
 export type TransactionWork = (tx: Transaction) => unknown;
 
-/** A step, with the call that made it for error messages: `set of map users`. */
+/**
+ * A transaction step, with a description of the call that created it. The description is for error messages, for example `set of map
+ * users`.
+ */
 export interface WrittenStep {
   readonly what: string;
   readonly step: KvStep;
 }
 
-/** A call that writes. Its steps are complete once its values are encoded, which an asynchronous schema delays. */
+/** A call that writes. Its steps are complete once its values are encoded. An asynchronous schema delays the encoding. */
 interface Call {
   readonly what: string;
   readonly steps: readonly KvStep[];
@@ -37,9 +43,9 @@ const AT = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
 
 /** The reads and writes of one run of a transaction's function. */
 export class Attempt implements Transaction {
-  /** The conditions whose failure ends the transaction instead of retrying it. */
+  /** The conditions whose failure ends the transaction instead of causing a retry. */
   readonly needed: Condition[] = [];
-  /** The conditions that everything which was read is unchanged. */
+  /** The conditions that check that every value read is still unchanged. */
   readonly read: Condition[] = [];
   readonly #client: Backend;
   readonly #upToDate: () => Promise<Placed>;
@@ -72,11 +78,11 @@ export class Attempt implements Transaction {
     if (this.#over) throw tooLate(what);
     this.needed.push(job.held);
     this.#jobs.push(job);
-    // The job ends first, so that it cannot be the duplicate of a job that this transaction puts.
+    // Acknowledge the job first. Otherwise a job that this transaction puts could be dropped as a duplicate of the acknowledged job.
     this.#calls.unshift({ what, steps: [job.endingWith(result)], failure: Promise.resolve(null) });
   }
 
-  /** Runs the function, and returns its acknowledgements, and then its other writes in call order. */
+  /** Runs the transaction's function and returns its steps: first the job acknowledgements, and then the other writes in call order. */
   async run(work: TransactionWork): Promise<readonly WrittenStep[]> {
     try {
       await work(this);
@@ -91,7 +97,10 @@ export class Attempt implements Transaction {
     return this.#calls.flatMap(({ what, steps }) => steps.map((step) => ({ what, step })));
   }
 
-  /** Returns the condition of a read whose value has changed since. Without one, all reads were true at the same moment. */
+  /**
+   * Returns the condition of a read whose value has since changed. If there is none, all the values that were read existed at the same
+   * moment.
+   */
   async conflict(): Promise<Condition | undefined> {
     if (this.read.length === 0) return undefined;
     return this.read[(await viewOf(this.#client).holds(this.read)).indexOf(false)];
@@ -124,7 +133,10 @@ export class Attempt implements Transaction {
     return undefined;
   }
 
-  /** Tracks a pending read: one that the function does not await cannot have influenced its writes, and is an error. */
+  /**
+   * Tracks a pending read. It is an error if the transaction's function does not await a read, because that read cannot have influenced
+   * the writes.
+   */
   #noted(what: string, answer: unknown): unknown {
     if (!(answer instanceof Promise)) return answer;
     const over = (): void => void this.#reads.delete(what);
@@ -182,7 +194,7 @@ export class Attempt implements Transaction {
 function writing(what: string, steps: KvStep[], logger: Logger): Backend {
   return only<RemoteBackend>(what, {
     logger,
-    // The whole transaction is downgraded when it is sent.
+    // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded when it is sent.
     downgrades: true,
     execute: async (command) => {
       if (command.op !== 'transaction') {
@@ -198,7 +210,7 @@ function writing(what: string, steps: KvStep[], logger: Logger): Backend {
   });
 }
 
-/** Returns an object with only these members. A method that uses another cannot be part of a transaction. */
+/** Returns an object with only these members. A method that uses any other member cannot be part of a transaction. */
 function only<T extends object>(what: string, allowed: Partial<T>): T {
   return new Proxy(allowed as T, {
     get(target, name) {

@@ -28,7 +28,7 @@ const WRITES = [
 
 type Write = (typeof WRITES)[number];
 
-/** The methods that wait, are transactions themselves, or concern a queue as a whole. */
+/** The methods that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
 const UNFIT = [
   'compareExchange',
   'configure',

@@ -15,7 +15,10 @@ import type { Backend } from '../typed/state-view.ts';
 import { Attempt, type TransactionWork, type WrittenStep } from './attempt.ts';
 import { Turn } from './turn.ts';
 
-/** The options of a transaction. Without `timeoutMs`, the time that it queues behind other transactions that commit does not count. */
+/**
+ * The options of a transaction. Without `timeoutMs`, time spent queuing behind other transactions does not count towards the timeout, as
+ * long as those transactions commit.
+ */
 export interface TransactionOptions extends CallOptions {
   /** Conditions that must hold too: that a value is unchanged since `see`, or that a lock is held. */
   readonly if?: readonly Condition[];
@@ -25,7 +28,7 @@ const TRANSACTION_OPTIONS: OptionNames<TransactionOptions> = { ...CALL_OPTIONS, 
 
 /** The result of a transaction. */
 export interface Transacted {
-  /** Its log index. Pass it to `reaches` to wait for it in another process. */
+  /** The log index of the transaction. Pass it to `reaches` to wait for the transaction in another process. */
   readonly at: number;
   /** False if nothing was written: a condition in `if` failed, a job belonged to another worker, or there was nothing to write. */
   readonly applied: boolean;
@@ -33,7 +36,7 @@ export interface Transacted {
 
 const MAX_TURN_MS = 2_000;
 
-/** Runs `work` again and again, until nothing that it has read has changed before its writes are applied. */
+/** Runs `work` and applies its writes. If a value that `work` has read changes before the writes are applied, `work` is run again. */
 export async function transact(
   client: Backend,
   work: TransactionWork,
@@ -67,7 +70,7 @@ export async function transact(
       const attempt = new Attempt(client, upToDate);
       const written = await attempt.run(work).catch(async (error) => {
         if ((await attempt.conflict()) === undefined) throw error;
-        // The work has seen values that never existed together.
+        // Retry, because the transaction's function has read values that never existed at the same moment.
         return null;
       });
       if (written?.length === 0 && (await attempt.conflict()) === undefined) {
@@ -94,7 +97,7 @@ export async function transact(
           hasCommitted = true;
           return { at: at.index, applied: true };
         }
-        // Only the transaction's own reads can be repeated.
+        // Retry only for conflicts on the transaction's own reads. If any other condition has failed, the transaction ends.
         const required = [...given, ...attempt.needed];
         if (required.length > 0 && (await viewOf(client).holds(required)).includes(false))
           return { at: at.index, applied: false };
@@ -108,7 +111,10 @@ export async function transact(
   }
 }
 
-/** @throws SmaltiError `REJECTED` if a step has failed. That step is the last one then, and nothing was written. */
+/**
+ * @throws SmaltiError `REJECTED` if a step has failed. In that case the failed step's result is the last in `results`, and nothing was
+ * written.
+ */
 function check(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);
   if (last !== undefined) checked(last, `nothing was written: ${written[results.length - 1]?.what}`);

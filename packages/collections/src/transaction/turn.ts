@@ -11,20 +11,23 @@ import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 
 /*
  * Contention control for optimistic writes. Within a process, callers that conflict on a key queue up and retry one at a time. Between
- * processes, a caller that keeps losing takes a fair lock named after the key, and the others queue for that lock before they write. Neither
- * is needed for correctness, which rests on the conditions of each write.
+ * processes, a caller that keeps losing takes a fair lock named after the key, and the others queue for that lock before they write.
+ * Neither mechanism is needed for correctness, which rests on the conditions of each write.
  */
 
 const DEFAULT_TIMEOUT_MS = 10_000;
-/** The first caller of a line takes the lock after this many conflicts. */
+/** The first caller in a key's wait queue takes the lock after this many conflicts. */
 const MAX_CONFLICTS = 2;
 /** The lock is never renewed, so a dead or slow process delays the others no longer than this. */
 const LOCK_TTL_MS = 1_000;
-/** A line passes the lock from one caller to the next for this long, which saves two log entries for each. */
+/**
+ * For this long, the lock is handed from one caller in a wait queue to the next without being released. That saves two log entries per
+ * caller.
+ */
 const LOCK_SLICE_MS = 100;
 
 interface LineState {
-  /** When a caller of the line last committed, on the local clock. */
+  /** When a caller in this wait queue last committed, on the local clock. */
   committedAt: number;
   lock: { readonly claim: Claim; readonly sliceEnd: number; readonly until: number } | null;
 }
@@ -45,7 +48,7 @@ function contentionOf(client: Backend): Contention {
   return found;
 }
 
-/** Decides when one optimistic write may try, and holds its deadline. */
+/** Decides when one optimistic write may make an attempt, and holds the write's deadline. */
 export class Turn {
   readonly deadline: Deadline;
   readonly #client: Backend;
@@ -53,14 +56,14 @@ export class Turn {
   readonly #maxTurnMs: number;
   #startedAt: number;
   #place: Place<null, LineState> | null = null;
-  /** The default timeout does not count the time in a line that is making progress. An explicit one does. */
+  /** The default timeout does not count time spent in a wait queue that is making progress. An explicit `timeoutMs` counts that time. */
   readonly #excusesQueueing: boolean;
-  /** When the caller began to queue; null while it does not. */
+  /** When the caller began to queue; null while it is not queuing. */
   #queuedAt: number | null = null;
   #eviction: Timer | null = null;
   #conflicts = 0;
 
-  /** @param maxTurnMs the next caller in the line goes ahead after this time, so that one slow function cannot block the line. */
+  /** @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function cannot block the queue. */
   constructor(
     client: Backend,
     options: CallOptions,
@@ -88,7 +91,7 @@ export class Turn {
     this.#eviction = this.#client.clock.setTimer(this.#maxTurnMs, () => this.#leave());
   }
 
-  /** Returns a condition whose key other callers have queued for, if this one must let them go first. */
+  /** Returns a condition whose key other callers have queued for, if this caller must let them go first. */
   async contended(conditions: readonly Condition[]): Promise<Condition | undefined> {
     if (this.#hasLock) return undefined;
     const names = conditions.map(lockNameOf);
@@ -110,7 +113,7 @@ export class Turn {
     else if (++this.#conflicts >= MAX_CONFLICTS) await this.#lock(condition);
   }
 
-  /** Must be called in the end. */
+  /** Must be called when the write has finished, whether or not it has committed. */
   end(hasCommitted: boolean): void {
     if (hasCommitted && this.#place !== null) this.#place.line.shared.committedAt = this.#client.clock.now();
     this.#leave();
@@ -134,7 +137,7 @@ export class Turn {
     const place = this.#place;
     const name = lockNameOf(condition);
     if (place === null || (this.#hasLock && place.line.shared.lock?.claim.terms.name === name)) return;
-    // A line holds one lock at most, so lines cannot deadlock.
+    // A wait queue holds at most one lock, so wait queues cannot deadlock.
     unlock(place.line.shared);
     const claim = new Claim(this.#client, {
       name,
@@ -144,9 +147,9 @@ export class Turn {
       note: '',
     });
     const granted = await this.#contention.waiters.acquire(claim, this.deadline).catch((error) => {
-      // A ticket that may only read the key cannot take its lock, and retries without it.
+      // A client whose ticket only allows reading the key cannot take the key's lock, and retries without the lock.
       if (error instanceof SmaltiError && error.code === 'DENIED') return null;
-      // The outcome of the write itself is known: it was not sent.
+      // Only the outcome of the lock request is unknown. The write itself was never sent.
       if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();
       throw error;
     });

@@ -19,5 +19,5 @@ export function cborCodec<T = unknown>(): Codec<T> {
   return codec as Codec<T>;
 }
 
-/** Watchers that use the same codec object share decoded values. */
+/** There is only one instance, because watchers share decoded values only if they use the same codec object. */
 const codec: Codec<unknown> = { encode: (value) => encode(value), decode: (bytes) => decode(bytes) };

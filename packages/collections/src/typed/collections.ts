@@ -273,7 +273,7 @@ export class Collections {
     return schedule(this.#client, this.#workers, declared, handler as Work<ScheduledRun>);
   }
 
-  /** Removes a stored schedule, but not its jobs. A process that still runs the schedule stores it again. */
+  /** Removes a stored schedule, but not its jobs. A process that still runs the schedule will store it again. */
   unschedule(name: string, options: CallOptions = {}): Promise<Changed> {
     return unschedule(this.#client, name, options);
   }
@@ -318,8 +318,8 @@ export class Collections {
   }
 
   /**
-   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If something that it has read changes
-   * before the writes are applied, it is called again, so it must have no side effects.
+   * Writes to several collections atomically. `work` reads first and then writes, all through `tx`. If a value that `work` has read changes
+   * before the writes are applied, `work` is called again, so it must have no side effects.
    *
    * @example
    * ```ts
@@ -339,7 +339,7 @@ export class Collections {
    * ```
    *
    * @throws SmaltiError `REJECTED` if a write fails, `TIMEOUT` if conflicts last too long, `BAD_OPTION`, or an error of the group; and what
-   * `work` throws. Nothing is written then, unless `outcome` is `unknown`.
+   * `work` throws. After an error nothing has been written, unless `outcome` is `unknown`.
    */
   transaction(work: TransactionWork, options?: TransactionOptions): Promise<Transacted> {
     return transact(this.#client, work, options);
@@ -363,8 +363,9 @@ export class Collections {
   }
 
   /**
-   * Leader election: one process at a time runs `lead`, until it returns or its signal aborts; then the process that has waited longest
-   * follows. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. Rejects with what `lead` throws while it leads.
+   * Leader election: one process at a time runs `lead`, until `lead` returns or its signal aborts. The process that has waited longest then
+   * takes over. Resolves when `options.signal` aborts or `close()` is called, once `lead` has ended. If `lead` throws while this process is
+   * the leader, the call rejects with that error.
    *
    * @example
    * ```ts
@@ -403,8 +404,9 @@ export class Collections {
 
   /**
    * Shuts this process's work down. It aborts the `signal` of locks and elections, stops workers from taking jobs, and waits until all locks are
-   * released and all jobs have ended. Meanwhile their leases are renewed and the whole API works. At `timeoutMs` it aborts `job.signal` and
-   * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job is charged no attempt.
+   * released and all jobs have ended. Meanwhile the leases of those locks and jobs are renewed and the whole API works. At `timeoutMs` it
+   * aborts `job.signal` and
+   * `held.lostSignal`. Work that is still running then keeps its lock or job until the lease ends, and the job's attempt is not counted.
    *
    * @example
    * ```ts

@@ -1,12 +1,15 @@
 import type { Logger } from '@smalti/core';
 
-/** No more than this many collections are remembered, and warned about, for each logger. */
+/** The maximum number of collections, per logger, for which a warning is logged and remembered. */
 const MAX_WARNINGS = 1_000;
 const PLAIN: ReadonlySet<string> = new Set(['Object', 'Array', 'String', 'Number', 'Boolean']);
 
 const warned = new WeakMap<Logger, Set<string>>();
 
-/** Warns, once for each collection, about a value that JSON cannot keep. Released programs write such values, so the write is not refused. */
+/**
+ * Warns, once for each collection, about a value that JSON cannot represent. Programs written for earlier releases store such values, so
+ * the write is not refused.
+ */
 export function warnOfJsonLoss(logger: Logger, where: string, value: unknown): void {
   const collections = warned.get(logger) ?? new Set();
   if (collections.has(where) || collections.size >= MAX_WARNINGS) return;
@@ -19,12 +22,15 @@ export function warnOfJsonLoss(logger: Logger, where: string, value: unknown): v
   );
 }
 
-/** `JSON.stringify` has accepted the value, so it has no cycle. */
+/**
+ * Describes the first part of the value that JSON cannot represent, or returns null. The value has no cycle, because `JSON.stringify`
+ * has already accepted it.
+ */
 function firstLoss(value: unknown): string | null {
   if (typeof value === 'number') return Number.isFinite(value) ? null : String(value);
   if (typeof value !== 'object' || value === null) return null;
   if (typeof (value as { readonly toJSON?: unknown }).toJSON === 'function') return null;
-  // The tag also identifies objects of other realms.
+  // Unlike `instanceof`, the `toString` tag also identifies objects from other realms.
   const tag = Object.prototype.toString.call(value).slice('[object '.length, -1);
   if (!PLAIN.has(tag)) return `an object of type ${tag}`;
   for (const each of Array.isArray(value) ? value : Object.values(value)) {

@@ -38,29 +38,33 @@ export interface Placed {
 export interface KeyspaceClient {
   execute(command: KvCommand, options?: CallOptions): Promise<Placed>;
   /**
-   * Set if `execute` applies `downgrade` with the machine version in force. A client without it gets only the operations of version 3, so its
-   * locks are not fair and its jobs carry no options.
+   * Set if `execute` itself calls `downgrade` to convert each command to the active state machine version. A client without this flag is
+   * sent only the operations of version 3, so its locks are not fair and its jobs carry no options.
    */
   readonly downgrades?: boolean;
   query(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): Promise<Placed>;
-  /** Runs a query on the local copy. */
+  /** Runs a query on the local replica. */
   peek(query: KvQuery): KvResult;
   /**
-   * Optional. Yields the result of a query in parts, all from one snapshot, and lets other work run in between. A list can be cut anywhere,
-   * and a part can be empty; any other result is a single part. Without this member, iterators use `query` and read at most 64 MiB.
+   * Optional. Yields the result of a query in pages, all from one snapshot, and lets other work run in between. A list can be split
+   * anywhere, and a page can be empty; any other result is a single page. Without this member, iterators use `query` and read at most 64
+   * MiB.
    */
   pages?(query: KvQuery, consistency: ReadConsistency, options?: CallOptions): AsyncIterable<KvResult>;
-  /** Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that it takes at once. The caller must start iterating. */
+  /**
+   * Optional. Like `peek`, but yields the result as `pages` does, from a snapshot that is taken during the call. The caller must start
+   * iterating.
+   */
   peekPages?(query: KvQuery): AsyncIterable<KvResult>;
-  /** Returns the condition that a key, or one member of it, keeps the value that it has in the local copy. */
+  /** Returns a condition that holds while a key, or one member of the key, still has its current value in the local replica. */
   conditionOn(key: string, member?: string): KvCondition;
-  /** Returns true if the condition holds in the local copy. */
+  /** Returns true if the condition holds in the local replica. */
   holds(condition: KvCondition): boolean;
-  /** The recent changes of the local copy. */
+  /** The recent changes of the local replica. */
   readonly changes: Changes;
   /** The recent changes of the system database, which holds locks and job queues. */
   readonly systemChanges: Changes;
-  /** Optional. Without it, `topic` cannot be used. */
+  /** Optional support for publish and subscribe. Without it, `topic` cannot be used. */
   readonly topics?: TopicPort;
   readonly clock: Clock;
   readonly random: Random;
@@ -85,10 +89,10 @@ export interface TopicPort {
 
 /** Receives the events of one subscription. Its methods must not throw. */
 export interface TopicListener {
-  /** Called once every connected node sends its messages here. */
+  /** Called once every connected node forwards the topic's messages to this process. */
   subscribed(): void;
   message(payload: string): void;
-  /** Called where messages may be missing. */
+  /** Called at each point in the stream where messages may be missing. */
   lost(): void;
   /** Called if the subscription was refused or has ended. */
   failed(error: SmaltiError): void;
@@ -97,7 +101,7 @@ export interface TopicListener {
 /** A condition of a transaction: that a value is unchanged, or that a lock or a job is still held. */
 export type Condition = KvCondition;
 
-/** A value that was read, with the condition that it is unchanged. */
+/** A value that was read, with a transaction condition that holds while the value is unchanged. */
 export interface Seen<V> {
   /** The read includes all writes up to this log index. */
   readonly at: number;
@@ -108,7 +112,7 @@ export interface Seen<V> {
 
 /** The result of a write. */
 export interface Changed {
-  /** Its log index. Pass it to `reaches` to wait for the write in another process. */
+  /** The log index of the write. Pass it to `reaches` to wait for the write in another process. */
   readonly at: number;
   /** False if the write had no effect, or its condition failed. */
   readonly changed: boolean;
@@ -146,8 +150,8 @@ type SchemaResult<V> =
 /** How the values of a collection are encoded and validated. */
 export interface ValueOptions<V> {
   /**
-   * Default: JSON, which `redis-cli` can show; for a set, text. `textCodec` suits text that Redis clients write, `bytesCodec` bytes, and
-   * `cborCodec()` values that JSON loses, such as a `Map`.
+   * Default: JSON, which `redis-cli` can show; for a set, text. Use `textCodec` for text that Redis clients write, `bytesCodec` for bytes,
+   * and `cborCodec()` for values that JSON loses, such as a `Map`.
    */
   readonly codec?: Codec<V>;
   /** Validates each value before it is written. */
@@ -156,7 +160,7 @@ export interface ValueOptions<V> {
 
 export const VALUE_OPTIONS: OptionNames<ValueOptions<unknown>> = { codec: true, schema: true };
 
-/** Sends a command, which may use the operations of the newest machine version. */
+/** Sends a command, which may use the operations of the newest state machine version. */
 export function execute(
   client: Pick<KeyspaceClient, 'execute' | 'downgrades'>,
   command: KvCommand,

@@ -24,15 +24,18 @@ import type {
   StateView,
 } from './state-view.ts';
 
-/** A query that costs nothing. Its answer brings this process up to date. */
+/** A query that costs nothing. Running it as a linearizable read brings this process up to date. */
 export const BARRIER: KvQuery = Object.freeze({ op: 'exists', keys: [] });
 
-/** Returns the view of a member or of a client. */
+/** Returns the `StateView` of a member or of a client. */
 export function viewOf(backend: Backend): StateView {
   return 'view' in backend ? backend.view : new LocalView(backend);
 }
 
-/** Returns the conditions that the members which a query names are unchanged, or its whole keys if it names none. */
+/**
+ * Returns conditions that hold while the data that a query reads is unchanged. There is one condition for each field or set member in
+ * the query. If the query lists no fields or members, there is one condition for each whole key.
+ */
 export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'conditionOn'>): KvCondition[] {
   if ('keys' in query) return query.keys.map((key) => state.conditionOn(key));
   if (!('key' in query)) return [];
@@ -43,9 +46,9 @@ export function conditionsOn(query: KvQuery, state: Pick<KeyspaceClient, 'condit
     : members.map((member) => state.conditionOn(key, member));
 }
 
-/** The parts of a queue whose changes matter to the observers of each query. */
+/** For each query, the parts of a queue's state whose changes can affect the result, and must therefore wake the query's observers. */
 const OBSERVED_PARTS: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
-  // The indexes and the rate log change only together with the jobs or the settings.
+  // The queue's indexes and rate limit log are not listed, because they change only together with the jobs or the settings.
   jobs: ['jobs', 'suspects', 'settings'],
   getjobs: ['outcomes', 'progress', 'dead'],
   jobevents: ['events'],
@@ -58,7 +61,7 @@ export function observedKeys(query: KvQuery): readonly string[] {
   return 'name' in query ? (OBSERVED_PARTS[query.op] ?? []).map((part) => queueKey(part, query.name)) : [];
 }
 
-/** The view of a member, which reads its own copy of the state. */
+/** The `StateView` of a group member. It reads the member's own copy of the state. */
 class LocalView implements StateView {
   readonly #client: KeyspaceClient;
 
@@ -79,7 +82,7 @@ class LocalView implements StateView {
 
   async *lookPages(query: KvQuery): AsyncIterable<Omit<Looked, 'at'>> {
     const client = this.#client;
-    // A write between the conditions and the snapshot makes the conditions fail.
+    // Take the conditions before the snapshot. A write that happens between the two then makes the conditions fail.
     let conditions = conditionsOn(query, client);
     for await (const result of client.pages?.(query, 'weak') ?? [client.peek(query)]) {
       yield { result, conditions };
@@ -110,7 +113,7 @@ class LocalView implements StateView {
     return new LocalFeed(this.#client, request);
   }
 
-  /** A member has the data already, so it only catches up. */
+  /** A member has the data already, so mirroring only waits until the member is up to date. */
   async mirror(_: unknown, options: MirrorOptions): Promise<Mirror> {
     await this.#client.query(BARRIER, 'strong', callOf(options));
     return { ageMs: 0, close() {}, [Symbol.dispose]() {} };
@@ -120,13 +123,19 @@ class LocalView implements StateView {
 /** The part of a member that a feed reads. */
 export type FeedSource = Pick<KeyspaceClient, 'changes' | 'applied' | 'reaches' | 'peek' | 'peekPages'>;
 
-/** A cursor in a member's change feed. It holds no changes, however slow its reader is, and no subscription until the first `next`. */
+/**
+ * A cursor in a member's change feed. The cursor buffers no changes, however slow its reader is. It does not subscribe until the first
+ * call of `next`.
+ */
 export class LocalFeed implements Feed {
   readonly #source: FeedSource;
   readonly #changes: Changes;
   readonly #request: FeedRequest;
   readonly #closed = new AbortController();
-  /** `lost` until the reader has taken the whole content; `waiting` until this process has applied the entry of the start. */
+  /**
+   * The cursor's position in the change feed. It is `lost` until the reader has fetched the collection's whole content, and `waiting`
+   * until this process has applied the entry at which the feed starts.
+   */
   #place: number | 'lost' | 'waiting';
   #unfollow: (() => void) | null = null;
   #failure: { readonly error: unknown } | null = null;
@@ -160,7 +169,7 @@ export class LocalFeed implements Feed {
       if (change === null) return null;
       if (change === 'lost' || (change.type !== type && change.member === null)) return 'content';
       this.#place = change.place;
-      // A change of another type belongs to a collection that has replaced this one.
+      // A change with a different data type belongs to a collection that has replaced the watched collection under the same key.
       if (change.type === type) return change;
     }
     return this.#place === 'lost' ? 'content' : null;

@@ -21,7 +21,10 @@ const timeout: Rule = (where, option, value) => {
   throw badOption(where, option, ms, 'a finite number of milliseconds, at least 0');
 };
 
-/** An option has the same type wherever it occurs in the typed API. Its range is checked where it is used. */
+/**
+ * The type check for each option name. An option has the same type wherever it occurs in the typed API. The code that uses an option
+ * checks its range.
+ */
 const RULES: Readonly<Record<string, Rule>> = {
   signal,
   timeoutMs: timeout,
@@ -42,7 +45,7 @@ const RULES: Readonly<Record<string, Rule>> = {
  * Checks the names and types of options. An option that is null counts as not given, and a number may be a string of digits, as environment
  * variables are.
  *
- * @param where names the receiver in errors: `queue mails`.
+ * @param where identifies, in error messages, the collection that got the options: `queue mails`.
  * @throws SmaltiError `BAD_OPTION` that names the option.
  */
 export function readOptions<Options extends object>(
@@ -87,7 +90,7 @@ export function checkFunction<T>(where: string, option: string, value: T): T {
   throw badOption(where, option, value, 'a function');
 }
 
-/** @param expected completes "must be". */
+/** @param expected the phrase that follows "must be" in the error message. */
 export function badOption(where: string, option: string, value: unknown, expected: string): SmaltiError {
   const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, but must be ${expected}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });

@@ -66,7 +66,7 @@ export class RateLimiter {
   readonly #at: StoredKey;
   readonly #rate: RateLimit;
 
-  /** `Collections.rateLimiter` creates it. */
+  /** Instances are created by `Collections.rateLimiter`. */
   constructor(client: Backend, name: Name, rate: RateLimit) {
     this.#at = new StoredKey(client, 'rate limiter', name);
     this.#rate = rateLimitOf(this.#at.where, rate);
@@ -91,7 +91,7 @@ export class RateLimiter {
     return (await this.#change('refund', key, this.#at.options(options, REFUND_OPTIONS))).state;
   }
 
-  /** Ends the key's window, so that it has its whole limit again. */
+  /** Ends the key's window, so that the key's whole limit is available again. */
   async reset(key: Name = '', options: CallOptions = {}): Promise<void> {
     await this.#change('refund', key, { ...this.#at.callOf(options, CALL_OPTIONS), cost: MAX_UNITS });
   }

@@ -59,7 +59,7 @@ export class ReplicatedCell<V> {
     this.#values = new Values(this.#at, options);
   }
 
-  /** Writes the value. Resolves when a majority has it on disk and this process has applied it. */
+  /** Writes the value. Resolves when a majority has the write on disk and this process has applied it. */
   async set(value: V, options: CellOptions = {}): Promise<Changed> {
     const read = this.#at.options(options, CELL_OPTIONS);
     const call = callOf(read);
@@ -82,7 +82,7 @@ export class ReplicatedCell<V> {
     return this.#at.clear(options);
   }
 
-  /** Writes `next` if the stored value equals `expected`; `undefined` stands for no value, in both. The cell keeps its TTL. */
+  /** Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no value. The cell keeps its TTL. */
   compareExchange(
     expected: V | undefined,
     next: V | undefined,
@@ -92,7 +92,7 @@ export class ReplicatedCell<V> {
   }
 
   /**
-   * Replaces the value by what `updater` returns for it, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
+   * Replaces the value with the result of `updater`, atomically; `undefined` clears the cell. Calls run one at a time in this process, and
    * are retried if another process changes the value, so `updater` must have no side effects. The cell keeps its TTL.
    *
    * @example
@@ -188,7 +188,7 @@ export class ReplicatedCell<V> {
     return this.#at.mirror('string', { op: 'get', key: this.#at.key }, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(): V | undefined {
     return this.#read(textIn(this.#at.peek({ op: 'get', key: this.#at.key })));
   }

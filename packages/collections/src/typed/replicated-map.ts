@@ -62,7 +62,7 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes the value. Resolves when a majority has it on disk and this process has applied it.
+   * Writes the value. Resolves when a majority has the write on disk and this process has applied it.
    *
    * @example
    * ```ts
@@ -106,7 +106,7 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Writes `next` if the stored value equals `expected`; `undefined` stands for no entry, in both. The entry keeps its TTL.
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The entry keeps its TTL.
    *
    * @example
    * ```ts
@@ -128,7 +128,7 @@ export class ReplicatedMap<V> {
   }
 
   /**
-   * Replaces a value by what `updater` returns for it, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
+   * Replaces a value with the result of `updater`, atomically; `undefined` deletes the entry. Calls for one key run one at a time in this
    * process, and are retried if another process changes the value, so `updater` must have no side effects. The entry keeps its TTL.
    *
    * @example
@@ -180,12 +180,15 @@ export class ReplicatedMap<V> {
     const { key: map } = this.#at;
     const member = this.#at.member(key);
     const { result, at } = await this.#at.query({ op: 'hget', key: map, fields: [member] }, options);
-    // The condition holds the stored bytes, because encoding the value again could give different ones.
+    // The condition holds the stored bytes, because encoding the value again could give different bytes.
     const held = valuesOf(result)[0] ?? null;
     return { at: at.index, value: this.#read(held, member), unchanged: { key: map, member, held } };
   }
 
-  /** Returns a condition that stops a transaction if the map changes from now on. It covers all later reads. */
+  /**
+   * Returns a condition that stops a transaction if the map changes from now on. The condition therefore covers all later reads of the
+   * map.
+   */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
@@ -211,7 +214,7 @@ export class ReplicatedMap<V> {
     return this.#at.mirror('hash', this.#all, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(key: Name): V | undefined {
     const query = { op: 'hget', key: this.#at.key, fields: [this.#at.member(key)] } as const;
     return this.#read(valuesOf(this.#at.peek(query))[0] ?? null, query.fields[0]);

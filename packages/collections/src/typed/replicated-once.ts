@@ -13,7 +13,7 @@ import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
 import { Values } from './values.ts';
 
-/** This log index is never reached, so a wait for it ends only with its timeout, its signal or the group. */
+/** This log index is never reached, so a wait for it ends only on a timeout, on an abort, or when the group closes. */
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 /** A value that is written once: the first write wins. Redis clients see it as a string that was set with NX. */
@@ -28,7 +28,10 @@ export class ReplicatedOnce<V> {
     this.#cell = new ReplicatedCell(client, name, options);
   }
 
-  /** Writes the value unless there is one. `exchanged` is false if another write came first, and `current` is the value that won. */
+  /**
+   * Writes the value unless a value has already been written. `exchanged` is false if another write came first, and `current` is the
+   * value that won.
+   */
   async set(value: V, options: CallOptions = {}): Promise<Exchanged<V>> {
     const encoded = this.#values.toStored(value);
     const stored = typeof encoded === 'string' ? encoded : await encoded;
@@ -56,7 +59,7 @@ export class ReplicatedOnce<V> {
     return this.#cell.mirror(options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(): V | undefined {
     return this.#cell.peek();
   }
@@ -79,7 +82,7 @@ export class ReplicatedOnce<V> {
     const ended = withSignal([call.signal, done.signal], (signal) =>
       client.reaches(NEVER, { ...call, signal }),
     ).finally(() => done.abort());
-    // It can reject after this call has returned.
+    // Prevent an unhandled rejection: `ended` can reject after this call has returned.
     ended.catch(() => {});
     try {
       const changes = this.#cell.watch({ signal: done.signal });

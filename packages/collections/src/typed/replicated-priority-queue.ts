@@ -45,8 +45,8 @@ export interface QueueEntry<V> {
 /** The options of a priority queue. */
 export interface QueueOptions<V> extends ValueOptions<V> {
   /**
-   * The maximum number of entries. A write beyond it removes the entries with the lowest priorities, which may be the new ones.
-   * Default: no limit.
+   * The maximum number of entries. A write that exceeds the capacity removes the entries with the lowest priorities, which may include
+   * the entries just written. Default: no limit.
    */
   readonly capacity?: number;
 }
@@ -134,8 +134,8 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /**
-   * Writes `next` if the stored value equals `expected`; `undefined` stands for no entry, in both. The priority stays unless another is
-   * given; a new key needs one.
+   * Writes `next` if the stored value equals `expected`; in both arguments, `undefined` means no entry. The priority is unchanged unless
+   * `options.priority` is given. A new key needs a priority.
    *
    * @returns the value that the key has now, which another caller may have written.
    */
@@ -243,7 +243,10 @@ export class ReplicatedPriorityQueue<V> {
     return this.entries();
   }
 
-  /** Returns a condition that stops a transaction if the queue changes from now on. It covers all later reads. */
+  /**
+   * Returns a condition that stops a transaction if the queue changes from now on. The condition therefore covers all later reads of the
+   * queue.
+   */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
@@ -284,7 +287,7 @@ export class ReplicatedPriorityQueue<V> {
     return state.length === 0 ? undefined : state;
   }
 
-  /** @param keep leaves the priorities of existing keys unchanged. */
+  /** @param keep if true, leaves the priorities of existing keys unchanged. */
   #add(items: readonly AddItem[], when = ALWAYS, keep = false): KvPlainCommand {
     return { op: 'zadd', key: this.#at.key, when, options: { changed: true, keep }, items };
   }
@@ -320,7 +323,7 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   #entry({ member, score, value }: KvScored): QueueEntry<V> {
-    // A member that a Redis client has added has no value.
+    // A sorted set member that was added by a Redis client has no value.
     const read = value === null ? (undefined as V) : this.#values.fromStored(value, () => toText(member));
     return { key: toText(member), priority: score, value: read };
   }

@@ -66,7 +66,7 @@ export class ReplicatedSet<T = string> {
     return this.#at.mirror('set', this.#union, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(value: T): boolean {
     const found = this.#at.peek({
       op: 'shas',
@@ -81,7 +81,7 @@ export class ReplicatedSet<T = string> {
     return integerOf((await this.#at.query({ op: 'size', key: this.#at.key, type: 'set' }, options)).result);
   }
 
-  /** Returns true if the other set contains every value of this one, in one snapshot. */
+  /** Returns true if the other set contains every value of this set. Both sets are read from the same snapshot. */
   async isSubsetOf(other: Name, options: ReadOptions = {}): Promise<boolean> {
     const keys = [this.#at.key, toStored(other, 'the name of a set')];
     return (
@@ -99,7 +99,10 @@ export class ReplicatedSet<T = string> {
     return this.values();
   }
 
-  /** Returns a condition that stops a transaction if the set changes from now on. It covers all later reads. */
+  /**
+   * Returns a condition that stops a transaction if the set changes from now on. The condition therefore covers all later reads of the
+   * set.
+   */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }

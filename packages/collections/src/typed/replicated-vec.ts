@@ -140,7 +140,7 @@ export class ReplicatedVec<V> {
     return this.#at.mirror('list', this.#range, options);
   }
 
-  /** Reads the local copy synchronously. The result may be stale. A client needs {@link mirror} for it. */
+  /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */
   peek(index: number): V | undefined {
     return this.#read(valuesOf(this.#at.peek(this.#one(index)))[0], index);
   }
@@ -167,13 +167,17 @@ export class ReplicatedVec<V> {
     return this.values();
   }
 
-  /** Returns a condition that stops a transaction if the vec changes from now on. It covers all later reads. */
+  /**
+   * Returns a condition that stops a transaction if the vec changes from now on. The condition therefore covers all later reads of the
+   * vec.
+   */
   unchanged(options: ReadOptions = {}): Promise<Condition> {
     return this.#at.unchanged(options);
   }
 
   /**
-   * Yields an event after the vec has changed, once for all changes that came together, until the signal aborts or the loop is left.
+   * Yields an event after the vec has changed, until the signal aborts or the loop is left. Changes that arrive together produce a
+   * single event.
    */
   watch(options: WatchOptions = {}): AsyncIterableIterator<VecChange<V>> {
     const { codec } = this.#values;
@@ -209,7 +213,7 @@ export class ReplicatedVec<V> {
     return { op: 'lrange', key: this.#at.key, from: 0, to: -1 } as const;
   }
 
-  /** Decodes each page lazily. It counts across pages, so that an error names the index in the whole vec. */
+  /** Decodes each page lazily. The index continues across pages, so that an error reports the value's index in the whole vec. */
   async *#decoded(pages: AsyncIterable<KvResult>, decode: Decode): AsyncIterable<Iterable<V>> {
     const values = this.#values;
     let index = 0;
@@ -224,7 +228,7 @@ export class ReplicatedVec<V> {
       { op: 'pop', keys: [this.#at.key], side, count: null },
       options,
     );
-    // The key comes first.
+    // The result lists the key first, and then the popped value.
     return { at: at.index, value: this.#read(valuesOf(result)[1]) };
   }
 

@@ -37,7 +37,7 @@ export function isFinal(error: unknown): boolean {
   return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
 }
 
-/** Returns true if the key holds another type than the operation expects. */
+/** Returns true if the key holds a different type than the operation expects. */
 export function isOfAnother(result: KvResult): boolean {
   return result.kind === 'error' && result.message.startsWith('WRONGTYPE');
 }

@@ -38,15 +38,18 @@ export interface Updated<V> {
   readonly value: V;
 }
 
-/** Computes the new value from the current one. `undefined` stands for no value, in both. It may be called more than once. */
+/**
+ * Computes the new value from the current one. In both the argument and the result, `undefined` means no value. The function may be
+ * called more than once.
+ */
 export type Updater<V, Next extends V | undefined> = (current: V | undefined) => Next | Promise<Next>;
 
-/** The next `update` of the same key goes ahead if a function has run for this long. */
+/** The next `update` of the same key goes ahead if the current updater function has run for this long. */
 const MAX_UPDATE_MS = 10_000;
 
 /** How one value is addressed: a cell, or an entry of a map. */
 export interface ValueAddress<V> {
-  /** Any condition on the value. Only its key and member are used. */
+  /** A condition that identifies the value. Only the condition's key and member are used. */
   readonly condition: Condition;
   see(options: ReadOptions): Promise<Seen<V>>;
   write(stored: string, when: 'always' | 'nx', expiry: number | 'keep' | 'never'): KvStep;
@@ -93,7 +96,8 @@ export class SingleValue<V> {
     const turn = new Turn(client, callOf(read), MAX_UPDATE_MS, (timeoutMs) => {
       return `${where}: update timed out after ${timeoutMs} ms, because its function is slow or other writers keep changing the value`;
     });
-    // One linearizable read brings this process up to date. It runs while the call queues, and later reads can be weak.
+    // One linearizable read brings this process up to date. That read runs while the call waits behind other updates of the same key.
+    // Later reads can then be weak.
     const upToDate = this.#at.nothing(turn.deadline.call);
     upToDate.catch(() => {});
     let hasCommitted = false;

@@ -34,7 +34,7 @@ export class StoredKey {
     this.#member = `a key of ${this.where}`;
   }
 
-  /** Encodes a key of the collection. @throws SmaltiError `BAD_OPTION` */
+  /** Encodes a key within the collection, such as the key of a map entry. @throws SmaltiError `BAD_OPTION` */
   member(key: Name): string {
     return toStored(key, this.#member);
   }
@@ -88,7 +88,7 @@ export class StoredKey {
     return { at: at.index, results: result.results };
   }
 
-  /** Runs a command whose result counts its changes. @param and further steps for the same log entry. */
+  /** Runs a command whose result is the number of changes that it made. @param and further steps to apply in the same log entry. */
   async change(command: KvPlainCommand, options: CallOptions, and: readonly KvStep[] = []): Promise<Changed> {
     const steps = [command, ...and];
     const all = and.length === 0 ? command : ({ op: 'transaction', conditions: [], steps } as const);
@@ -105,7 +105,7 @@ export class StoredKey {
     return placed;
   }
 
-  /** Yields the result of a query in parts, all from one snapshot: see `pages` of the backend. */
+  /** Yields the result of a query in pages, all from one snapshot: see `pages` of the backend. */
   async *pages(query: KvQuery, options: ReadOptions): AsyncIterable<KvResult> {
     if (this.client.pages === undefined) return yield (await this.query(query, options)).result;
     const read = this.options(options, READ_OPTIONS);
@@ -114,7 +114,10 @@ export class StoredKey {
     }
   }
 
-  /** Returns the first value of a query that may have to search a large collection for it; undefined if there is none. */
+  /**
+   * Returns the first value in a query's result, or undefined if there is none. The query may have to search a large collection for that
+   * value.
+   */
   async firstValue(query: KvQuery, options: ReadOptions): Promise<string | null | undefined> {
     for await (const page of this.pages(query, options)) {
       if (page.kind === 'values' && page.values.length > 0) return page.values[0];
@@ -127,7 +130,7 @@ export class StoredKey {
     return checked(this.client.peek(query), this.where);
   }
 
-  /** Runs a query, and returns with its result the conditions that what it read is unchanged. */
+  /** Runs a query. Returns its result, together with conditions that hold while the data it read is unchanged. */
   async look(query: KvQuery, options: ReadOptions): Promise<Looked> {
     const looked = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
     checked(looked.result, this.where);
@@ -139,7 +142,7 @@ export class StoredKey {
     return (await this.look({ op: 'exists', keys: [this.key] }, options)).conditions[0] as Condition;
   }
 
-  /** Keeps a local copy of the collection. @param content the query that returns all of it. */
+  /** Keeps a local copy of the collection. @param content the query that returns the whole collection. */
   async mirror(type: FeedSubject['type'], content: KvQuery, options: MirrorOptions): Promise<Mirror> {
     const read = this.options(options, MIRROR_OPTIONS);
     if (read.maxBytes !== undefined) this.whole('maxBytes', read.maxBytes, 1);

@@ -12,7 +12,7 @@ const NOT_ASCII = /[\u0080-\uffff]/;
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const texts: Codec<string> = {
   encode: (value) => {
-    // A number that was converted here would be read back as a string.
+    // Reject values that are not strings. If a number were converted to text here, it would be read back as a string.
     if (typeof value !== 'string')
       throw new TypeError(`${kindOf(value)} is not a string: use another codec for other types`);
     return encoder.encode(value);
@@ -24,7 +24,7 @@ export const texts: Codec<string> = {
  * Converts a name to the latin1 string that the keyspace stores, with one character for each byte.
  *
  * @param what describes the name in errors: `a key of map users`.
- * @throws SmaltiError `BAD_OPTION` if it is neither text nor bytes.
+ * @throws SmaltiError `BAD_OPTION` if `name` is neither text nor bytes.
  */
 export function toStored(name: Name, what: string): string {
   if (typeof name === 'string') return NOT_ASCII.test(name) ? latin1Of(encoder.encode(name), 0) : name;
@@ -33,7 +33,7 @@ export function toStored(name: Name, what: string): string {
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
 }
 
-/** This also accepts arrays of another realm, which some test runners create. */
+/** This also accepts byte arrays from another JavaScript realm, which some test runners create. */
 function isBytes(value: unknown): value is Uint8Array {
   return ArrayBuffer.isView(value) && (value as Uint8Array).BYTES_PER_ELEMENT === 1;
 }

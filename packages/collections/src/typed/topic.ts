@@ -18,7 +18,7 @@ import { Values } from './values.ts';
 
 /** The options of `subscribe`. */
 export interface SubscribeOptions {
-  /** Ends the subscription, or the wait for it. */
+  /** Ends the subscription, or the wait for the subscription to begin. */
   readonly signal?: AbortSignal;
   /** How long to wait for the subscription to begin, in milliseconds. Default 15,000. */
   readonly timeoutMs?: number;
@@ -28,11 +28,17 @@ export interface SubscribeOptions {
   readonly onError?: (error: SmaltiError) => void;
 }
 
-/** A message, or the notice that messages may be missing here: the reader or its node fell behind, or a client has reconnected. */
+/**
+ * A message, or the notice that messages may be missing at this point, because the reader or its node fell behind, or a client has
+ * reconnected.
+ */
 export type TopicEvent<T> = { readonly type: 'message'; readonly value: T } | { readonly type: 'lagged' };
 
 const SUBSCRIBE_OPTIONS: OptionNames<SubscribeOptions> = { ...CALL_OPTIONS, maxBytes: true, onError: true };
-/** This exceeds the time after which a node reports which member has not acknowledged the subscription. */
+/**
+ * The default timeout of `subscribe`. It is longer than a node's own timeout, so that the node can report which member has not
+ * acknowledged the subscription.
+ */
 const DEFAULT_SUBSCRIBE_MS = 15_000;
 const DEFAULT_MAX_BYTES = 8 * 1024 * 1024;
 /** The memory of an unread message besides its payload. */
@@ -47,7 +53,7 @@ export class Topic<T> {
   readonly #where: string;
   readonly #values: Values<T>;
 
-  /** `Collections.topic` creates it. */
+  /** Instances are created by `Collections.topic`. */
   constructor(client: Backend, name: Name, options: ValueOptions<T>) {
     this.#client = client;
     this.#name = toStored(name, 'the name of a topic');
@@ -60,7 +66,7 @@ export class Topic<T> {
 
   /**
    * Sends a message to the current subscribers, at most once, after the earlier writes and messages of this process. Resolves with the number
-   * of subscribers on all connected nodes, which does not mean that they have received it.
+   * of subscribers on all connected nodes. Those subscribers have not necessarily received the message.
    *
    * @throws SmaltiError `REJECTED` during a rolling upgrade, `COMMAND_TOO_LARGE`, `ENCODING` or `BAD_OPTION`. On a client also `LINK_LOST`
    * with the outcome `unknown`, because a message is never sent twice.
@@ -72,7 +78,8 @@ export class Topic<T> {
   }
 
   /**
-   * Subscribes. Once it has resolved, the subscription receives what is published on any connected node. Leaving a `for await` loop over it
+   * Subscribes. Once the call has resolved, the subscription receives what is published on any connected node. Leaving a `for await` loop
+   * over the subscription
    * unsubscribes.
    *
    * @throws SmaltiError `REJECTED` during a rolling upgrade, `TIMEOUT`, `ABORTED` or `BAD_OPTION`.
@@ -106,7 +113,8 @@ export class Topic<T> {
     const close = (): void => left.abort();
     const subscription: TopicSubscription<T> = {
       next: () => events.next(),
-      // A generator queues `return` behind a pending `next`, which on a quiet topic would never end.
+      // Override `return`, because a generator queues `return` behind a pending `next`, and on a quiet topic that `next` would never
+      // resolve.
       return() {
         close();
         return events.return();

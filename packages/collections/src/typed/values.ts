@@ -5,7 +5,7 @@ import type { Schema, ValueOptions } from './keyspace-client.ts';
 import type { StoredKey } from './stored-key.ts';
 import { bytesOf, kindOf, toStored, toText } from './texts.ts';
 
-/** Watchers that use the same codec object share decoded values. */
+/** All collections use this one instance, because watchers share decoded values only if they use the same codec object. */
 const json = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
@@ -31,9 +31,9 @@ export class Values<V> {
   }
 
   /**
-   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that other writes are sent in call order.
+   * Validates and encodes a value. It returns a promise only for an asynchronous schema, so that writes without such a schema are sent in call order.
    *
-   * @throws SmaltiError `BAD_OPTION` if the schema refuses it, `ENCODING` if the codec does.
+   * @throws SmaltiError `BAD_OPTION` if the schema rejects the value, `ENCODING` if the codec rejects it.
    */
   toStored(value: V): string | Promise<string> {
     if (this.#schema === null) return this.#written(value);
@@ -59,7 +59,7 @@ export class Values<V> {
     throw bad(`the values for ${this.#where} must be an array or another iterable, not ${kindOf(values)}`);
   }
 
-  /** True if numbers are stored as decimal text, which the machine can add to. */
+  /** True if numbers are stored as decimal text, which the state machine can increment. */
   get storesDecimals(): boolean {
     try {
       return this.codec === textCodec || toText(this.encoded(-12.5 as V)) === '-12.5';
@@ -68,7 +68,10 @@ export class Values<V> {
     }
   }
 
-  /** Returns true if `current`, which was read, equals `expected` as it is or as it would be stored: a `Date` is stored as text, say. */
+  /**
+   * Returns true if the value that was read, `current`, equals `expected`. `current` is compared both with `expected` itself and with
+   * `expected` after an encoding round trip. A round trip can change a value, for example by turning a `Date` into text.
+   */
   matches(current: V | undefined, expected: V | undefined): boolean {
     if (dequal(current, expected)) return true;
     if (current === undefined || expected === undefined) return false;
@@ -88,7 +91,7 @@ export class Values<V> {
   /** Encodes a value without validating it, to look it up. @throws SmaltiError `ENCODING` */
   encoded(value: V): string {
     try {
-      // These two codecs write UTF-8, which `toStored` can produce without an array in between.
+      // These two codecs write UTF-8, which `toStored` can produce without an intermediate byte array.
       const text = this.codec === json ? JSON.stringify(value) : this.codec === textCodec ? value : null;
       if (typeof text === 'string') return toStored(text, 'its text');
       const bytes = this.codec.encode(value);
@@ -107,7 +110,7 @@ export class Values<V> {
 
   /**
    * @param name names the value in the error: its key, its index, or the id of its job.
-   * @throws SmaltiError `ENCODING`, for example if another program has written it.
+   * @throws SmaltiError `ENCODING`, for example if another program has written the value.
    */
   fromStored(stored: string, name?: string | number | (() => string)): V {
     try {

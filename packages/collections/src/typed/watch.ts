@@ -23,7 +23,7 @@ const WATCH_OPTIONS: OptionNames<WatchOptions> = { signal: true, from: true, onE
 
 /** Where a change is in the log. */
 export interface Positioned {
-  /** The log index of the write. All changes of one write have the same. */
+  /** The log index of the write. All changes of one write have the same index. */
   readonly at: number;
   /** Identifies this change on every node. Pass it as `from` to resume after it. */
   readonly position: string;
@@ -34,7 +34,10 @@ export interface Cleared extends Positioned {
   readonly type: 'clear';
 }
 
-/** The whole content. It replaces single changes when the reader has fallen too far behind, or when the collection was replaced at once. */
+/**
+ * An event with the collection's whole content. It is sent instead of single changes when the reader has fallen too far behind, or when
+ * the whole collection was replaced.
+ */
 export interface Lagged<State> extends Positioned {
   readonly type: 'lagged';
   readonly state: State;
@@ -51,15 +54,15 @@ export interface Watched<State, Event> {
   readonly event: (change: FeedChange, place: Positioned) => Event;
   /** The query that returns the whole content. */
   readonly content: KvQuery;
-  /** Decodes the pages of that query. Returns undefined if the collection is empty. */
+  /** Decodes the pages of the `content` query. Returns undefined if the collection is empty. */
   readonly state: (pages: AsyncIterable<KvResult>, decode: Decode) => Promise<State | undefined>;
-  /** True if one event stands for all changes up to it. */
+  /** True if changes may be coalesced: one event then represents all earlier changes too. */
   readonly merges?: boolean;
 }
 
 /**
- * Yields the changes of a collection in order, as this process applies them, until the signal aborts or the group closes. A watcher holds only
- * its place in the shared change feed, however slow it is.
+ * Yields the changes of a collection in order, as this process applies them, until the signal aborts or the group closes. A watcher
+ * buffers nothing, however slow it is: it keeps only a cursor in the shared change feed.
  */
 export function watch<State, Event extends object>(
   stored: StoredKey,
@@ -75,7 +78,8 @@ export function watch<State, Event extends object>(
   const feed = viewOf(client).feed({ key, type, content, merges, from: start, signal: read.signal });
   const events = eventsOf(stored, watched, feed, read, left.signal);
   const { return: end, throw: fail } = events;
-  // A generator queues `return` and `throw` behind a pending `next`, which on a quiet collection would never end.
+  // Override `return` and `throw`, because a generator queues them behind a pending `next`, and on a quiet collection that `next` would
+  // never resolve.
   events.return = (value) => {
     left.abort(null);
     feed.close();
@@ -128,11 +132,17 @@ function startOf(stored: StoredKey, from: number | string): FeedStart {
   return { index: Number(index), ordinal: ordinal === 'end' ? Number.POSITIVE_INFINITY : Number(ordinal) };
 }
 
-/** An event that watchers with the same type and codec share if they reach it at about the same time, so that it is decoded once. */
+/**
+ * An event that is decoded once and shared. Watchers with the same type and codec share the event if they reach it at about the same
+ * time.
+ */
 interface SharedEvent {
   readonly type: string;
   readonly codec: object;
-  /** A promise while a whole content is being read. It resolves with undefined if the event cannot be shared. */
+  /**
+   * The event, or a promise of it while the collection's whole content is being read. The promise resolves with undefined if the event
+   * cannot be shared.
+   */
   readonly event: WeakRef<object> | Promise<object | undefined>;
 }
 
@@ -166,7 +176,10 @@ function eventOf<State, Event extends object>(
   return event;
 }
 
-/** Returns the event with the whole content. Returns undefined if it has waited in vain for another watcher's, and must be called again. */
+/**
+ * Returns the event with the collection's whole content. Returns undefined if this call waited for another watcher's event, and that
+ * event could not be shared. The caller must then call this function again.
+ */
 async function wholeOf<State, Event>(
   { identity: source, at, pages }: FeedContent,
   watched: Watched<State, Event>,
@@ -176,7 +189,7 @@ async function wholeOf<State, Event>(
   const known = sharedOf(source, watched);
   if (known !== undefined) return (await known) as Cleared | Lagged<State> | undefined;
   const where = { at, position: `${at}:end` };
-  // Every watcher must learn of a value that is skipped, so such a content is not shared.
+  // Every watcher must receive the error for a skipped value, so content with a skipped value is not shared.
   let isComplete = true;
   const skip = (error: SmaltiError): void => {
     isComplete = false;

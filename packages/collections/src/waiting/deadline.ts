@@ -18,7 +18,7 @@ export async function firstOf(clock: Clock, ms: number, ...events: readonly List
   for (const unsubscribe of unsubscribes) unsubscribe();
 }
 
-/** The event that one of the signals aborts. */
+/** Returns an event that fires when any of the signals aborts. */
 export function aborting(...signals: readonly (AbortSignal | undefined)[]): Listen {
   return (wake) => onAbort(signals, wake);
 }
@@ -36,7 +36,7 @@ export class Notifier {
     for (const wake of this.#listeners) wake();
   }
 
-  /** Resolves when `holds` returns true, which is checked after each notification, or after `ms`. */
+  /** Resolves when `holds` returns true, or after `ms` at the latest. `holds` is checked after each notification. */
   async until(
     clock: Clock,
     holds: () => boolean,
@@ -48,7 +48,7 @@ export class Notifier {
   }
 }
 
-/** The `timeoutMs` and `signal` of a call that waits and sends several times. Without `timeoutMs` it never times out. */
+/** The `timeoutMs` and `signal` of a call that consists of several waits and requests. Without `timeoutMs` the call never times out. */
 export class Deadline {
   readonly #clock: Clock;
   readonly #options: CallOptions;
@@ -83,7 +83,7 @@ export class Deadline {
     return Math.max(0, this.#startedAt() + timeoutMs - this.#clock.now());
   }
 
-  /** @throws SmaltiError `ABORTED` or `TIMEOUT` if the call is over. */
+  /** @throws SmaltiError `ABORTED` or `TIMEOUT` if the call was aborted or has timed out. */
   check(): void {
     if (this.#options.signal?.aborted === true) throw abortedError();
     if (this.leftMs > 0) return;

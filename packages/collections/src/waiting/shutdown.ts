@@ -3,18 +3,18 @@ import { Notifier } from './deadline.ts';
 
 /** After the close timeout, work has this long to react to its signal and give its lock or job back. */
 const GRACE_MS = 50;
-/** The longest wait for the last commands, such as releases. Leases expire by themselves if these do not arrive. */
+/** The longest wait for the last commands, such as releases. Leases expire by themselves if those commands do not arrive. */
 const LAST_COMMANDS_MS = 1_000;
 
 interface Work {
-  /** True if it began before `close`. */
+  /** True if the work began before `close`. */
   readonly isEarly: boolean;
   readonly abandon: (() => void) | undefined;
 }
 
 /**
  * Tracks the work of this process that depends on a lock or a job lease, and drains it on `close`. Leases are renewed while their work
- * drains, and are never given back while it may still be running.
+ * drains, and are never given back while that work may still be running.
  */
 export class Shutdown {
   readonly #clock: Clock;
@@ -41,12 +41,15 @@ export class Shutdown {
     return this.#drained.signal;
   }
 
-  /** Aborts at the close timeout. Renewals stop then. */
+  /** Aborts at the close timeout. Lease renewals stop at that point. */
   get timedOut(): AbortSignal {
     return this.#timedOut.signal;
   }
 
-  /** The signal that asks work which begins now to stop. Work that begins during the drain may be a part of the draining work. */
+  /**
+   * The stop signal for work that begins now. Work that begins after `close` may belong to the work that is being drained, so it gets
+   * `drained` instead of `closing`.
+   */
   get stop(): AbortSignal {
     return this.closing.aborted ? this.drained : this.closing;
   }
@@ -54,7 +57,7 @@ export class Shutdown {
   /**
    * Registers work, and returns the function to call when it has ended.
    *
-   * @param abandon is called if `close` gives up waiting for it.
+   * @param abandon is called if `close` gives up waiting for the work.
    */
   begin(abandon?: () => void): () => void {
     const work = { isEarly: !this.closing.aborted, abandon };
@@ -67,7 +70,7 @@ export class Shutdown {
     };
   }
 
-  /** Makes `close` wait briefly for a command that gives something back. */
+  /** Makes `close` wait briefly for a command that releases a lock or gives a job back. */
   track<T>(command: Promise<T>): Promise<T> {
     const ended = (): void => {
       this.#commands--;
@@ -78,7 +81,10 @@ export class Shutdown {
     return command;
   }
 
-  /** Resolves when all work has ended, or shortly after `timeoutMs`. Of several calls, the earliest timeout applies to all. */
+  /**
+   * Resolves when all work has ended, or shortly after `timeoutMs`. If `close` is called several times, the earliest timeout applies to
+   * all calls.
+   */
   async close(timeoutMs: number): Promise<void> {
     const timeOut = (): void => {
       this.#timedOut.abort(closedError(`close() timed out after ${timeoutMs} ms waiting for this work`));

@@ -1,8 +1,8 @@
 import type { Deadline } from './deadline.ts';
 
-/** A first-in, first-out line of callers in this process. It is a linked list, so that any caller can leave in O(1). */
+/** A first-in, first-out queue of callers in this process. It is a linked list, so that any caller can leave in O(1). */
 export class WaitQueue<Value, Shared> {
-  /** State that lasts as long as the line is not empty. */
+  /** State that lasts as long as the queue is not empty. */
   readonly shared: Shared;
   size = 0;
   #first: Link<Value> | null = null;
@@ -58,15 +58,15 @@ interface Link<Value> {
   hasLeft: boolean;
 }
 
-/** A caller's place in a line. The caller must leave in the end. */
+/** A caller's place in a wait queue. The caller must eventually call `leave`. */
 export interface Place<Value, Shared> {
   readonly line: WaitQueue<Value, Shared>;
   isFirst(): boolean;
-  /** Returns the value of the caller behind this one. */
+  /** Returns the value of the next caller in the queue. */
   next(): Value | undefined;
   /** Resolves when all earlier callers have left. @throws SmaltiError `ABORTED`, `TIMEOUT` */
   untilFirst(deadline: Deadline): Promise<void>;
-  /** Is idempotent. */
+  /** Leaves the queue. Calling it again has no effect. */
   leave(): void;
 }
 

@@ -35,7 +35,7 @@ it('one process leads at a time, and another takes over after an abort, a partit
   expect(events.splice(0)).toEqual(['b ends', 'c leads']);
   b.process.isCut = false;
   c.process.node.kill();
-  // It campaigns again.
+  // The process campaigns again.
   await bench.sim.runFor(3_000);
   expect(events.splice(0)).toEqual(['b leads']);
   b.process.end.abort();

@@ -27,21 +27,24 @@ export interface Process {
   fails: ErrorCode | null;
   /** Abort this to make the process leave the group. */
   readonly end: AbortController;
-  /** The time of one trip to the group or back, in milliseconds. */
+  /** The one-way latency between this process and the group, in milliseconds. */
   wayMs: number;
-  /** Commands other than renewals are sent after this many milliseconds, as they are behind a burst. */
+  /** Commands other than renewals are sent after this many milliseconds, as if they were queued behind a burst of writes. */
   backlogMs: number;
-  /** False while it does not know group time, as right after its start. */
+  /** False while the process does not know group time, as right after its start. */
   knowsTime: boolean;
   readonly warnings: { readonly message: string; readonly fields: LogFields | undefined }[];
 }
 
-/** A group whose log is one machine, on virtual time, and processes that can be paused, killed and cut off. */
+/**
+ * A simulated group on virtual time. A single state machine stands in for the replicated log, and the processes can be paused, killed
+ * and cut off.
+ */
 export class LockBench {
   readonly sim = new Simulation({ seed: 3, microtaskTurns: backend.microtaskTurns });
   readonly machine = new KvMachine();
   readonly log: KvCommand['op'][] = [];
-  /** The machine version in force. */
+  /** The active state machine version. */
   version: number = this.machine.version;
   #jumpedMs = 0;
 
@@ -49,7 +52,7 @@ export class LockBench {
     return BORN + this.#jumpedMs + Math.floor(this.sim.now);
   }
 
-  /** Moves group time ahead, as a leader does when the clocks were set. */
+  /** Moves group time ahead, as a leader does when the wall clocks have been set forward. */
   jump(ms: number): void {
     this.#jumpedMs += ms;
     this.machine.timeJumped(ms, { time: this.time, version: this.version });
@@ -87,7 +90,7 @@ export class LockBench {
     return result;
   }
 
-  /** Applies a tick, as a leader does when its clock has passed a deadline. */
+  /** Applies a tick, as a leader does when its clock has passed the state machine's next deadline. */
   #tickInTime(): void {
     const deadline = this.machine.nextDeadline();
     if (deadline === null) return;
@@ -131,7 +134,7 @@ export class LockBench {
               sim.schedule(AGAIN_MS, 'command', () => isOver || arrive());
             }
           };
-          // Changes of the shared machine also wake a process that is paused or dead. It must not act on them.
+          // Changes of the shared state machine also wake a process that is paused or dead. That process must not act on the changes.
           const { wayMs } = process;
           const waitMs = priorityOf(command) === 'renewal' ? 0 : process.backlogMs;
           node.process.post(waitMs, 'send', () => sim.schedule(wayMs, 'command', arrive));
@@ -167,7 +170,7 @@ export function untilAborted({ signal }: { readonly signal: AbortSignal }): Prom
   return new Promise((resolve) => signal.addEventListener('abort', () => resolve()));
 }
 
-/** Returns a bench with three processes. */
+/** Returns a test bench with three processes. */
 export function three(): { readonly bench: LockBench; readonly sim: Simulation } & Readonly<
   Record<'a' | 'b' | 'c', Process>
 > {

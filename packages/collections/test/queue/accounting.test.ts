@@ -79,7 +79,7 @@ describe('a job that crashes its worker', () => {
     await sim.complete(
       Promise.all([queueOf(a).put('poison'), queueOf(a, {}, 'other').putAll(['a', 'b', 'c'])]),
     );
-    // The healthy jobs outlast a lease, so each crash would hit them.
+    // The healthy jobs run longer than a lease, so each crash would interrupt them.
     const { done } = await workWithCrashes(bench, ['docs', 'other'], 3 * LEASE);
     expect([done, await deadOf(a, 'other'), (await deadOf(a)).length]).toEqual([['a', 'b', 'c'], [], 1]);
   });

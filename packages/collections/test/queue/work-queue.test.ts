@@ -42,7 +42,7 @@ describe('a job', () => {
     expect([begun.toSorted(), most]).toEqual([values, 3]);
     expect(begun.indexOf('mail 0')).toBeLessThan(3);
     expect(await queueOf(a).size()).toBe(0);
-    // Workers do not poll an empty queue: one of the two asks each time a job arrives.
+    // Workers do not poll an empty queue: one of the two workers sends a request each time a job arrives.
     const asked = bench.log.length;
     await sim.runFor(3_600_000);
     expect(bench.log.length).toBe(asked);
@@ -130,7 +130,7 @@ describe('a job from take()', () => {
     const began = sim.now;
     expect(await sim.complete(queueOf(a).take({ timeoutMs: 500 }))).toBeUndefined();
     expect(Math.abs(sim.now - began - 500)).toBeLessThan(10);
-    // A job that was handed out as the caller gave up is available to the next caller, with all its attempts.
+    // If a job is handed out just as its caller gives up, the next caller gets the job, and no attempt has been used up.
     for (const after of [0, 1, 2, 3, 4]) {
       const stop = new AbortController();
       await sim.complete(queueOf(b).put('x'));

@@ -4,10 +4,10 @@ import { type LockBench, type Process, pause, three, warningsOf } from '../locks
 import { allOf } from '../typed/support.ts';
 
 const EVERY_10_S = '*/10 * * * * *';
-/** The bench starts at this second of group time. */
+/** The group time at which the test bench starts, in seconds. */
 const START = 1_000;
 
-/** Runs a schedule, and adds the second of each run since the start to `runs`. */
+/** Runs a schedule. Appends the time of each run to `runs`, in seconds since the start of the test. */
 function run(
   process: Process,
   runs: number[],
@@ -23,7 +23,7 @@ function until({ sim }: LockBench, second: number): Promise<void> {
   return sim.runFor(second * 1_000 - sim.now);
 }
 
-// The first call loads the calendar, which takes real time.
+// The first call loads the calendar module, which takes real time.
 beforeAll(() => run(three().a, [], EVERY_10_S, { signal: AbortSignal.abort() }));
 
 describe('a schedule', () => {
@@ -79,7 +79,7 @@ describe('a schedule', () => {
     await until(bench, 60);
     b.node.kill();
     await until(bench, 135);
-    // The start is at second 40 of a minute. The newer declaration lapses about 60 seconds after its last refresh.
+    // The test starts at second 40 of a minute. The newer declaration of the schedule lapses about 60 seconds after its last refresh.
     expect(runs).toEqual([10, 25, 55, 85, 110, 120, 130]);
   });
 

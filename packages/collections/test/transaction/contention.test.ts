@@ -26,7 +26,8 @@ it.each(ways)('600 concurrent calls of %s on one key all succeed, with few attem
   for (const version of [3, 4]) {
     const { bench, sim, a, b, c } = three();
     bench.version = version;
-    // At version 4 the calls take longer together than the default timeout. Version 3 has no fair lock that would allow that.
+    // With state machine version 4, the latencies are so high that all calls together take longer than the default timeout. Version 3 is
+    // tested with lower latencies, because it lacks the fair lock that allows calls to wait that long.
     [a.wayMs, b.wayMs, c.wayMs] = version === 4 ? [8, 10, 12] : [1, 2, 3];
     let tries = 0;
     await sim.complete(

@@ -4,7 +4,7 @@ import type { Collections } from '../../src/index.ts';
 import { backend } from '../backend.ts';
 import { bench } from '../typed/support.ts';
 
-/** Returns a schema whose validation takes `turns` turns. */
+/** Returns a schema whose validation takes `turns` microtask turns. */
 function slowSchema(turns: number) {
   const validate = async (value: unknown) => {
     for (let i = 0; i < turns; i++) await undefined;

@@ -4,7 +4,7 @@ import { bench } from './support.ts';
 
 type Bench = ReturnType<typeof bench>;
 
-/** For each collection: how to fill it, read it, and change either the value that was read or another one. */
+/** For each collection: how to fill it, read it, and change either the value that was read or another value. */
 const VERSIONED_READS: Readonly<
   Record<
     string,

@@ -4,14 +4,20 @@ import { type Process, pause, three } from '../locks/lock-bench.ts';
 
 const ROUNDS = 300;
 
-/** A leak keeps closures, promises or weak references alive, and counting them is exact where heap sizes are not. */
+/**
+ * A leak keeps closures, promises or weak references alive, so this function counts those objects. The count is exact, unlike the heap
+ * size.
+ */
 function liveObjects(): number {
   return [Function, Promise, WeakRef].reduce((sum, type) => sum + queryObjects(type, { format: 'count' }), 0);
 }
 
 type Round = () => Promise<unknown>;
 
-/** Each starts something that lasts, and returns one round of work beside it. `signal` lasts too. */
+/**
+ * Each function starts a long-lived activity, and returns a function that runs one round of work alongside it. `signal` is long-lived
+ * too.
+ */
 const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<Round>> = {
   async 'a worker beside long jobs'(process, signal) {
     const queue = process.collections.queue('q');
@@ -58,11 +64,11 @@ it('no long-lived loop, signal or watcher grows', { timeout: 120_000 }, async ()
   );
   const liveAfter = async (count: number): Promise<number> => {
     for (let i = 0; i < count; i++) await sim.complete(Promise.all(rounds.map((round) => round())));
-    // The simulation drops a cancelled timer when its time has come.
+    // The simulation drops a cancelled timer only when the timer is due.
     await sim.runFor(60_000);
     return liveObjects();
   };
   const before = await liveAfter(20);
-  // The change feed, which is bounded, has a weak reference to the event of each change that it keeps: two for each round.
+  // Allow for two weak references per round: the bounded change feed has a weak reference to the event of each change that it retains.
   expect((await liveAfter(ROUNDS)) - before - 2 * ROUNDS).toBeLessThan(ROUNDS / 2);
 });

@@ -30,7 +30,7 @@ describe('a rate limiter', () => {
     await limiter.consume('ada', { cost: 2 });
     const { retryAfterMs, remaining } = await limiter.consume('ada', { cost: 2 });
     expect([remaining, (await limiter.consume('grace')).remaining]).toEqual([1, 2]);
-    // Each entry of this bench takes one millisecond.
+    // In this test bench, each log entry takes one millisecond.
     pass(retryAfterMs - 3);
     expect(await limiter.consume('ada', { cost: 2 })).toMatchObject({ allowed: false, retryAfterMs: 1 });
     expect(await limiter.consume('ada', { cost: 2 })).toMatchObject({ allowed: true, resetAfterMs: 1_500 });

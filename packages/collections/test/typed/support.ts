@@ -8,7 +8,7 @@ export function bench(): {
   readonly collections: Collections;
   readonly machine: KvMachine;
   readonly log: unknown[];
-  /** The process leaves the group. */
+  /** Makes the process leave the group. */
   readonly leave: () => void;
   readonly warnings: string[];
   /** Moves group time forward, without removing what has expired. */

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { backend } from '../backend.ts';
 import { bench, take } from './support.ts';
 
-/** `resume.test.ts` checks the positions. */
+/** Any position is accepted here. `resume.test.ts` checks the positions. */
 const position = expect.any(String);
 
 describe('a watcher receives every later change, in order', () => {
@@ -95,7 +95,7 @@ describe('a watcher receives the whole content', () => {
     expect(await reported).toEqual([{ type: 'lagged', position, at: 1, state: [1, 2] }]);
   });
 
-  // A client reads ahead of its watcher.
+  // Skipped on a client, because a client reads ahead of its watcher.
   it.skipIf(backend.isClient)(
     'if the feed has dropped changes that it has not read, and continues from there',
     async () => {
@@ -162,7 +162,7 @@ describe('a watcher that starts at a position', () => {
   });
 });
 
-// Each watcher of a client has a feed of its own.
+// Skipped on a client, where each watcher has its own change feed.
 it.skipIf(backend.isClient)('a thousand watchers of one collection decode each change once', async () => {
   const { collections, machine } = bench();
   let decoded = 0;

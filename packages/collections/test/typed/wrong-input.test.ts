@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
 import { bench } from './support.ts';
 
-/** Values without a type, as programs in JavaScript give them, and those in TypeScript that read them from somewhere. */
+/** Untyped values, as passed by JavaScript programs, or by TypeScript programs that read them from an external source. */
 // biome-ignore lint/suspicious/noExplicitAny: the types are what is not kept
 type Untyped = any;
 type Call = readonly [what: string, call: (smalti: Untyped) => unknown, message: string];

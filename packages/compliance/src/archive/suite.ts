@@ -5,7 +5,7 @@ import type { SuiteCase } from '../suite/suite-case.ts';
 /** An empty archive, and control over the storage behind it. */
 export interface ArchiveHarness {
   readonly archive: CheckpointArchive;
-  /** The number of keys in one page of a listing. The suite stores more than that. Default: 1,000. */
+  /** The number of keys in one page of a listing. The suite stores more keys than fit in one page. Default: 1,000. */
   readonly pageKeys?: number;
   /** Makes the storage unavailable for the rest of the case. Omit it if the storage cannot fail. */
   interrupt?(): Promise<void>;
@@ -33,7 +33,7 @@ async function listing(archive: CheckpointArchive, prefix: string, given = signa
   return objects;
 }
 
-/** Returns one call of each method, by its description. */
+/** Returns a description and a sample call for each method of the archive. */
 function callsOf(archive: CheckpointArchive, given: AbortSignal): [string, () => Promise<unknown>][] {
   return [
     ['a get', () => archive.get('a/b', null, given)],

@@ -32,8 +32,8 @@ const ALL: readonly LogStoreAbility[] = ['reopen', 'crash', 'lock', 'foreign'];
 
 /**
  * Creates a factory for stores on a real disk, including those built on native libraries. Each store runs in a child process and
- * is crashed with `kill -9`. The page cache survives that, so a missing fsync is not detected; `simulatedLogStore` detects it for
- * stores that use the ports.
+ * is crashed with `kill -9`. The page cache survives the kill, so a missing fsync is not detected. `simulatedLogStore` detects a missing
+ * fsync in stores that do their I/O through the platform ports.
  *
  * Starting processes is slow, so use few seeds.
  *

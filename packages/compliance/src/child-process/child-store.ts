@@ -76,7 +76,7 @@ export class ChildStore {
       opened.reject(error);
       exited.resolve();
     });
-    // Avoid an unhandled rejection if the caller no longer awaits this.
+    // Avoid an unhandled rejection if the caller no longer awaits `opened`.
     this.opened.catch(() => {});
   }
 
@@ -123,7 +123,7 @@ export class ChildStore {
     return new Proxy({} as LogStore & GroupLog, {
       get: (_, member) => {
         const name = String(member);
-        // The node record is optional, and is not forwarded because it would need its own proxy.
+        // The store's node record (`record`) is optional, and is not forwarded because it would need its own proxy.
         if (name === 'then' || name === 'record') return undefined;
         if (target === 0 && name in this.#facts) return this.#facts[name as keyof StoreFacts];
         if (GETTERS.has(name)) return this.#ask({ target, kind: 'get', name, args: [] });

@@ -23,7 +23,7 @@ const LOG: Change = {
   },
 };
 
-/** Applies the changes to the log above, and checks the log against the model after each. */
+/** Applies the changes to a log that is initialized with `LOG`, and checks the log against the model after each change. */
 function steps(...changes: readonly Change[]): LogStoreCase['run'] {
   return async (bench) => {
     const { log } = await bench.openLog();

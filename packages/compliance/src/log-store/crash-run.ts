@@ -39,9 +39,9 @@ export class Expected {
   }
 
   /**
-   * Asserts that the recovered log holds all completed changes, followed by a prefix of the later ones, each applied atomically.
-   * The hard state may be ahead of the log because it is stored twice, but never behind the completed changes. Tracking then
-   * continues from the recovered state.
+   * Asserts that the recovered log holds all completed changes, followed by a prefix of the later changes, each applied atomically. The
+   * hard state may be ahead of the log because it is stored twice, but never behind the completed changes. Tracking then continues from
+   * the recovered state.
    */
   async recover(bench: Bench, log: GroupLog): Promise<void> {
     const entries = await bench.readAll(log);
@@ -50,7 +50,7 @@ export class Expected {
     const match = allowed.find(({ base, entries }) => contentOf(base, entries) === found);
     check(match !== undefined, this.#explain(found, allowed));
     const hardState = this.#recoverHardState(log.hardState, allowed);
-    // The configurations must match the recovered entries, which the log's getters show.
+    // Check through the log's getters that the configurations match the recovered entries.
     bench.expectVisible(log, match);
     this.#states = [{ ...match, hardState }];
     this.#completed = 0;
@@ -82,7 +82,7 @@ export class Expected {
   }
 }
 
-/** Runs several groups on one medium through crashes and recoveries. */
+/** Runs several groups on one storage medium through crashes and recoveries. */
 export class CrashRun {
   readonly random: SimRandom;
   readonly #bench: Bench;
@@ -106,7 +106,7 @@ export class CrashRun {
     return this.#groups.reduce((sum, { underWay }) => sum + underWay, 0);
   }
 
-  /** Opens the store, and checks that the contract allows its contents. */
+  /** Opens the store, and checks that the recovered contents are a state that the contract allows. */
   async open(): Promise<void> {
     const before = this.#store?.identity;
     this.#store = await this.#bench.open();

@@ -11,7 +11,7 @@ const NEEDS = {
   flipBit: 'files',
 } as const satisfies Partial<Record<keyof LogStoreHarness, LogStoreAbility>>;
 
-/** Wraps a harness so that it rejects the use of undeclared abilities. No case can then depend on an ability that it does not list. */
+/** Wraps a harness so that it rejects the use of undeclared abilities. No case can then depend on an ability that the case does not list. */
 export function declaredOnly(
   harness: LogStoreHarness,
   abilities: readonly LogStoreAbility[],

@@ -155,10 +155,7 @@ export const faultCases: readonly LogStoreCase[] = [
   },
 ];
 
-/**
- * Writes several changes at a time until one is refused, and checks that the later ones are refused too. Returns the accepted
- * state.
- */
+/** Writes several changes at a time until one is refused, and checks that the later changes are refused too. Returns the accepted state. */
 async function writeUntilFull(bench: Bench, log: GroupLog, start: GroupState): Promise<GroupState> {
   let state = start;
   for (let writes = 0; writes < MAX_WRITES; writes += 3) {

@@ -14,7 +14,7 @@ import type { StoreFiles } from '../suite/refusal.ts';
  */
 export type LogStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'foreign' | 'files';
 
-/** A log store under test, on a fresh medium of its own. */
+/** A log store under test, on a fresh storage medium of its own. */
 export interface LogStoreHarness extends StoreFiles {
   /** Opens the store on this medium as `node`. The previous store has been closed or has crashed, except when `lock` is tested. */
   open(node: PeerId): Promise<LogStore>;

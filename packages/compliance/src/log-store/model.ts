@@ -17,7 +17,7 @@ import { simHasher } from '@smalti/simulator';
 export interface GroupState {
   readonly base: Cursor;
   readonly entries: readonly Entry[];
-  /** The configuration entry in force at `base`, if one is known. */
+  /** The configuration entry that is active at `base`, if that entry is known. */
   readonly inForce: Entry | null;
   readonly hardState: HardState;
 }
@@ -74,13 +74,13 @@ export function termsOf(state: GroupState): { first: number; term: number }[] {
   return runs;
 }
 
-/** The configuration in force at the base, if known, and all those after it. */
+/** Returns the configuration that is active at the base, if known, and all later configurations. */
 export function configurationsOf(state: GroupState): readonly Entry[] {
   const later = state.entries.filter(isConfiguration);
   return state.inForce === null ? later : [state.inForce, ...later];
 }
 
-/** Renders a base and entries as a string that is equal exactly when they are. */
+/** Renders a log's base and entries as a string. Two logs give the same string exactly when their bases and entries are equal. */
 export function contentOf(base: Cursor, entries: readonly Entry[]): string {
   return `${base.index}@${base.term} ${entries.map(nameOf).join(' ')}`;
 }
@@ -90,7 +90,7 @@ export function nameOf({ index, term, frame }: Entry): string {
   return `${index}@${term}#${simHasher.crc32(frame).toString(16)}`;
 }
 
-/** The configuration in force at an index that is in the log, if one is known. */
+/** Returns the configuration entry that is active at `index`, or null if that entry is unknown. `index` must be in the log. */
 export function inForceAt(state: GroupState, index: number): Entry | null {
   return state.entries.findLast((entry) => isConfiguration(entry) && entry.index <= index) ?? state.inForce;
 }

@@ -5,7 +5,7 @@ import type { LogStoreCase } from './case-list.ts';
 import { commands, hardState } from './entries.ts';
 import type { Change } from './model.ts';
 
-/** Cases for the node record. It is optional, so these cases pass for a store without one. */
+/** Cases for the node record. The record is optional, so these cases also pass for a store that has no node record. */
 export const recordCases: readonly LogStoreCase[] = [
   {
     id: 'record',

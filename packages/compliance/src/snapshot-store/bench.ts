@@ -3,7 +3,7 @@ import { ComplianceError, check, same } from '../suite/expect.ts';
 import type { Checkpoint } from './checkpoints.ts';
 import type { SnapshotStoreHarness } from './harness.ts';
 
-/** Longer than any store may take to collect a small amount of garbage. */
+/** A wait that is longer than any store may take to garbage-collect a few chunks. */
 const COLLECTED_MS = 120_000;
 
 /** Wraps a snapshot store's calls in promises, for the cases. */
@@ -34,7 +34,7 @@ export class Bench {
     return this.call((done) => store.commit(manifest, done));
   }
 
-  /** Puts all parts of a checkpoint, and commits it. */
+  /** Stores all chunks of a checkpoint, and commits the checkpoint. */
   async keep(store: SnapshotStore, { manifest, parts }: Checkpoint): Promise<void> {
     const lease = store.lease(null, Number.POSITIVE_INFINITY);
     await this.put(store, parts);

@@ -1,7 +1,7 @@
 import type { Bench } from './bench.ts';
 import type { SnapshotStoreAbility } from './harness.ts';
 
-/** A case before it is bound to a factory. */
+/** A test case, before it is bound to the factory of the store under test. */
 export interface SnapshotStoreCase {
   readonly id: string;
   readonly title: string;

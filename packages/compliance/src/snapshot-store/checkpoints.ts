@@ -17,7 +17,7 @@ export interface Checkpoint {
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
-/** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their parts. */
+/** Builds a checkpoint of `count` items. The seed changes only one item, so different checkpoints share most of their chunks. */
 export function checkpoint(index: number, seed = index, count = 150): Checkpoint {
   const random = new SimRandom(`checkpoint ${seed}`);
   const changed = random.below(count);

@@ -14,7 +14,7 @@ import type { StoreFiles } from '../suite/refusal.ts';
  */
 export type SnapshotStoreAbility = 'reopen' | 'crash' | 'full' | 'failure' | 'lock' | 'damage' | 'files';
 
-/** A snapshot store under test, on a fresh medium of its own. */
+/** A snapshot store under test, on a fresh storage medium of its own. */
 export interface SnapshotStoreHarness extends StoreFiles {
   /** Opens the store on this medium. The previous store has been closed or has crashed, except when `lock` is tested. */
   open(): Promise<SnapshotStore>;

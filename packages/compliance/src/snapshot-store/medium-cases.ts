@@ -143,7 +143,7 @@ export const mediumCases: readonly SnapshotStoreCase[] = [
 async function crashRun(bench: Bench, seed: number): Promise<void> {
   const random = new SimRandom(`crash ${seed}`);
   const known = new Map<number, Checkpoint>();
-  /** The checkpoints that must exist, and those that may or may not. */
+  /** The checkpoints that must exist, and those that may or may not exist. */
   const certain = new Set<number>();
   const doubtful = new Set<number>();
   for (let life = 0, index = 1; life < 6; life++) {

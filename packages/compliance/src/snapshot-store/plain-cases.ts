@@ -6,7 +6,7 @@ import { checkpoint } from './checkpoints.ts';
 
 const unknown = '00'.repeat(32) as PartName;
 
-/** Cases for storing and retaining parts and manifests. */
+/** Cases for storing and retaining chunks and manifests. */
 export const plainCases: readonly SnapshotStoreCase[] = [
   {
     id: 'put-get',

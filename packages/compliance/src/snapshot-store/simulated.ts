@@ -3,15 +3,15 @@ import { type SimDiskOptions, type SimPorts, SimRandom, Simulation } from '@smal
 import { simulatedFiles } from '../suite/refusal.ts';
 import type { SnapshotStoreAbility, SnapshotStoreFactory, SnapshotStoreHarness } from './harness.ts';
 
-/** The options for testing a snapshot store that does all its I/O through the ports. */
+/** The options for testing a snapshot store that does all its I/O through the platform ports (interfaces such as disk and clock). */
 export interface SimulatedSnapshotStore {
-  /** Opens the store on the ports of one process. The disk is as the previous process left it. */
+  /** Opens the store with the platform ports of one simulated process. The disk is as the previous process left it. */
   readonly open: (ports: SimPorts) => Promise<SnapshotStore>;
-  /** The abilities to test. The default is all of them. Omit `damage` if the store does not write parts verbatim. */
+  /** The abilities to test. The default is all of them. Omit `damage` if the store does not write chunks verbatim. */
   readonly abilities?: readonly SnapshotStoreAbility[];
   /** The options of the simulated disk. */
   readonly disk?: SimDiskOptions;
-  /** Also tear sectors in crashes. Default false. */
+  /** If true, crashes can also leave torn (partly written) sectors. Default false. */
   readonly tornSectors?: boolean;
 }
 

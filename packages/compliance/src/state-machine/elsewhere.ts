@@ -1,7 +1,7 @@
-/** The clock offset of the imitated machine: 40 days. */
+/** The clock offset of the imitated other host: 40 days. */
 const CLOCK_OFFSET_MS = 40 * 86_400_000;
 
-/** Runs `work` as if on another machine, by shifting every global clock that can be read without a port. */
+/** Runs `work` as if on another host, by shifting every global clock that code could read without going through the `Clock` port. */
 export function elsewhere<T>(work: () => T): T {
   const world = globalThis as unknown as { Date: DateConstructor; performance?: { now(): number } };
   const { Date: here, performance } = world;

@@ -2,7 +2,7 @@ import type { StateMachine } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 
 /**
- * The optional features of a state machine. A machine must declare exactly those it has, so that none goes untested.
+ * The optional features of a state machine. A state machine must declare exactly the features that it has, so that no feature goes untested.
  *
  * - `rejects`: some of the factory's commands are rejected with `RejectCommand`;
  * - `batches`: it has `applyBatch`;
@@ -12,10 +12,10 @@ import type { SimRandom } from '@smalti/simulator';
  */
 export type StateMachineAbility = 'rejects' | 'batches' | 'time' | 'snapshot' | 'versions';
 
-/** Creates the machines, commands and queries that the suite uses. */
+/** Creates the state machines, commands and queries that the suite uses. */
 export interface StateMachineFactory<Command, Query, Result> {
   readonly abilities: readonly StateMachineAbility[];
-  /** Creates an empty machine that shares no state with others. */
+  /** Creates an empty state machine that shares no state with other instances. */
   create(): StateMachine<Command, Query, Result>;
   /**
    * Generates a command, using only `random`. Use few keys so that commands conflict, and cover every kind of command, including
@@ -23,18 +23,18 @@ export interface StateMachineFactory<Command, Query, Result> {
    */
   command(random: SimRandom): Command;
   /**
-   * Generates a query in the same way. States are compared by the results of 100 queries, which together should cover the whole
+   * Generates a query, using only `random`. States are compared by the results of 100 queries, which together should cover the whole
    * state.
    */
   query(random: SimRandom): Query;
   /**
-   * The previous release of the machine, which supports fewer versions and still runs on other nodes during a rolling upgrade.
+   * The previous release of the state machine, which supports fewer versions and still runs on other nodes during a rolling upgrade.
    * Required with `versions`.
    */
   readonly older?: OlderMachine<Command, Query, Result>;
 }
 
-/** An older release of the same machine. */
+/** An older release of the same state machine. */
 export interface OlderMachine<Command, Query, Result> {
   create(): StateMachine<Command, Query, Result>;
   /** Generates a command as the older release would, following the same rules as the factory's `command`. */

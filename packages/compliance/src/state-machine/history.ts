@@ -10,14 +10,14 @@ export interface Step {
 
 const GROUP = toGroupId('5a'.repeat(32));
 const NETWORK = toNetworkId('compliance');
-/** The fraction of steps that are ticks, for machines that use time. */
+/** The fraction of steps that are ticks, for state machines that use time. */
 const TICK_PROBABILITY = 0.1;
 
-/** The probability that the version is raised before a step, if a newer one exists. */
+/** The probability that the state machine version is raised before a step, if a newer version exists. */
 const VERSION_RAISE_PROBABILITY = 0.02;
 
 /**
- * Generates a random log from the factory's commands. Group time never decreases, and often stays the same. If the machine
+ * Generates a random log from the factory's commands. Group time never decreases, and often stays the same. If the state machine
  * supports several versions, the version is raised along the way.
  */
 export function historyOf<C, Q, R>(
@@ -29,7 +29,7 @@ export function historyOf<C, Q, R>(
   const machine = factory.create();
   const { commands } = machine;
   const { oldest, newest } = versionsOf(machine);
-  // Use a separate generator, so that version changes do not affect the history of a single-version machine.
+  // Use a separate random generator, so that version changes do not affect the history of a single-version state machine.
   const raises = new SimRandom(`versions ${seed}`);
   let version = oldest;
   let time = 1_700_000_000_000;

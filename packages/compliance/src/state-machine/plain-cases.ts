@@ -22,7 +22,7 @@ function isOfVersions(machine: AnyStateMachine): boolean {
   return oldest < newest;
 }
 
-/** Cases that every machine must pass. */
+/** Cases that every state machine must pass. */
 export const plainCases: readonly MachineCase[] = [
   {
     id: 'descriptor',
@@ -253,7 +253,10 @@ export const plainCases: readonly MachineCase[] = [
   },
 ];
 
-/** Returns the codec as the runtime uses it for bytes that the codec wrote itself. Queries and results may be `void`. */
+/**
+ * Wraps a codec so that it decodes the way the runtime decodes trusted bytes (bytes that the same codec has written). Trusted decoding
+ * allows `void` queries and results.
+ */
 function trusting<T>(codec: Codec<T>): Codec<T> {
   return { encode: (value) => codec.encode(value), decode: (bytes) => decodeTrusted(codec, bytes) };
 }

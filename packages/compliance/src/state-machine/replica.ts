@@ -19,10 +19,10 @@ const QUERIES = 100;
 /** A callback that receives a step's command and result after it is applied. */
 export type Afterwards = (command: unknown, result: unknown) => void;
 
-/** One machine, driven as the runtime drives it. */
+/** One state machine instance, driven the way the runtime would drive it. */
 export class Replica<C, Q, R> {
   readonly machine: StateMachine<C, Q, R>;
-  /** The version in force at the last applied step. */
+  /** The state machine version that was active at the last applied step. */
   version: number;
   /** The number of rejected commands. */
   rejected = 0;
@@ -90,7 +90,7 @@ export class Replica<C, Q, R> {
     this.version = version;
   }
 
-  /** The machine, after checking that it supports snapshots. */
+  /** Returns the state machine, after checking that it supports snapshots. */
   get snapshots(): SnapshotStateMachine<C, Q, R> {
     const { machine } = this;
     check(

@@ -23,7 +23,7 @@ function compare(a: Uint8Array, b: Uint8Array): number {
   return at === -1 ? a.length - b.length : (a[at] ?? 0) - (b[at] ?? -1);
 }
 
-/** Builds a snapshot as a joiner does: from items in canonical order, a few at a time. */
+/** Builds a snapshot the way a lagging node builds one: from items in canonical order, a few at a time. */
 export function built(
   { snapshots }: Replica<unknown, unknown, unknown>,
   version: number,
@@ -40,7 +40,7 @@ export function built(
   return snapshot;
 }
 
-/** Cases for machines that support snapshots. */
+/** Cases for state machines that support snapshots. */
 export const snapshotCases: readonly MachineCase[] = [
   {
     id: 'snapshot-order',

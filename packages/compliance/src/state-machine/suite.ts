@@ -18,7 +18,7 @@ export interface StateMachineSuiteOptions {
 }
 
 /**
- * Returns the state machine suite. It checks that replicas never diverge, that no input can crash one, and that all replicas
+ * Returns the state machine suite. It checks that replicas never diverge, that no input can crash a replica, and that all replicas
  * produce identical snapshots. A failing randomized case names its seed; rerun it with `{ firstSeed: seed, seeds: 1 }`.
  *
  * @example

@@ -8,13 +8,13 @@ import { built } from './snapshot-cases.ts';
 
 const LENGTH = 200;
 
-/** Returns a factory for the older release that compares states with the same queries. */
+/** Returns a factory for the older release. It keeps the current factory's queries, so that the states of both releases can be compared. */
 function olderOf(factory: AnyMachineFactory): AnyMachineFactory {
   check(factory.older !== undefined, 'it declares `versions`, but has no `older` to compare it with');
   return { ...factory, ...factory.older };
 }
 
-/** Generates a log of the older release's commands, at the newest version that it supports. */
+/** Generates a log of the older release's commands, at the newest version that the older release supports. */
 function oldLog(older: AnyMachineFactory, seed: number): Step[] {
   const { newest: version } = versionsOf(older.create());
   return historyOf(older, seed, LENGTH).map(({ command, context }) => ({
@@ -28,7 +28,7 @@ function raised(steps: readonly Step[], version: number): Step[] {
   return steps.map(({ command, context }) => ({ command, context: { ...context, version } }));
 }
 
-/** Cases for rolling upgrades of a machine. */
+/** Cases for rolling upgrades of a state machine. */
 export const versionCases: readonly MachineCase[] = [
   {
     id: 'versions-overlap',

@@ -95,13 +95,13 @@ export class Scene {
     for (const id of this.joiners) await this.cluster.boot(id);
   }
 
-  /** Returns the bytes that a node has sent to the lagging node since that node fell behind. */
+  /** Returns the number of bytes that node `id` has sent to the lagging node since the lagging node fell behind. */
   bytesFrom(id: string): number {
     const way = `${id} ${this.joiner}`;
     return (this.cluster.tampering.carried.get(way) ?? 0) - (this.#carried.get(way) ?? 0);
   }
 
-  /** Starts the lagging nodes, and runs until the first has fetched `share` of its missing entries. */
+  /** Starts the lagging nodes, and runs until the first lagging node has fetched `share` of its missing entries. */
   async fetched(share: number): Promise<void> {
     await this.boot();
     const { cluster, joiner, entries } = this;
@@ -124,12 +124,12 @@ export class Scene {
     return leading;
   }
 
-  /** Returns all nodes except the lagging ones. */
+  /** Returns all nodes except the lagging nodes. */
   others(): string[] {
     return this.cluster.ids.filter((id) => !this.joiners.includes(id));
   }
 
-  /** Removes all faults, and waits until all nodes have the same state. */
+  /** Stops all injected faults, and waits until all nodes have the same state. */
   async recover(): Promise<void> {
     const { cluster } = this;
     this.writer.stop();
@@ -151,8 +151,8 @@ export class Scene {
   }
 
   /**
-   * Asserts that each lagging node caught up through a sync session. The first session must have succeeded, unless `fault` is one
-   * that the strategy does not claim to tolerate.
+   * Asserts that each lagging node caught up through a sync session. If the strategy claims to tolerate the given `fault`, the node's
+   * first session must have succeeded.
    */
   caughtUp(fault: 'nobody' | 'peers' | 'messages' | 'the node' = 'nobody'): void {
     const ability = fault === 'peers' ? 'tolerant' : 'asks-again';
@@ -171,7 +171,7 @@ export class Scene {
   async sound(): Promise<void> {
     const { cluster, writer } = this;
     writer.stop();
-    // Give closed sessions and providers time to stop their work.
+    // Give closed sync sessions and sync providers time to stop their work.
     await cluster.sim.runFor(1000);
     this.proper();
     const faults = [...cluster.members.values()].flatMap((member) => member.faults);

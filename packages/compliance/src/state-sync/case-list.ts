@@ -1,7 +1,7 @@
 import type { SyncBench } from './bench.ts';
 import type { StateSyncAbility } from './factory.ts';
 
-/** A case before it is bound to a factory. */
+/** A test case, before it is bound to the factory of the sync strategy under test. */
 export interface SyncCase {
   readonly id: string;
   readonly title: string;

@@ -50,7 +50,10 @@ export interface ClusterOptions {
   /** The transport's maximum message size. The default is 16 KiB. */
   readonly messageBytes?: number;
   readonly network?: SimNetworkOptions;
-  /** Returns a node's disk write time in milliseconds per KiB, which is also its minimum per write. By default writes take no time. */
+  /**
+   * Returns a node's disk write time in milliseconds per KiB of entries. Each write's time is rounded up to a whole millisecond. By
+   * default writes take no time.
+   */
   readonly diskMsPerKib?: (node: string) => number;
   /** Whether nodes take a checkpoint every 50 entries and prune their logs. The default is false. */
   readonly checkpoints?: boolean;
@@ -58,7 +61,7 @@ export interface ClusterOptions {
   readonly strategy?: (node: string, usual: AnyStrategy) => AnyStrategy;
 }
 
-/** One node of the cluster. Its simulated machine outlives its processes. */
+/** One node of the cluster. The node's simulated host survives restarts of the node's process. */
 export interface ClusterMember {
   readonly id: string;
   readonly sim: SimNode;
@@ -68,7 +71,7 @@ export interface ClusterMember {
   /** Null if the node keeps no checkpoints. */
   readonly snapshots: MemorySnapshotStore | null;
   readonly faults: string[];
-  /** The logs that its store has opened. */
+  /** The logs that the node's store has opened. */
   readonly logs: readonly GroupLog[];
 }
 

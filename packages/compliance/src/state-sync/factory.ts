@@ -22,8 +22,8 @@ export type StateSyncAbility =
   | 'checkpoints';
 
 /**
- * A strategy-specific way for a provider to send wrong data. It receives each message that the faulty peer sends to the lagging
- * node, and the earlier ones (oldest first), and returns the messages to send instead.
+ * A strategy-specific way for a provider to send wrong data. The function receives each message that the faulty peer sends to the
+ * lagging node, together with the peer's earlier messages (oldest first). It returns the messages to send instead.
  */
 export type Lie<Message> = (message: Message, earlier: readonly Message[]) => readonly Message[];
 
@@ -31,18 +31,18 @@ export type Lie<Message> = (message: Message, earlier: readonly Message[]) => re
 export interface StateSyncFactory<Message> {
   readonly abilities: readonly StateSyncAbility[];
   /**
-   * Creates the strategy for `node`. It is called each time the node's process starts, and must return a fresh instance that
-   * shares nothing with earlier ones, except what real processes on one machine would share.
+   * Creates the strategy for `node`. It is called each time the node's process starts, and must return a fresh instance that shares
+   * nothing with earlier instances, except what real processes on one host would share.
    */
   create(node: string): StateSync<AnyStateMachine, Message>;
   /**
-   * The maximum bytes that a session may hold of data that it has received but not made durable. The default is 1 MiB. The suite
+   * The maximum number of bytes that a sync session may have received without making them durable. The default is 1 MiB. The suite
    * fetches four times this amount, so a smaller limit makes the test faster.
    */
   readonly heldBytes?: number;
   /**
-   * Extra faults by name, written for the strategy's newest message version. The suite has a dozen of its own that work for any
-   * strategy, because they corrupt, repeat, reorder, truncate and drop the encoded messages.
+   * Extra faults by name. Each fault falsifies a peer's messages, in the strategy's newest message version. The suite has a dozen
+   * built-in faults that work for any strategy, because they corrupt, repeat, reorder, truncate and drop the encoded messages.
    */
   readonly lies?: Readonly<Record<string, Lie<Message>>>;
 }

@@ -5,7 +5,10 @@ import type { SyncCase } from './case-list.ts';
 import type { Lie } from './factory.ts';
 import type { Replacement, TransitMessage } from './tampering.ts';
 
-/** Returns the messages that a faulty peer sends instead. `earlier` holds its previous messages to the lagging node, oldest first. */
+/**
+ * Returns the messages that a faulty peer sends instead of the genuine message. `earlier` holds the peer's previous messages to the
+ * lagging node, oldest first.
+ */
 type ByteLie = (
   passing: TransitMessage,
   earlier: readonly TransitMessage[],
@@ -60,7 +63,7 @@ const LIES: Readonly<Record<string, readonly [title: string, lie: ByteLie]>> = {
   ],
 };
 
-/** Applies `lie` to the messages that `liars` send to the lagging node. */
+/** Applies the fault `lie` to the messages that `liars` send to the lagging node. */
 function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
   const { cluster, joiner } = scene;
   const random = new SimRandom(`lies ${cluster.sim.seed}`);
@@ -73,7 +76,10 @@ function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
   });
 }
 
-/** Runs twice: with one follower that starts to lie during the session, and with all followers lying. The leader stays honest. */
+/**
+ * Runs the scenario twice. First, one follower starts to send wrong data during the sync session. Then, all followers send wrong data.
+ * The leader stays honest.
+ */
 async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
   for (const all of [false, true]) {
     const scene = await bench.gap({ entries: 200, seed: all ? 2 : 1 });
@@ -88,7 +94,7 @@ async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
   }
 }
 
-/** Adapts a strategy-specific lie to work on encoded messages. */
+/** Adapts a strategy-specific `Lie` (a function that falsifies messages) to work on encoded messages. */
 export function ownLies(bench: SyncBench, lie: Lie<unknown>): ByteLie {
   const strategy = bench.factory.create('liar');
   return ({ version, bytes }, earlier) => {
@@ -101,7 +107,7 @@ export function ownLies(bench: SyncBench, lie: Lie<unknown>): ByteLie {
   };
 }
 
-/** Returns one case for each of the factory's lies. */
+/** Returns one case for each fault in the factory's `lies`. */
 export function ownLieCases(lies: Readonly<Record<string, Lie<unknown>>>): readonly SyncCase[] {
   return Object.entries(lies).map(([name, lie]) => ({
     id: `own-lie/${name}`,

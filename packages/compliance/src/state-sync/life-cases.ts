@@ -3,12 +3,12 @@ import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import { copyOf, HEARTBEAT_MS } from './cluster.ts';
 
-/** The time within which a stalled session must end: the host's timeout of 30 seconds, plus a margin. */
+/** The time within which a stalled sync session must end: the sync host's timeout of 30 seconds, plus a margin. */
 const DEADLINE_MS = 35_000;
 const WHILE_MS = 20_000;
 const HELD_BYTES = 1024 * 1024;
 
-/** Stalls a session with `hinder`, and checks that it fails with a reason. */
+/** Stalls a sync session with `hinder`, and checks that the session fails with a reason. */
 async function hopeless(bench: SyncBench, hinder: (scene: Scene) => Promise<void> | void): Promise<Scene> {
   const scene = await bench.gap({ entries: 200 });
   await scene.fetched(0.2);
@@ -28,7 +28,7 @@ async function hopeless(bench: SyncBench, hinder: (scene: Scene) => Promise<void
   return scene;
 }
 
-/** Ends a session externally while it is running, and checks that none of its work continues. */
+/** Ends a sync session from outside while it is running, and checks that none of its work continues. */
 async function ended(bench: SyncBench, end: (scene: Scene) => Promise<void>): Promise<Scene> {
   const scene = await bench.gap();
   await scene.fetched(0.4);
@@ -55,7 +55,7 @@ async function digestOf(bench: SyncBench, seed: number): Promise<string> {
   return cluster.sim.digest;
 }
 
-/** Cases for the lifecycle of sessions. */
+/** Cases for the lifecycle of sync sessions. */
 export const lifeCases: readonly SyncCase[] = [
   {
     id: 'deadline',

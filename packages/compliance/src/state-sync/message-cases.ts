@@ -6,11 +6,14 @@ import type { SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 import type { TransitMessage } from './tampering.ts';
 
-/** The number of messages sampled for each length. Runs of entries are long and similar. */
+/**
+ * The number of messages sampled for each distinct message length. A few are enough, because messages with batches of entries are long
+ * and similar.
+ */
 const PER_LENGTH = 2;
 const MAX_SAMPLED_MESSAGES = 80;
 
-/** Returns a sample of the messages exchanged while a node catches up, with a few of each length. */
+/** Returns a sample of the messages exchanged while a node catches up, with a few messages of each distinct length. */
 async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> {
   const scene = await bench.gap({ entries: 150 });
   await scene.boot();

@@ -182,7 +182,7 @@ export const networkCases: readonly SyncCase[] = [
   {
     id: 'slow-line',
     title: 'a slow link under load does not depose the leader',
-    // A reply takes half an election timeout.
+    // At this bandwidth, a reply takes half an election timeout.
     run: (bench) => slowLine(bench, 128),
   },
   {

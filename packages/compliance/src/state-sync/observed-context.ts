@@ -1,17 +1,17 @@
-/** The lifecycle state of a provider or session. */
+/** The lifecycle state of a sync provider or sync session. */
 export interface Observed {
   readonly node: string;
   readonly role: 'provider' | 'session';
-  /** True once it has been closed. */
+  /** True once the provider or session has been closed. */
   over: boolean;
-  /** The number of promises that it has started and that have not settled. */
+  /** The number of promises that the provider or session has started, and that have not settled yet. */
   underWay: number;
 }
 
 /**
  * Returns a function that wraps contexts so that every use is observed. `instead` overrides some members.
  *
- * A context keeps its identity for its owner's whole life, so each context always gets the same wrapper.
+ * A sync session or provider sees the same context object for its whole life, so each context always gets the same wrapper.
  */
 export function observedContext<C extends object>(
   seen: Observed,

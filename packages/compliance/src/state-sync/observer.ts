@@ -21,7 +21,7 @@ type Session = SyncSession<AnyStateMachine, Any>;
 type Provider = SyncProvider<AnyStateMachine, Any>;
 type SessionContext = SyncSessionContext<AnyStateMachine, Any>;
 
-/** The observations of one session. */
+/** The observations of one sync session. */
 export class ObservedSession implements Observed {
   readonly node: string;
   readonly at: number;
@@ -31,7 +31,7 @@ export class ObservedSession implements Observed {
   /** The bytes received, excluding duplicates: a session that asks two peers for the same data holds only one reply. */
   received = 0;
   readonly #pieces = new Set<string>();
-  /** The bytes of frames that it has appended and that are durable. */
+  /** The bytes of the entry frames that the session has appended and that are durable. */
   durable = 0;
   /** The peak bytes that were received but not yet durable. */
   held = 0;
@@ -60,7 +60,7 @@ export interface Surroundings {
 }
 
 /**
- * Observes every call between the host and the strategies of a cluster. It forwards the calls unchanged, and records contract
+ * Observes every call between the sync host and the strategies of a cluster. It forwards the calls unchanged, and records contract
  * violations in `problems`.
  */
 export class Observer {
@@ -68,7 +68,7 @@ export class Observer {
   readonly problems: string[] = [];
   readonly #surroundings: Surroundings;
   readonly #ended: { readonly seen: Observed; readonly isAlive: () => boolean }[] = [];
-  /** The pieces of each received message. */
+  /** The content-defined chunks (pieces) of each received message. */
   readonly #pieces = new WeakMap<object, readonly Piece[]>();
 
   constructor(surroundings: Surroundings) {
@@ -101,7 +101,7 @@ export class Observer {
     };
   }
 
-  /** Reports closed providers and sessions whose work is still running. Read it after they have had time to stop. */
+  /** Reports closed sync providers and sessions whose work is still running. Read this getter after they have had time to stop. */
   get leftOvers(): readonly string[] {
     return this.#ended.flatMap(({ seen, isAlive }) =>
       seen.underWay > 0 && isAlive()

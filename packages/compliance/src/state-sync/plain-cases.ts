@@ -12,7 +12,7 @@ function fetching(options: Parameters<SyncBench['gap']>[0]): SyncCase['run'] {
   };
 }
 
-/** Cases for gaps of every kind, with well-behaved peers. */
+/** Cases for every kind of gap in a lagging node's log, with well-behaved peers. */
 export const plainCases: readonly SyncCase[] = [
   { id: 'gap', title: "fetches a node's missing entries in one session", run: fetching({}) },
   { id: 'gap-of-one', title: 'fetches a gap of two small entries', run: fetching({ entries: 2, bytes: 1 }) },
@@ -115,7 +115,7 @@ export const plainCases: readonly SyncCase[] = [
     async run(bench) {
       const scene = await bench.gap({ entries: 50, bytes: 10 });
       const { cluster, joiner } = scene;
-      // Delay the leader's messages, so that followers hold more than the lagging node knows about.
+      // Delay the leader's messages, so that followers hold more entries than the lagging node knows about.
       const leader = await cluster.untilLeader();
       cluster.sim.network.setDirection(leader.id, joiner, { delay: [100, 100] });
       scene.writer.start(10, 5);

@@ -2,11 +2,11 @@ import { check } from '../suite/expect.ts';
 import type { Scene, SyncBench } from './bench.ts';
 import type { SyncCase } from './case-list.ts';
 
-/** A fault that is injected once a share of the gap has been fetched. */
+/** A fault that is injected once the lagging node has fetched a given fraction of its missing entries. */
 interface Event {
   readonly id: string;
   readonly title: string;
-  /** Whether the fault hits the peers or the lagging node itself, whose session then ends. */
+  /** Whether the fault hits the peers or the lagging node itself. In the second case the node's sync session ends. */
   readonly hits: 'peers' | 'the node';
   readonly happen: (scene: Scene, provider: string) => Promise<void> | void;
 }
@@ -105,7 +105,7 @@ const EVENTS: readonly Event[] = [
   },
 ];
 
-/** Checks that fetched entries survive a restart, so that only the missing ones are fetched afterwards. */
+/** Checks that fetched entries survive a restart, so that only the entries still missing are fetched afterwards. */
 async function keeps(bench: SyncBench, share: number): Promise<void> {
   const scene = await bench.gap();
   const { cluster, joiner, entries } = scene;

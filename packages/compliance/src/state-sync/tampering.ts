@@ -9,7 +9,7 @@ export interface TransitMessage {
   readonly version: number;
   /** The message as the strategy's codec encoded it. */
   readonly bytes: Uint8Array;
-  /** The time at which it was sent, in virtual milliseconds. */
+  /** The time at which the message was sent, in virtual milliseconds. */
   readonly at: number;
 }
 

@@ -46,7 +46,7 @@ export class Writer {
     this.#busy = false;
   }
 
-  /** Returns any problems with the commands that the running nodes have applied. All nodes must have applied the same ones. */
+  /** Returns any problems with the commands that the running nodes have applied. All nodes must have applied the same commands. */
   problems(): string[] {
     const problems: string[] = [];
     const [first, ...others] = this.#cluster.running;

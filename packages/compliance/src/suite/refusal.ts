@@ -9,9 +9,12 @@ export interface StoreFiles {
   flipBit?(path: string, offset: number): Promise<void>;
 }
 
-/** How many bits are flipped, one for each start, before the case accepts that the store tolerates them. */
+/**
+ * The maximum number of bit flips, with one flip before each start of the store. If the store still opens after the last flip, the case
+ * concludes that the store tolerates the damage.
+ */
 const MAX_FLIPS = 6;
-/** A lock file may name the process that last tried to open the store. */
+/** Lock files are left out of the comparison, because a lock file may record the process that last tried to open the store. */
 const LOCK_FILE = /(^|[^a-z])lock[^/]*$/i;
 
 /** Returns the file access of a harness on a simulated disk. */
@@ -23,10 +26,10 @@ export function simulatedFiles(disk: SimDisk): Required<StoreFiles> {
 }
 
 /**
- * Damages a store's files until it refuses to open. Then checks that the refusal changed no file, and that the next start is
- * refused in the same way. A store may also open: the damage may be in unused bytes, or look like a torn write.
+ * Damages a store's files until the store refuses to open. Then checks that the refusal changed no file, and that the next start is
+ * refused in the same way. The check also passes if the store keeps opening, because the damage may be in unused bytes, or look like a torn write.
  *
- * @param start opens the store, and ends its process whether that succeeded or not.
+ * @param start opens the store, and ends its process whether or not the store opened.
  */
 export async function checkRefusalOfDamage(
   files: StoreFiles,
@@ -51,7 +54,7 @@ export async function checkRefusalOfDamage(
       (error: Error & { readonly code?: string }) => error.code ?? error.name,
     );
   for (let flips = 0; flips < MAX_FLIPS; flips++) {
-    // Preallocated space is zeros, and nothing reads it.
+    // Skip the trailing zeros. They are preallocated space, which nothing reads.
     const written = (await read())
       .map(([path, bytes]) => ({ path, end: bytes.findLastIndex((byte) => byte !== 0) + 1 }))
       .filter(({ end }) => end > 0);

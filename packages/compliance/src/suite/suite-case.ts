@@ -12,7 +12,7 @@ export interface SuiteCase {
   readonly run: () => Promise<void>;
 }
 
-/** The functions needed from a test runner. Those of Vitest, Jest, Mocha and node:test all work. */
+/** The functions needed from a test runner. Vitest, Jest, Mocha and node:test all provide them. */
 export interface Runner {
   describe(name: string, body: () => void): unknown;
   it: {

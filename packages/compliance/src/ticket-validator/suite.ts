@@ -87,7 +87,7 @@ const CASES: readonly (readonly [id: string, title: string, run: Run])[] = [
     'denies a ticket that was changed or truncated',
     async (harness, now) => {
       const ticket = await harness.issue(claimsOf('ada', now));
-      // The last characters of base64 can hold padding, which decoders ignore.
+      // Leave the end of the ticket alone. The last characters of base64 can hold padding, which decoders ignore.
       for (let at = 0; at < ticket.length - 3; at += Math.ceil(ticket.length / 64)) {
         const changed = ticket.slice(0, at) + (ticket[at] === '0' ? '1' : '0') + ticket.slice(at + 1);
         await denies(harness.validator, changed, now, `a ticket with another character at ${at}`);

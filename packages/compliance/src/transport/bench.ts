@@ -51,7 +51,7 @@ export class TransportBench {
     return this.join(name, options);
   }
 
-  /** Starts two members, and waits until `a` has dialled `b` and they have a bond. */
+  /** Starts two members, and waits until `a` has dialled `b` and they have a bond (peer connection). */
   async pair(limits?: Partial<BondLimits>): Promise<[a: Member, b: Member]> {
     const a = await this.member('a', {}, limits);
     const b = await this.member('b', {}, limits);

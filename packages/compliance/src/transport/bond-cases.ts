@@ -5,7 +5,7 @@ import { groupNumber, type Member } from './member.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
-/** Cases for establishing and closing bonds. */
+/** Cases for establishing and closing bonds (peer connections). */
 export const bondCases: readonly TransportCase[] = [
   {
     id: 'bond',
@@ -179,7 +179,10 @@ export const bondCases: readonly TransportCase[] = [
   },
 ];
 
-/** Sends once that is possible: the accepting side's first bulk messages may have to wait until its peer knows of the bond. */
+/**
+ * Sends a message as soon as the bond (peer connection) has room for it. The side that accepted the connection may have to hold back its
+ * first bulk messages until the dialling side knows that the bond is established.
+ */
 async function sendSoon(
   bench: Parameters<TransportCase['run']>[0],
   member: Member,

@@ -1,7 +1,7 @@
 import type { TransportBench } from './bench.ts';
 import type { TransportAbility } from './harness.ts';
 
-/** A case before it is bound to a factory. */
+/** A test case, before it is bound to the factory of the transport under test. */
 export interface TransportCase {
   readonly id: string;
   readonly title: string;

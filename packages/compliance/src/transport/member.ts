@@ -20,20 +20,20 @@ import { check } from '../suite/expect.ts';
 /** Overrides of a group member's default credentials. */
 export interface MemberOptions {
   readonly network?: string;
-  /** The numbers of the groups, with the member's own first. The default is group 1. */
+  /** The groups, each given as a small number that stands for a group id, with the member's own group first. The default is group 1. */
   readonly groups?: readonly number[];
-  /** The numbers of the keys, with the preferred one first. The default is key 1. */
+  /** The shared keys, each given as a small number that stands for a key, with the preferred key first. The default is key 1. */
   readonly keys?: readonly number[];
-  /** The number of the member's cluster. By default it belongs to none. */
+  /** A small number that stands for the member's cluster id. By default the member belongs to no cluster. */
   readonly cluster?: number;
-  /** The number of the member's process. The default is 1. */
+  /** A small number that stands for the boot id of the member's process. The default is 1. */
   readonly boot?: number;
-  /** The number of the member's data directory. The default is derived from its name. */
+  /** A small number that stands for the incarnation of the member's data directory. The default is derived from the member's name. */
   readonly incarnation?: number;
   readonly protocol?: { readonly min: number; readonly max: number };
 }
 
-/** A message received over a bond. */
+/** A message received over a bond (peer connection). */
 export interface Received {
   readonly bond: Bond;
   readonly lane: Lane;
@@ -47,7 +47,7 @@ export function groupNumber(number: number): GroupId {
   return toGroupId(hex(number, 64));
 }
 
-/** One node's membership of one group. It records all events, and checks them against the contract. */
+/** One node's membership of one group. It records all transport events, and checks them against the `Transport` contract. */
 export class Member implements BondEvents {
   readonly name: string;
   readonly group: TransportGroup;
@@ -90,12 +90,12 @@ export class Member implements BondEvents {
     this.group = transport.attach(credentials, this);
   }
 
-  /** The sorted names of the bonded peers. */
+  /** The sorted names of the connected peers. */
   get peers(): string[] {
     return this.group.bonds.map(({ peer }) => peer.id as string).sort();
   }
 
-  /** The bond with a node. @throws ComplianceError if there is none. */
+  /** Returns the bond (peer connection) with a node. @throws ComplianceError if there is none. */
   bond(name: string): Bond {
     const bond = this.group.bonds.find(({ peer }) => peer.id === name);
     check(bond !== undefined, `${this.name} should have a bond with ${name}`);

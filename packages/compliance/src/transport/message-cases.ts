@@ -10,7 +10,7 @@ function filled(length: number, number: number): Uint8Array {
 const numberOf = (bytes: Uint8Array): number =>
   new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getUint32(0);
 
-/** Cases for the delivery of messages on a bond. */
+/** Cases for the delivery of messages on a bond (peer connection). */
 export const messageCases: readonly TransportCase[] = [
   {
     id: 'order',

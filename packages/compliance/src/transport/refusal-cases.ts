@@ -33,7 +33,7 @@ function accepted(a: MemberOptions, b: MemberOptions, group: number): TransportC
   };
 }
 
-/** Cases for accepting and refusing bonds. */
+/** Cases for accepting and refusing bonds (peer connections). */
 export const refusalCases: readonly TransportCase[] = [
   {
     id: 'wrong-network',
@@ -94,7 +94,7 @@ export const refusalCases: readonly TransportCase[] = [
       first.dial(bench.at('a'));
       await bench.until('a bond', () => a.peers.length === 1);
       await bench.start('b2');
-      // A second node uses the name of the first, b1.
+      // A second node, b2, joins under the first node's member name, b1.
       const second = bench.joinAs('b2', 'b1', { incarnation: 77, boot: 2 });
       second.dial(bench.at('a'));
       await bench.until('it was refused', () => second.refusals.length > 0 && a.refusals.length > 0);
@@ -103,7 +103,8 @@ export const refusalCases: readonly TransportCase[] = [
       check(told?.detail.includes('b1') === true, `the refusal should name both: ${told?.detail}`);
       await bench.pass(300);
       same([a.made.length, a.ended.length], [1, 0], 'bonds made and ended');
-      // The refusal may also come after authentication, as bonds that close as soon as they are established.
+      // The transport may also refuse the duplicate after authentication. Its bonds (peer connections) then close as soon as they are
+      // established.
       const codes = second.ended.map(({ reason }) => reason.code);
       same(
         codes,

@@ -17,19 +17,20 @@ export interface ByteRange {
  * An object store outside the cluster, such as an S3 bucket. The leader uploads checkpoints to it, and nodes that catch up read from it.
  * The plugin only stores objects: layout, verification, timeouts, retries and retention are the caller's job.
  *
- * A key consists of segments of `A-Z a-z 0-9 _ -`, joined by `/`. No key is a folder of another key. Calls may overlap, also from several
+ * A key consists of segments of `A-Z a-z 0-9 _ -`, joined by `/`. No key is a path prefix (a folder) of another key. Calls may overlap,
+ * also from several
  * nodes, but all puts of one key carry the same bytes. Objects have at most about 8 MiB.
  *
  * A failed call rejects with a `SmaltiError` whose code is `ARCHIVE_FAILED`. Set `retryable` for outages and throttling, but not for wrong
- * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted rejects with any error.
+ * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted may reject with any error.
  */
 export interface CheckpointArchive {
   readonly descriptor: PluginDescriptor;
   /** The name of the archive in messages and in the status, such as `s3://bucket/prefix`. */
   readonly location: string;
   /**
-   * Stores or replaces an object. It is durable when the call resolves. Readers see all of it or none, also after a failure. The caller
-   * does not modify `bytes` afterwards.
+   * Stores or replaces an object. The object is durable when the call resolves. Readers see the whole object or nothing, even after a
+   * failure. The caller does not modify `bytes` afterwards.
    */
   put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void>;
   /**
@@ -38,9 +39,9 @@ export interface CheckpointArchive {
    */
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null>;
   /**
-   * Yields the objects whose keys start with `prefix`, in ascending order, including all whose put has resolved. Each page must continue
-   * after the previous page's last key in the archive's current contents. A listing that cannot be completed throws. Keys may be compared
-   * whole or segment by segment.
+   * Yields the objects whose keys start with `prefix`, in ascending order, including every object whose `put` has resolved. Each page
+   * must list the archive's current contents, starting after the last key of the previous page. A listing that cannot be completed
+   * throws. Keys may be compared whole or segment by segment.
    */
   list(prefix: string, signal: AbortSignal): AsyncIterable<ArchiveObject>;
   /** Deletes an object. Succeeds if there is no such key. */

@@ -3,8 +3,9 @@ import type { CheckpointFormat } from './format.ts';
 const WHOLE = 0x1_0000_0000;
 
 /**
- * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. A value
- * counts only by its length, so replacing it with one of the same length moves no boundary. The level is mixed in, or a boundary at one
+ * Hashes a key's CRC-32 and a tree level to a number from 0 to 2^32 - 1, which decides whether a chunk boundary follows the key. Only the
+ * length of an item's value affects boundaries, so replacing a value with another of the same length moves no boundary. The level is mixed
+ * in because otherwise a boundary at one
  * level would be a boundary at all levels above it.
  *
  * CRC-32 is the cheapest hash available everywhere, but it is linear, so sequential keys would form a pattern. The MurmurHash3 finalizer
@@ -18,11 +19,12 @@ export function drawOf(keyCrc: number, level: number): number {
 }
 
 /**
- * Returns true if a chunk boundary follows the entry just added. The entry takes `entryBytes` of the node's `nodeBytes`, and `draw` is its
- * hash from `drawOf`.
+ * Returns true if a chunk boundary follows the entry just added. `entryBytes` is the entry's size, `nodeBytes` is the size of the Merkle
+ * tree node including the entry, and `draw` is the entry's hash from `drawOf`.
  *
- * The probability is proportional to the entry's size, so nodes have the same average size for long and short entries. It doubles beyond
- * the target size. That narrows the size distribution, and few nodes reach `maxBytes`, where the boundary would depend on where the node
+ * The probability is proportional to the entry's size, so nodes have the same average size for long and short entries. The probability
+ * doubles once the node exceeds the target size. That narrows the size distribution, and few nodes reach `maxBytes`, where the boundary
+ * would depend on where the node
  * began. With a higher factor, boundaries would take longer to realign after an insertion or deletion.
  */
 export function endsAfter(

@@ -10,22 +10,25 @@ import type { CutPart } from './split-item.ts';
 import { TreeBuilder } from './tree-builder.ts';
 import { SpanComparison, type SpanPositions, type UnchangedRun } from './unchanged.ts';
 
-/** The bytes that comparing one span, and visiting one node of the previous tree, count for in a step. */
+/** The number of bytes charged to a step's budget for comparing one span of items, and for visiting one node of the previous Merkle tree. */
 const SPAN_COST = 16;
 const NODE_COST = 64;
 
-/** What a cutter remembers of its checkpoint, so that the next one can be incremental. It holds none of the state's data. */
+/**
+ * The metadata that a `CheckpointCutter` retains about its checkpoint, so that the next checkpoint can be incremental. The metadata
+ * includes none of the state's data.
+ */
 export interface CheckpointBase {
-  /** The format and the machine version. Parts are reused only if these are equal. */
+  /** The checkpoint format and the state machine version. Chunks are reused only if both are the same as for the earlier checkpoint. */
   readonly encoding: string;
   readonly sections: ReadonlyMap<string, { readonly top: Subtree; readonly positions: SpanPositions }>;
 }
 
-/** A section that is being cut. */
+/** A section that is being split into chunks. */
 interface OpenSection {
   readonly source: ItemSource;
   readonly builder: TreeBuilder;
-  /** The runs of unchanged items that are not passed yet, with the next one last. */
+  /** The runs of unchanged items that the cutter has not passed yet, in reverse order: the next run is at the end. */
   readonly runs: UnchangedRun[];
 }
 
@@ -35,11 +38,12 @@ export interface CheckpointParts {
   /** The items of each section, by section name. They must not change until the cutter has finished. */
   readonly sections: ReadonlyMap<string, ItemSource>;
   readonly hasher: Hasher;
-  /** Allocates the bytes of parts. By default each part gets its own buffer. */
+  /** Allocates the bytes of chunks. By default each chunk gets its own buffer. */
   readonly memory?: PartMemory;
   /**
-   * The `base` of an earlier cutter. Subtrees whose items are unchanged, according to the sources' `spans`, are then neither read nor
-   * returned, so the caller must still have their parts. The root is the same as without a base.
+   * The `base` of an earlier cutter. With a base, the cutter neither reads nor returns subtrees whose items are unchanged according to
+   * the sources' `spans`. The caller must therefore still have the chunks of those subtrees. The resulting root is the same as without a
+   * base.
    */
   readonly base?: CheckpointBase | null;
 }
@@ -49,13 +53,13 @@ export interface CutCheckpoint {
   readonly root: CheckpointRoot;
   /** The hash of the root, which identifies the whole state. */
   readonly name: CutPart['name'];
-  /** The total size of all parts, including the root, as recorded in the manifest. */
+  /** The total size of all chunks, including the root, as recorded in the manifest. */
   readonly bytes: number;
 }
 
 /**
- * Splits a captured state incrementally into a Merkle tree of parts, using content-defined chunking. The output depends only on the header
- * and the items, never on the step sizes. The cutter does no I/O, and holds only the inner nodes and one leaf: the caller stores the parts.
+ * Splits a state snapshot incrementally into a Merkle tree of chunks, using content-defined chunking. The output depends only on the header
+ * and the items, never on the step sizes. The cutter does no I/O, and holds only the inner nodes and one leaf: the caller stores the chunks.
  *
  * @example
  * ```ts
@@ -90,24 +94,24 @@ export class CheckpointCutter {
     return this.#result;
   }
 
-  /** The bytes processed so far: inline items, plus the parts of split items. */
+  /** The bytes processed so far: inline items, plus the chunks of split items. */
   get done(): number {
     return this.#done;
   }
 
-  /** The size of the subtrees that were taken from the base so far, in bytes. */
+  /** The size of the subtrees that were reused from the earlier checkpoint (`base`) so far, in bytes. */
   get reused(): number {
     return this.#reused;
   }
 
-  /** The base for a later cutter, or null while items remain. */
+  /** The metadata that lets a later cutter build its checkpoint incrementally, or null while items remain. */
   get base(): CheckpointBase | null {
     return this.#base;
   }
 
   /**
-   * Processes about `bytes` more, overshooting by at most one item or part. Returns the completed parts, children before parents and the
-   * root last. A part may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
+   * Processes about `bytes` more bytes, overshooting by at most one item or chunk. Returns the completed chunks, children before parents and the
+   * root last. A chunk may be returned again if the same bytes occur in several places. After an error the cutter is unusable.
    *
    * @throws InvariantError if the items are not in canonical order.
    * @throws RangeError if an item or the root exceeds its size limit. Errors of the item source are passed on.
@@ -126,7 +130,7 @@ export class CheckpointCutter {
     return out;
   }
 
-  /** Yields at the end of each step, as the other generators do. */
+  /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
   *#cut(): Generator<void, CutCheckpoint> {
     const { header, sections: sources, hasher, memory, base } = this.#parts;
     const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
@@ -162,7 +166,10 @@ export class CheckpointCutter {
     return comparison;
   }
 
-  /** Grafts the largest unchanged parts of an earlier subtree, whose first item was at `start`, and adds the items before each of them. */
+  /**
+   * Reuses the largest unchanged subtrees within `subtree`. `subtree` belongs to the previous checkpoint's tree, where it began at item
+   * `start`. Before each unchanged subtree is attached to the new tree, the items that precede it are added.
+   */
   *#reuse(section: OpenSection, subtree: Subtree, start: number): Generator<void, void> {
     const { runs, builder } = section;
     const end = start + subtree.items;
@@ -203,7 +210,7 @@ export class CheckpointCutter {
     return this.#spend(bytes);
   }
 
-  /** Returns true if the step is over. */
+  /** Subtracts `bytes` from the step's budget. Returns true if the budget is used up. */
   #spend(bytes: number): boolean {
     this.#left -= bytes;
     return this.#left <= 0;

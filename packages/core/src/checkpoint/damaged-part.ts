@@ -1,7 +1,7 @@
 import { brand } from '../errors/brand.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 
-/** Thrown when a part is missing, does not match its hash, or contradicts its parent's description of it. */
+/** Thrown when a chunk is missing, does not match its hash, or contradicts its parent's description of it. */
 export class DamagedPart extends Error {
   static {
     brand(DamagedPart, 'DamagedPart');

@@ -6,7 +6,7 @@ import { type Child, decodePart, type Part } from './part-codec.ts';
 import { isNameOf, nameOfPart } from './part-name.ts';
 import { childLengths, segmentBytes, splitPartBytes, splitTopBytes } from './split-item.ts';
 
-/** A parent's description of a part, against which the part is verified. */
+/** A parent's description of a chunk, against which the chunk is verified. */
 export type ExpectedPart =
   | {
       readonly kind: 'node';
@@ -22,35 +22,38 @@ export type ExpectedPart =
 export interface SplitPart {
   readonly kind: 'split';
   readonly name: PartName;
-  /** How many bytes of the item this part covers. */
+  /** How many bytes of the item this chunk covers. */
   readonly length: number;
 }
 
-/** A verified part, with the descriptions of its children. */
+/** A verified chunk, with the descriptions of its children. */
 export interface CheckedPart {
   readonly part: Part;
   readonly below: readonly ExpectedPart[];
 }
 
-/** Returns the total size of a part and its descendants, in bytes. */
+/** Returns the total size of a chunk and its descendants, in bytes. */
 export function bytesBelow(expected: ExpectedPart, format: CheckpointFormat): number {
   return expected.kind === 'node' ? expected.bytes : splitPartBytes(expected.length, format);
 }
 
-/** Returns the maximum size of the part itself, in bytes. For a part of a split item this is the exact size. */
+/** Returns the maximum size of the chunk itself, in bytes. For a chunk of a split item this is the exact size. */
 export function maxBytesOf(expected: ExpectedPart, format: CheckpointFormat): number {
   if (expected.kind === 'split') return splitTopBytes(expected.length, format);
   return format.maxBytes;
 }
 
-/** Returns true if a part may have children. A leaf with a split item is recognized by a subtree size above `maxBytes`. */
+/**
+ * Returns true if a chunk may have children. A leaf with a split item (an item too large to store inline) is recognized by a subtree
+ * size above `maxBytes`.
+ */
 export function namesOthers(expected: ExpectedPart, format: CheckpointFormat): boolean {
   if (expected.kind === 'split') return expected.length > segmentBytes(format);
   return expected.level !== 0 || expected.bytes > format.maxBytes;
 }
 
 /**
- * Verifies a part against its parent's description: hash, size limit, level, and the item and byte totals.
+ * Verifies a chunk against its parent's description: hash, size limit, level, and the item and byte totals.
  *
  * @throws DamagedPart if a check fails.
  */

@@ -2,11 +2,11 @@ import { ByteReader, DecodeError } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 
 /**
- * The parameters that determine how a state is split into parts. The marker entry carries them, so that all replicas produce the same
- * parts. The root repeats them, so that a checkpoint is self-describing.
+ * The parameters that determine how a state is split into chunks. The checkpoint marker entry carries these parameters, so that all
+ * replicas produce the same chunks. The root repeats the parameters, so that a checkpoint is self-describing.
  */
 export interface CheckpointFormat {
-  /** One version for the part encoding, the chunk boundary rule and the hash function (SHA-256). */
+  /** One version for the chunk encoding, the chunk boundary rule and the hash function (SHA-256). */
   readonly version: number;
   /** The size in bytes that a leaf or inner node must reach before a content-defined boundary can end it. */
   readonly minBytes: number;
@@ -21,7 +21,7 @@ export interface CheckpointFormat {
 
 /**
  * The maximum size of a segment, as a multiple of `maxBytes`. A value usually changes as a whole, so smaller segments would deduplicate
- * little, and fetching and reading a part costs about the same whatever its size.
+ * little. Also, fetching and reading a chunk costs about the same whatever its size.
  */
 export const SEGMENT_BOUNDS = 4;
 
@@ -29,8 +29,8 @@ export const SEGMENT_BOUNDS = 4;
 export const CHECKPOINT_VERSION = 1;
 
 /**
- * The default format has leaves of 2 KiB on average: small enough that a changed item is cheap, and large enough that hashes take only 2 %
- * of a checkpoint.
+ * The default format has leaves of 2 KiB on average: small enough that changing one item rewrites few bytes, and large enough that
+ * hashes take only 2 % of a checkpoint.
  */
 export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
   version: CHECKPOINT_VERSION,
@@ -39,9 +39,12 @@ export const DEFAULT_CHECKPOINT_FORMAT: CheckpointFormat = Object.freeze({
   maxBytes: 4096,
 });
 
-/** Fits at least two entries in an inner node, so that each level has fewer nodes than the one below. */
+/**
+ * The lower limit for node sizes. At this size an inner node holds at least two entries, so that each tree level has fewer nodes than
+ * the level below.
+ */
 const MIN_NODE_BYTES = 256;
-/** Up to this size a segment fits in any message, and the boundary rule stays within safe integers. */
+/** Up to this size a segment fits in any message, and the arithmetic of the chunk boundary rule stays within safe integers. */
 const MAX_NODE_BYTES = 128 * 1024;
 
 /** @throws RangeError unless the version is known and the sizes are integers with 256 <= minBytes < targetBytes < maxBytes <= 131072. */
@@ -84,7 +87,7 @@ export function readFormat(reader: ByteReader): CheckpointFormat {
   }
 }
 
-/** Encodes a format as it appears in a marker entry. */
+/** Encodes a format as it appears in a checkpoint marker entry. */
 export function encodeFormat(format: CheckpointFormat): Uint8Array {
   const writer = new ByteWriter(16);
   writeFormat(writer, checkFormat(format));

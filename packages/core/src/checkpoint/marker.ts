@@ -3,9 +3,9 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { type CheckpointFormat, checkFormat, readFormat, writeFormat } from './format.ts';
 
 /**
- * The payload of a marker entry, which makes every replica take a checkpoint at its index. It holds all parameters of the checkpoint that
- * do not follow from the preceding log (the machine version does). A node that does not support them reports no root rather than a
- * different one.
+ * The payload of a checkpoint marker entry, which makes every replica take a checkpoint at the entry's index. The payload holds all
+ * checkpoint parameters that cannot be derived from the preceding log. The state machine version can be derived, so it is not included.
+ * A node that does not support these parameters reports no root hash, rather than a different hash.
  */
 export interface Marker {
   readonly format: CheckpointFormat;
@@ -19,7 +19,7 @@ export function encodeMarker({ format }: Marker): Uint8Array {
   return writer.finish();
 }
 
-/** @throws DecodeError if the bytes are not a marker, or name an unknown format. */
+/** @throws DecodeError if the bytes are not the payload of a checkpoint marker entry, or name an unknown format. */
 export function decodeMarker(bytes: Uint8Array): Marker {
   const reader = new ByteReader(bytes);
   const layout = reader.u8();

@@ -1,14 +1,15 @@
 import { type Child, decodePart } from './part-codec.ts';
 
-/** A closed node of a Merkle tree, with everything that a later tree needs to reuse it without reading its items. */
+/** A completed node of a Merkle tree, with everything that a later tree needs to reuse it without reading its items. */
 export interface Subtree extends Child {
   /** 0 for a leaf. */
   readonly level: number;
-  /** The CRC-32 of the subtree's last key, which decides whether a boundary follows it in its parent. */
+  /** The CRC-32 of the subtree's last key, which decides whether the parent node ends after this subtree. */
   readonly crc: number;
   /**
-   * The number of following items on which the subtree's end depends. It is 0 for a content-defined boundary, more if a node ended because
-   * the next entry did not fit, and infinity if a node ended with the tree.
+   * The number of items after the subtree that influenced where the subtree ends. The value is 0 if the subtree ends at a
+   * content-defined boundary. It is greater if a node ended because the next entry did not fit, and infinite if a node ended at the end
+   * of the tree.
    */
   readonly lookahead: number;
   /** Null for a leaf. */

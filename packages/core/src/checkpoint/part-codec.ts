@@ -3,10 +3,10 @@ import type { ByteWriter } from '../codec/byte-writer.ts';
 import type { PartName } from '../storage/snapshot-store.ts';
 import { NAME_BYTES, nameFromBytes, nameToBytes } from './part-name.ts';
 
-/** The first byte of a part. It keeps one kind of part from being parsed as another. */
+/** The first byte of a chunk. It keeps one kind of chunk from being parsed as another. */
 export const PartKind = { leaf: 1, inner: 2, segment: 3, segments: 4, root: 5 } as const;
 
-/** The size of a part's header, in bytes. */
+/** The size of a chunk's header, in bytes. */
 export const LEAF_HEAD = 1;
 export const SEGMENT_HEAD = 1;
 
@@ -19,7 +19,7 @@ export interface InlineEntry {
   readonly value: Uint8Array;
 }
 
-/** An item too large for a leaf: its encoded length, and the name of the top part of its segment tree. */
+/** An item too large for a leaf: its encoded length, and the name of the top chunk of its segment tree. */
 export interface SplitEntry {
   readonly length: number;
   readonly top: PartName;
@@ -32,14 +32,14 @@ export interface Child {
   readonly name: PartName;
   /** The number of items in the child's subtree. */
   readonly items: number;
-  /** The size of the child's subtree in bytes, including the child. A part counts once per reference. */
+  /** The size of the child's subtree in bytes, including the child. A chunk counts once per reference. */
   readonly bytes: number;
 }
 
 /**
- * A decoded leaf. Its entries are created on demand, because many leaves are only verified.
+ * A decoded leaf. Its entries are created on demand, because many leaves are only verified, never read.
  *
- * This is a class rather than an object literal with a getter: V8 retains each literal's getter, and with it the part's bytes, until the
+ * This is a class rather than an object literal with a getter: V8 retains each literal's getter, and with it the chunk's bytes, until the
  * next full garbage collection.
  */
 export class Leaf {
@@ -61,7 +61,7 @@ export class Leaf {
   }
 }
 
-/** A decoded part. `level` is 0 for a leaf; an inner node is one level above its children. */
+/** A decoded chunk. `level` is 0 for a leaf; an inner node is one level above its children. */
 export type Part =
   | Leaf
   | { readonly kind: 'inner'; readonly level: number; readonly children: readonly Child[] }
@@ -97,10 +97,10 @@ export function writeChild(writer: ByteWriter, { name, items, bytes }: Child): v
 }
 
 /**
- * Decodes a part, except for the contents of a root. The result holds views into `bytes`. Only the canonical encoding is accepted, so
+ * Decodes a chunk, except for the contents of a root. The result holds views into `bytes`. Only the canonical encoding is accepted, so
  * encoding the result gives the same bytes again.
  *
- * @throws DecodeError if the bytes are not a part.
+ * @throws DecodeError if the bytes are not a chunk.
  */
 export function decodePart(bytes: Uint8Array): Part {
   const reader = new ByteReader(bytes);
@@ -161,7 +161,7 @@ function entriesOf(bytes: Uint8Array, splits: readonly SplitEntry[]): LeafEntry[
   const { buffer, byteOffset } = bytes;
   const reader = new ByteReader(bytes);
   reader.skip(LEAF_HEAD);
-  /** Faster than `subarray`, especially for a `Buffer`. */
+  /** Creating the view directly is faster than `subarray`, especially for a `Buffer`. */
   const view = (length: number): Uint8Array => {
     const at = byteOffset + reader.offset;
     reader.skip(length);

@@ -1,18 +1,18 @@
-/** Allocates the bytes of new parts. */
+/** Allocates the bytes of new chunks. */
 export interface PartMemory {
   /** Returns `length` bytes with arbitrary contents, for the caller to fill. */
   take(length: number): Uint8Array;
 }
 
-/** Gives each part its own buffer, which is freed with the part. */
+/** Gives each chunk its own buffer, which is freed with the chunk. */
 export const ownMemory: PartMemory = { take: (length) => new Uint8Array(length) };
 
-/** The size of one allocation, in bytes. A larger part gets its own buffer. */
+/** The size of one allocation, in bytes. A larger chunk gets its own buffer. */
 const BLOCK_BYTES = 256 * 1024;
 
 /**
- * A reusable arena for parts, for callers that store each step's parts before taking the next step. A large state has hundreds of thousands
- * of parts. Separate buffers would be off-heap, and about every 64 MiB of them would trigger a full garbage collection.
+ * A reusable arena for chunks, for callers that store each step's chunks before taking the next step. A large state has hundreds of
+ * thousands of chunks. Separate buffers would be off-heap, and about every 64 MiB of them would trigger a full garbage collection.
  */
 export class ReusedPartMemory implements PartMemory {
   readonly #blocks: Uint8Array[] = [];

@@ -11,49 +11,52 @@ export interface PartPlanParts {
   readonly root: PartName;
   readonly hasher: Hasher;
   /**
-   * Returns true if this part and its whole subtree are stored locally, for example because a complete checkpoint reaches it. The plan then
-   * skips the subtree. A part that is merely present may lack descendants: `take` returns it like any other, and the caller supplies its
-   * bytes from the local store.
+   * Returns true if this chunk and its whole subtree are stored locally, for example because the chunk is reachable from the root of a
+   * complete checkpoint. The plan then skips the subtree. A chunk that is merely present may lack descendants: `take` returns it like
+   * any other, and the caller supplies its bytes from the local store.
    */
   readonly whole: (name: PartName) => boolean;
 }
 
-/** The byte counts of a checkpoint, as far as they are known. A part counts once per reference. */
+/** The byte counts of a checkpoint, as far as they are known. A chunk counts once per reference. */
 export interface PlanBytes {
-  /** The size of all parts, or 0 until the root is known. */
+  /** The size of all chunks, or 0 until the root is known. */
   readonly total: number;
-  /** The size of the parts passed to `add`. */
+  /** The size of the chunks passed to `add`. */
   readonly added: number;
   /** The size of the subtrees skipped because they are complete locally. */
   readonly reused: number;
 }
 
-/** Sibling parts that `take` has not returned yet. */
+/** Sibling chunks that `take` has not returned yet. */
 interface OpenRun {
   readonly parts: readonly ExpectedPart[];
-  /** The index of the next part, and its byte offset in the checkpoint, where a part counts once per reference. */
+  /** The index of the next chunk, and its byte offset in the checkpoint. Offsets count a chunk once for each reference to it. */
   next: number;
   at: number;
 }
 
-/** A part returned by `take`, with its byte offset in the checkpoint. */
+/** A chunk returned by `take`, with its byte offset in the checkpoint. */
 interface Taken {
   readonly expected: ExpectedPart;
   readonly at: number;
 }
 
 /**
- * Works out which parts of a checkpoint are missing while they are being fetched. It descends only into subtrees that are not complete
- * locally. Parts may be added in any order, and each is verified against its parent.
+ * Works out which chunks of a checkpoint are missing while they are being fetched. It descends only into subtrees that are not complete
+ * locally. Chunks may be added in any order, and each is verified against its parent.
  *
- * `take` returns parts in the order in which the checkpoint is read, so a reader can start before all have arrived. That order also bounds
- * the plan's memory to the tree height times the fan-out, plus the parts in flight.
+ * `take` returns chunks in the order in which the checkpoint is read, so a reader can start before all have arrived. That order also bounds
+ * the plan's memory to the tree height times the fan-out, plus the chunks in flight.
  */
 export class PartPlan {
   readonly #parts: PartPlanParts;
-  /** A stack of the parts still to be taken, with the next ones last. No run starts inside another. */
+  /**
+   * A stack of the chunks that `take` has yet to return, grouped into runs of sibling chunks. The next run is on top. No run starts
+   * inside the byte range of another run.
+   */
   readonly #open: OpenRun[] = [];
-  /** The parts in flight. Several parents may refer to the same part, and it must match the description of each. */
+  /** The chunks in flight. Several parents may refer to the same chunk, and the chunk must match each parent's description. */
   readonly #taken = new Map<PartName, Taken[]>();
   #rootTaken = false;
   #root: CheckpointRoot | null = null;
@@ -75,7 +78,7 @@ export class PartPlan {
     return this.#root !== null && this.#open.length === 0 && this.#taken.size === 0;
   }
 
-  /** The number of parts taken but not yet added. */
+  /** The number of chunks taken but not yet added. */
   get underWay(): number {
     return this.#taken.size + (this.#rootTaken && this.#root === null ? 1 : 0);
   }
@@ -84,7 +87,7 @@ export class PartPlan {
     return { total: this.#total, added: this.#added, reused: this.#reused };
   }
 
-  /** Returns up to `most` missing parts and marks them as in flight. The result is empty if no further part is known yet. */
+  /** Returns up to `most` missing chunks and marks them as in flight. The result is empty if no further chunk is known yet. */
   take(most: number): readonly PartName[] {
     if (this.#root === null) {
       if (this.#rootTaken || most < 1) return [];
@@ -111,9 +114,9 @@ export class PartPlan {
   }
 
   /**
-   * Adds a part returned by `take`. Returns false, and does nothing, if the part is not in flight.
+   * Adds a chunk returned by `take`. Returns false, and does nothing, if the chunk is not in flight.
    *
-   * @throws DamagedPart if verification fails. The part stays in flight and can be added again.
+   * @throws DamagedPart if verification fails. The chunk stays in flight and can be added again.
    */
   add(name: PartName, bytes: Uint8Array): boolean {
     if (this.#root === null) {
@@ -136,7 +139,7 @@ export class PartPlan {
     return true;
   }
 
-  /** Puts back a part that will not arrive, so that `take` returns it next. Does nothing if the part is not in flight. */
+  /** Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not in flight. */
   giveBack(name: PartName): void {
     if (this.#root === null && name === this.#parts.root) this.#rootTaken = false;
     const taken = this.#taken.get(name);
@@ -146,8 +149,8 @@ export class PartPlan {
   }
 
   /**
-   * Estimates the size in bytes of a part in flight. The result is exact for a part without children or of a split item. Call this only
-   * after the root is known.
+   * Estimates the size in bytes of a chunk in flight. The result is exact if the chunk has no children or belongs to a split item. Call
+   * this only after the root is known.
    */
   likelyBytes(name: PartName): number {
     const [taken] = this.#taken.get(name) ?? [];
@@ -157,7 +160,7 @@ export class PartPlan {
       : bytesBelow(taken.expected, this.format);
   }
 
-  /** Returns true if a part in flight may have children, which would be taken next. Call this only after the root is known. */
+  /** Returns true if a chunk in flight may have children, which would be taken next. Call this only after the root is known. */
   mayNameOthers(name: PartName): boolean {
     const [taken] = this.#taken.get(name) ?? [];
     return taken !== undefined && namesOthers(taken.expected, this.format);
@@ -180,7 +183,7 @@ export class PartPlan {
     this.#openAll(tops, bytes);
   }
 
-  /** Removes and returns the first part that has not been taken. */
+  /** Removes and returns the first chunk that has not been taken. */
   #next(format: CheckpointFormat): Taken | null {
     const run = this.#open.at(-1);
     if (run === undefined) return null;
@@ -194,7 +197,7 @@ export class PartPlan {
 
   #openAll(parts: readonly ExpectedPart[], at: number): void {
     if (parts.length === 0) return;
-    // Parts arrive roughly in the order they were taken, so their children belong at or near the top of the stack.
+    // Chunks arrive roughly in the order they were taken, so their children belong at or near the top of the stack.
     let place = this.#open.length;
     while (place > 0 && (this.#open[place - 1] as OpenRun).at < at) place -= 1;
     this.#open.splice(place, 0, { parts, next: 0, at });

@@ -4,19 +4,19 @@ import { checkPart, type ExpectedPart, namesOthers } from './expected-part.ts';
 import type { CheckpointFormat } from './format.ts';
 import { openRoot } from './verify.ts';
 
-/** One step of {@link reach}: reachable names (once per reference), or a request for the bytes of some parts. */
+/** One step of {@link reach}: the names of reachable chunks (once per reference), or a request for the bytes of some chunks. */
 export type ReachStep = { readonly names: readonly PartName[] } | { readonly get: readonly PartName[] };
 
-/** A traversal in progress. After a `get`, resume it with the bytes of each part in order, using null for a missing part. */
+/** A traversal in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. */
 export type Reach = Generator<ReachStep, void, readonly (Uint8Array | null)[] | undefined>;
 
 const MAX_BATCH_PARTS = 64;
 
 /**
- * Lists all parts reachable from a root, which are the parts that a store must keep. It reads only parts that may have children, a few
- * percent of the total. A missing part is listed but not descended into. A part for which `known` returns true is skipped with its subtree.
+ * Lists all chunks reachable from a root, which are the chunks that a store must keep. The traversal reads only chunks that may have children, a few
+ * percent of the total. A missing chunk is listed but not descended into. A chunk for which `known` returns true is skipped with its subtree.
  *
- * @throws DamagedPart if a part fails verification.
+ * @throws DamagedPart if a chunk fails verification.
  */
 export function* reach(root: PartName, hasher: Hasher, known: (name: PartName) => boolean): Reach {
   if (known(root)) return;

@@ -17,23 +17,23 @@ export interface CheckpointHeader {
   readonly format: CheckpointFormat;
   readonly cluster: ClusterId;
   readonly group: GroupId;
-  /** The marker entry, at which the state was captured. */
+  /** The checkpoint marker entry, at which the state snapshot was taken. */
   readonly anchor: Cursor;
-  /** Group time at the anchor, in milliseconds. */
+  /** Group time at the checkpoint marker entry (`anchor`), in milliseconds. */
   readonly time: number;
   readonly machine: {
     readonly signature: string;
-    /** The machine version in effect at the anchor, which determines how the items are encoded. */
+    /** The state machine version that is active at the checkpoint marker entry (`anchor`). It determines how the items are encoded. */
     readonly version: number;
   };
   /**
-   * The frame of the entry that set the configuration in effect at the anchor: a configuration entry or the genesis entry. Only the group's
-   * runtime interprets it.
+   * The frame of the configuration entry (or the genesis entry) that is active at the checkpoint marker entry (`anchor`). Only the
+   * group's runtime interprets the frame.
    */
   readonly configuration: Uint8Array;
 }
 
-/** A named tree of items, such as the state machine's or the client sessions'. */
+/** A named tree of items, such as the state machine's data or the client session table. */
 export interface Section extends Tree {
   /** 1 to 64 characters of `a-z 0-9 -`, e.g. `machine`. Unique. */
   readonly name: string;
@@ -46,7 +46,7 @@ export interface CheckpointRoot extends CheckpointHeader {
 }
 
 /**
- * Encodes a root as a part.
+ * Encodes a root as a chunk.
  *
  * @throws RangeError if the sections are too many, unsorted or badly named, or if the root exceeds 256 KiB.
  */

@@ -14,10 +14,10 @@ import {
 import type { PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart, nameToBytes } from './part-name.ts';
 
-// An item too large for a leaf is encoded and split into fixed-size segments. Lists of segment names, and lists of lists, hold as many
-// names as fit. The shape of this tree therefore depends only on the item's length.
+// An item too large for a leaf is encoded and split into fixed-size segments. The segments' names are collected in lists, and the lists'
+// names in further lists. Each list holds as many names as fit. The shape of this tree therefore depends only on the item's length.
 
-/** A newly built part. */
+/** A newly built chunk. */
 export interface CutPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
@@ -42,7 +42,10 @@ export function splitLength({ key, value }: InlineEntry): number {
   return length;
 }
 
-/** Returns how many bytes each child covers in a list that covers `length` bytes. The last child covers the remainder. */
+/**
+ * For a segment list that covers `length` bytes of an item, returns how many bytes each child covers. The last child covers the
+ * remainder.
+ */
 export function childLength(length: number, format: CheckpointFormat): number {
   const names = Math.floor((format.maxBytes - 1) / NAME_BYTES);
   let covered = segmentBytes(format);
@@ -50,7 +53,7 @@ export function childLength(length: number, format: CheckpointFormat): number {
   return covered;
 }
 
-/** Returns the lengths covered by the children of a list that covers `length` bytes. */
+/** For a segment list that covers `length` bytes of an item, returns the number of bytes that each of its children covers. */
 export function childLengths(length: number, format: CheckpointFormat): number[] {
   const each = childLength(length, format);
   const lengths: number[] = [];
@@ -58,13 +61,16 @@ export function childLengths(length: number, format: CheckpointFormat): number[]
   return lengths;
 }
 
-/** Returns the size of the top part for `length` split bytes: either their only segment or a list. */
+/**
+ * Returns the size of the top chunk of a split item of `length` bytes. The top chunk is either the item's only segment or a segment
+ * list.
+ */
 export function splitTopBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
   return 1 + NAME_BYTES * Math.ceil(length / childLength(length, format));
 }
 
-/** Returns the total size of the parts that `length` bytes are split into. */
+/** Returns the total size of the chunks that `length` bytes are split into. */
 export function splitPartBytes(length: number, format: CheckpointFormat): number {
   if (length <= segmentBytes(format)) return SEGMENT_HEAD + length;
   const each = childLength(length, format);
@@ -75,7 +81,7 @@ export function splitPartBytes(length: number, format: CheckpointFormat): number
   return 1 + names * NAME_BYTES + below;
 }
 
-/** Splits an item into segments and lists. Yields each part, and returns the name of the top part. */
+/** Splits an item into segments and lists. Yields each chunk, and returns the name of the top chunk. */
 export function* cutSplitItem(
   item: InlineEntry,
   format: CheckpointFormat,

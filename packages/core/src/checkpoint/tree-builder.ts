@@ -13,12 +13,12 @@ import { ownMemory, type PartMemory } from './part-memory.ts';
 import { NAME_BYTES, nameNewPart } from './part-name.ts';
 import { type CutPart, cutSplitItem, splitLength, splitPartBytes } from './split-item.ts';
 
-/** A tree of parts, as described in the root. */
+/** A tree of chunks, as described in the root. */
 export interface Tree {
   /** The name of the top node, or null if there are no items. */
   readonly top: PartName | null;
   readonly items: number;
-  /** The size of all parts of the tree, in bytes. A part counts once per reference. */
+  /** The size of all chunks of the tree, in bytes. A chunk counts once per reference. */
   readonly bytes: number;
 }
 
@@ -41,8 +41,8 @@ interface OpenNode {
 }
 
 /**
- * Builds a Merkle tree bottom-up from items in canonical order. It emits each part as soon as it is complete, children before parents, and
- * holds only the open node of each level. The output depends only on the items and the format.
+ * Builds a Merkle tree bottom-up from items in canonical order. It emits each chunk as soon as it is complete, children before parents,
+ * and holds only the open node of each level. The output depends only on the items and the format.
  */
 export class TreeBuilder {
   readonly #format: CheckpointFormat;
@@ -52,15 +52,15 @@ export class TreeBuilder {
   readonly #open: (OpenNode | undefined)[] = [];
   /** One writer per level, reused for each node of that level. */
   readonly #writers: ByteWriter[] = [];
-  /** The number of levels, from the leaves up, that have a closed node. */
+  /** The number of levels, from the leaves up, that have a completed node. */
   #closedLevels = 0;
   #last: Uint8Array | null = null;
   #items = 0;
-  /** The boundaries so far depend on this many items. */
+  /** How many items, counted from the start, have influenced the chunk boundaries so far. */
   #seen = 0;
   #top: Subtree | null = null;
 
-  /** `emit` is called synchronously with each completed part. */
+  /** `emit` is called synchronously with each completed chunk. */
   constructor(
     format: CheckpointFormat,
     hasher: Hasher,
@@ -78,13 +78,13 @@ export class TreeBuilder {
     return this.#items;
   }
 
-  /** After `finish`, the top node, whose subtrees a later builder can graft. Null if there are no items. */
+  /** After `finish`, the top node, whose subtrees a later builder can reuse with `graft`. Null if there are no items. */
   get top(): Subtree | null {
     return this.#top;
   }
 
   /**
-   * Adds an item. If the item is split, yields after each of its parts, so that a large item can be processed in steps.
+   * Adds an item. If the item is split, yields after each of its chunks, so that a large item can be processed in steps.
    *
    * @throws InvariantError if its key is not greater than the previous key, which is a bug in the item source.
    */
@@ -106,7 +106,7 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds an item that fits in a leaf, as most do, without a generator. Returns false, and adds nothing, if it does not fit.
+   * Adds an item that fits in a leaf, as most items do. This fast path needs no generator. Returns false, and adds nothing, if the item does not fit.
    *
    * @throws InvariantError as {@link add} does.
    */
@@ -121,9 +121,9 @@ export class TreeBuilder {
   }
 
   /**
-   * Adds a subtree of an earlier tree with the same format, as if its items had been added, but emits none of its parts. Its items must be
-   * the next ones, and the `lookahead` items after it must be unchanged too. Returns false, and adds nothing, unless a node of the
-   * subtree's level starts here.
+   * Adds a subtree of an earlier tree with the same format, as if its items had been added, but emits none of its chunks. The subtree's
+   * items must be the next items to add, and the `lookahead` items after the subtree must be unchanged too. Returns false, and adds
+   * nothing, unless a node of the subtree's level starts here.
    */
   graft(subtree: Subtree): boolean {
     for (let level = 0; level <= subtree.level; level++) if (this.#open[level] !== undefined) return false;

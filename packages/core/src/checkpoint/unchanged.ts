@@ -1,10 +1,13 @@
 import { invariant } from '../errors/invariant.ts';
 import type { SnapshotSpan } from '../machine/state-machine.ts';
 
-/** The position of each span's first item in a snapshot. Spans hold no data, so this keeps none of the snapshot alive. */
+/** The position of each span's first item in a snapshot. Spans hold no data, so this map does not keep the snapshot's items in memory. */
 export type SpanPositions = ReadonlyMap<SnapshotSpan, number>;
 
-/** Consecutive items that two snapshots have in common: `from` to `to`, exclusive, in the earlier one, and `shift` later in the other. */
+/**
+ * Consecutive items that two snapshots have in common. In the earlier snapshot they are at positions `from` to `to`, exclusive. In the
+ * later snapshot their positions are shifted by `shift`.
+ */
 export interface UnchangedRun {
   readonly from: number;
   to: number;
@@ -14,7 +17,7 @@ export interface UnchangedRun {
 /** Compares the spans of a snapshot, given in order, with those of an earlier snapshot. */
 export class SpanComparison {
   readonly positions = new Map<SnapshotSpan, number>();
-  /** The longest possible runs, in order. */
+  /** The runs of unchanged items, in order. Each run is as long as possible. */
   readonly runs: UnchangedRun[] = [];
   readonly #earlier: SpanPositions;
   #items = 0;

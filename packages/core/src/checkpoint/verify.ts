@@ -26,8 +26,8 @@ export function openRoot(name: PartName, bytes: Uint8Array, hasher: Hasher): Che
 }
 
 /**
- * Verifies a whole checkpoint: every part, the order and number of items, and the byte totals. It also checks that the chunk boundaries are
- * where this release would put them, which hashes cannot show. Meant for tools and tests: it costs as much as reading and rebuilding the
+ * Verifies a whole checkpoint: every chunk, the order and number of items, and the byte totals. It also checks that the chunk boundaries are
+ * where this release would put them, which the hashes alone cannot prove. Meant for tools and tests: it costs as much as reading and rebuilding the
  * checkpoint.
  *
  * @throws DamagedPart if a check fails.

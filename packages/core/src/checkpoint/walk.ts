@@ -9,27 +9,27 @@ import type { LeafEntry } from './part-codec.ts';
 import { joinedItem, mustSplit } from './split-item.ts';
 import type { Tree } from './tree-builder.ts';
 
-/** One step of a walk: a request for the bytes of some parts, or items in canonical order. */
+/** One step of a walk: a request for the bytes of some chunks, or items in canonical order. */
 export type WalkStep = { readonly get: readonly PartName[] } | { readonly items: readonly SnapshotItem[] };
 
 /**
- * A walk in progress. After a `get`, resume it with the bytes of each part in order, using null for a missing part. After `items`, resume
- * it without a value.
+ * A walk in progress. After a `get`, resume it with the bytes of each chunk in order, using null for a missing chunk. After `items`,
+ * resume it without a value.
  */
 export type Walk<T = void> = Generator<WalkStep, T, WalkAnswer>;
 export type WalkAnswer = readonly (Uint8Array | null)[] | undefined;
 
-/** The number of parts requested at once. With the tree height, this bounds the memory of a walk. */
+/** The number of chunks requested at once. Together with the tree height, this bounds the memory of a walk. */
 const MAX_BATCH_PARTS = 64;
 /** The maximum bytes of split items yielded at once, unless a single item is larger. */
 const GROUP_BYTES = 256 * 1024;
 
 /**
- * Walks a tree and yields its items, as views into the parts' bytes. Each part is verified against its parent, including item order and
- * count, so the items yielded so far are valid even if the walk ends early. The walk does no I/O: the caller fetches the parts and decides
+ * Walks a tree and yields its items, as views into the chunks' bytes. Each chunk is verified against its parent, including item order and
+ * count, so the items yielded so far are valid even if the walk ends early. The walk does no I/O: the caller fetches the chunks and decides
  * when to pause.
  *
- * @throws DamagedPart naming the part that is missing or invalid.
+ * @throws DamagedPart naming the chunk that is missing or invalid.
  */
 export function* walkTree(tree: Tree, format: CheckpointFormat, hasher: Hasher): Walk {
   if (tree.top === null) return;
@@ -58,7 +58,10 @@ class TreeWalker {
     }
   }
 
-  /** Yields a leaf's items in groups, to avoid both holding many large items at once and waiting for each one separately. */
+  /**
+   * Yields a leaf's items in groups. Yielding all items at once could hold many large items in memory, and yielding them singly would
+   * mean a separate wait for each item.
+   */
   *#leaf(leaf: ExpectedPart, entries: readonly LeafEntry[], below: readonly ExpectedPart[]): Walk {
     if (below.length === 0) {
       // Decoding has checked the order within the leaf, so only its first key needs checking.
@@ -101,10 +104,10 @@ class TreeWalker {
     throw new DamagedPart(leaf.name, 'its items are not sorted by key');
   }
 
-  /** Reassembles split items from their top parts. Each segment has a known offset, so segments can be read in any order. */
+  /** Reassembles split items from their top chunks. Each segment has a known offset, so segments can be read in any order. */
   *#splits(tops: readonly SplitPart[]): Walk<SnapshotItem[]> {
     const items: Uint8Array[] = [];
-    // The parts still to read, each with its item and offset. A list is replaced by its children.
+    // The chunks still to read, each with its item and offset. A list is replaced by its children.
     let left = tops.map((part, of) => ({ part, of, at: 0 }));
     while (left.length > 0) {
       const now = left.slice(0, MAX_BATCH_PARTS);

@@ -2,7 +2,7 @@ import type { SessionKey } from './session-key.ts';
 import { REPLY_OVERHEAD } from './session-limits.ts';
 import type { SessionReply } from './session-reply.ts';
 
-/** The reply array is compacted once at least this many slots at its front are dropped. */
+/** The reply array is compacted once at least this many slots at its front hold dropped replies. */
 const MIN_SWEEP_REPLIES = 64;
 
 /** The state of one client session. */
@@ -12,7 +12,7 @@ export interface SessionState {
   readonly openedAt: number;
   /** The next sequence number to apply. */
   readonly next: number;
-  /** The session time and the index of the session's latest entry. */
+  /** The time of the session's latest entry, on the clock by which sessions expire (session time), and the log index of that entry. */
   readonly used: number;
   readonly usedAt: number;
   /** The cached replies, for the sequence numbers just before `next`. */
@@ -29,7 +29,7 @@ export class OpenSession implements SessionState {
   used: number;
   usedAt: number;
   bytes = 0;
-  /** The copy-on-write generation: how many captures the table had taken when this session last changed. */
+  /** The copy-on-write generation: how many snapshots of the session table had been taken when this session last changed. */
   era = 0;
   /** The neighbours in the LRU list. */
   before: OpenSession | null = null;
@@ -61,7 +61,7 @@ export class OpenSession implements SessionState {
     return at < this.#head ? undefined : (this.#replies[at] ?? undefined);
   }
 
-  /** Caches the reply to `next` and advances it. @returns the bytes added. */
+  /** Caches the reply for sequence number `next`, and increments `next`. @returns the bytes added. */
   keep(reply: SessionReply): number {
     this.#replies.push(reply);
     this.next += 1;

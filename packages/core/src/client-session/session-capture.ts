@@ -6,10 +6,13 @@ import type { SessionTableHead } from './session-head.ts';
 import { headItem, sessionItem } from './session-items.ts';
 import type { SessionKey } from './session-key.ts';
 
-/** The inputs of a capture. */
+/** The inputs for a snapshot (capture) of the client session table. */
 export interface SessionCaptureParts {
   readonly head: SessionTableHead;
-  /** A session of this generation or an earlier one has not changed since the capture. */
+  /**
+   * The snapshot's copy-on-write generation. A session of this generation or an earlier one has not changed since the snapshot was
+   * taken.
+   */
   readonly era: number;
   /** The table's live sessions, which keep changing. */
   readonly sessions: ReadonlyMap<SessionKey, OpenSession>;
@@ -28,7 +31,7 @@ export class SessionCapture implements ItemSource {
   readonly #parts: SessionCaptureParts;
   /** The item index of each shard's first session, followed by the total length. */
   readonly #starts: readonly number[];
-  /** The captured state of the sessions that have changed since. */
+  /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
   readonly #saved: (Map<SessionKey, SessionState> | undefined)[] = [];
   /** The most recently read shard, with its sorted keys. */
   #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
@@ -44,7 +47,7 @@ export class SessionCapture implements ItemSource {
     this.length = starts.at(-1) as number;
   }
 
-  /** Saves a session that is about to change for the first time since the capture. */
+  /** Saves a session that is about to change for the first time since the snapshot was taken. */
   save(shard: number, session: SessionState): void {
     this.#saved[shard] ??= new Map();
     this.#saved[shard].set(session.key, session);
@@ -63,7 +66,7 @@ export class SessionCapture implements ItemSource {
     return items;
   }
 
-  /** Releases the capture. Call it once. */
+  /** Releases the snapshot. Call it once. */
   release(): void {
     this.#parts.released(this);
   }

@@ -8,13 +8,13 @@ export interface PreviewedTable {
   readonly sessions: ReadonlyMap<SessionKey, OpenSession>;
   readonly leastRecentlyUsed: OpenSession | null;
   readonly floor: number;
-  /** Session time at the stamp of the previewed entries. */
+  /** Session time (the clock by which sessions expire) at the timestamp of the previewed entries. */
   readonly time: number;
 }
 
 type Previewed = Pick<OpenSession, 'key' | 'next' | 'openedAt'>;
 
-/** Predicts which entries of one batch a `SessionTable` will apply, without changing the table. The entries share one stamp. */
+/** Predicts which entries of one batch a `SessionTable` will apply, without changing the table. The entries share one timestamp. */
 export class SessionPreview {
   readonly #sessions: PreviewedTable['sessions'];
   /** The open sessions that the batch has used, least recently used first. */
@@ -33,7 +33,10 @@ export class SessionPreview {
     while (this.#oldest !== null && time - this.#oldest.used > SESSION_IDLE_MS) this.#evictOldest();
   }
 
-  /** Records the command or fill at `index`. Returns true if the table's verdict will be `next`. */
+  /**
+   * Records the entry at `index`, which is a command or a fill (a no-op that uses up a sequence number). Returns true if the table's
+   * verdict will be `next`, which means that the entry will be applied.
+   */
   take({ session: key, sequence, opening }: SessionPlace, index: number): boolean {
     let session = this.#find(key);
     if (session === undefined) {

@@ -9,11 +9,11 @@ export interface SessionReply {
   /** The index of the command's entry, or of the last entry of an atomic run, whose entries are contiguous. */
   readonly last: Index;
   readonly term: Term;
-  /** The output of {@link encodeResults}. Empty if the sequence number was used up by a fill. */
+  /** The output of {@link encodeResults}. Empty if the sequence number was used up by a no-op (a fill). */
   readonly bytes: Uint8Array;
 }
 
-/** The reply to a sequence number that was used up by a fill, without effect. */
+/** The reply to a sequence number that was used up by a no-op (a fill). */
 export const NO_RESULTS = new Uint8Array(0);
 
 /** The encoding of a single empty result. */

@@ -11,7 +11,7 @@ export class SessionTableReader {
   #head: SessionTableHead | null = null;
   readonly #sessions = new Map<number, OpenSession>();
 
-  /** @throws DecodeError if the items are not those of a captured table. The reader is unusable afterwards. */
+  /** @throws DecodeError if the items do not come from a snapshot of a session table. The reader is unusable afterwards. */
   add(items: readonly SnapshotItem[]): void {
     for (const item of items) {
       if (this.#head === null) this.#head = readHead(item);
@@ -27,7 +27,10 @@ export class SessionTableReader {
     this.#sessions.set(session.usedAt, session);
   }
 
-  /** Returns the table after the last item. It evicts sessions in the same order as the table that was captured. */
+  /**
+   * Returns the table, once the last item has been added. The table evicts sessions in the same order as the table from which the
+   * snapshot was taken.
+   */
   finish(): SessionTable {
     if (this.#head === null) throw new DecodeError('the session table has no header', 0);
     const order = Float64Array.from(this.#sessions.keys()).sort();

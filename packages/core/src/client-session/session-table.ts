@@ -19,15 +19,15 @@ const FREED_REPLY_BYTES = MAX_REPLY_BYTES / 8;
 
 /** The table's decision on a sequence number of a session. */
 export type SessionVerdict =
-  /** This is the next number: apply the command now, then call `answer`. */
+  /** This is the next sequence number: apply the command now, then call `answer`. */
   | { readonly type: 'next' }
-  /** The session exists, and nothing is to be applied. This is the verdict on number 0. */
+  /** The session exists, and nothing is to be applied. This is the verdict for sequence number 0. */
   | { readonly type: 'open' }
-  /** The number is a duplicate, and this is its cached reply. */
+  /** The sequence number is a duplicate, and this is its cached reply. */
   | { readonly type: 'replied'; readonly reply: SessionReply }
-  /** The number is a duplicate, and its reply has been dropped. */
+  /** The sequence number is a duplicate, and its reply has been dropped. */
   | { readonly type: 'gone' }
-  /** Lower numbers are missing. The command is not applied, and its number stays unused. */
+  /** Lower sequence numbers are missing. The command is not applied, and its number stays unused. */
   | { readonly type: 'out-of-order'; readonly next: number }
   /** The session was never opened, was closed, or has expired. */
   | { readonly type: 'unknown' };
@@ -53,22 +53,23 @@ function shardOf(key: SessionKey): number {
  * The client sessions of a group. They make a command take effect once, however many entries contain it (Raft thesis §6.3). The table is
  * replicated state: it depends only on the log, so it is equal on all replicas.
  *
- * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. That
- * command carries the index its client had applied, which is below the index at which the session opened. `floor` is the highest opening
+ * A late duplicate of a session's first command must not reopen the session after it has expired, or the command would apply twice. The
+ * first command carries the log index that its client had applied. That index is below the index at which the session opened. `floor` is
+ * the highest opening
  * index of any expired or evicted session, so it separates duplicates from new sessions.
  */
 export class SessionTable {
   readonly #sessions = new Map<SessionKey, OpenSession>();
-  /** The sessions, sharded by the first byte of their random keys, so that a capture need not sort all of them at once. */
+  /** The sessions, sharded by the first byte of their random keys, so that a snapshot of the table need not sort all of them at once. */
   readonly #shards: (Set<OpenSession> | undefined)[] = [];
   readonly #lru = new SessionLru();
   #time: number;
   #stamp: number;
   #floor: number;
   #bytes = 0;
-  /** The copy-on-write generation: the number of captures taken so far. */
+  /** The copy-on-write generation: the number of table snapshots taken so far. */
   #era = 0;
-  /** The captures that have not been released. */
+  /** The table snapshots that have not been released. */
   #captures: readonly SessionCapture[] = [];
 
   constructor(
@@ -100,8 +101,8 @@ export class SessionTable {
   }
 
   /**
-   * Captures the table as checkpoint items, in constant time. Equal tables give equal items, whatever their history. The runtime calls this
-   * at a marker, and must release the capture.
+   * Takes a snapshot of the table as checkpoint items, in constant time. Equal tables give equal items, whatever their history. The
+   * runtime calls this at a checkpoint marker entry, and must release the snapshot.
    */
   capture(): SessionCapture {
     const capture = new SessionCapture({
@@ -118,13 +119,16 @@ export class SessionTable {
     return capture;
   }
 
-  /** Returns the verdict that {@link take} would give if the entry opens no session. Changes nothing. */
+  /** Returns the verdict that {@link take} would give for an entry that does not open a session. Changes nothing. */
   look(key: SessionKey, sequence: number): SessionVerdict {
     const session = this.#sessions.get(key);
     return session === undefined ? UNKNOWN : verdictOf(session, sequence);
   }
 
-  /** Returns a preview of the verdicts on further entries that all have this stamp. It is valid until the table changes. */
+  /**
+   * Returns a preview, which predicts this table's verdicts for further entries that all have the timestamp `stamp`. The preview is
+   * valid until the table changes.
+   */
   preview(stamp: number): SessionPreview {
     const time = this.#time + Math.min(stamp - this.#stamp, SESSION_STEP_MS);
     return new SessionPreview({
@@ -168,7 +172,7 @@ export class SessionTable {
     if (session !== undefined) this.#remove(session);
   }
 
-  /** Copies a session into the live captures before it changes. */
+  /** Copies a session into the unreleased table snapshots before the session changes. */
   #changes(session: OpenSession): void {
     const { era } = session;
     if (era === this.#era) return;

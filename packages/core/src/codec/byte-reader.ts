@@ -122,7 +122,8 @@ export class ByteReader {
 export function readSafeInteger(view: DataView, at: number): number {
   const high = view.getUint32(at + 4, true);
   const low = view.getUint32(at, true);
-  // Avoid the multiplication: V8 treats the product as a float, changes the fields it is stored in, and deoptimizes their readers.
+  // Avoid the multiplication: V8 treats the product as a float, changes the representation of the fields that store it, and deoptimizes
+  // the code that reads those fields.
   if (high === 0) return low;
   if (high > 0x1f_ffff) throw new DecodeError('a number exceeds 2^53 - 1', at);
   return high * 0x1_0000_0000 + low;

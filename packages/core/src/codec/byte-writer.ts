@@ -87,8 +87,8 @@ export class ByteWriter {
   }
 
   /**
-   * Like `finish`, but starts a new piece after the returned one. Many small pieces can so share one buffer, which is freed with the last
-   * of them.
+   * Like `finish`, but starts a new piece after the returned one. This lets many small pieces share one buffer, which is freed with the
+   * last piece.
    */
   cut(): Uint8Array {
     const written = this.finish();

@@ -26,7 +26,7 @@ const NO_JSON = new Uint8Array(0);
 /**
  * Encodes values as JSON in UTF-8. Use it for values whose JSON text is deterministic (objects are written in the order of their keys).
  *
- * `undefined` is encoded as an empty array, and only that very array decodes as `undefined`. Empty bytes from a file or the network
+ * `undefined` is encoded as an empty array, and only that same array object decodes as `undefined`. Empty bytes from a file or the network
  * are invalid JSON, so they never become a command. Results and queries may be `void`: see {@link decodeTrusted}.
  */
 export function jsonCodec<T>(): Codec<T> {

@@ -1,4 +1,4 @@
-/** The maximum size of the headers prepended to an outgoing message, which name its strategy and its group. */
+/** The maximum size of the headers prepended to an outgoing message. Those headers identify the message's sync strategy and its group. */
 const ROOM = 160;
 
 /** The arrays whose headroom is still unused. */
@@ -14,14 +14,14 @@ export function roomyBytes(length: number): Uint8Array {
   return bytes;
 }
 
-/** True if {@link behind} would not copy these bytes. */
+/** Returns true if `bytes` has enough unused headroom that {@link behind} can prepend a header without copying. */
 export function hasRoom(head: number, bytes: Uint8Array): boolean {
   return bytes.byteOffset >= head && free.has(bytes);
 }
 
 /**
- * Returns `head` followed by `bytes` in one array. If `bytes` has headroom, the result uses it and shares memory with `bytes`, whose
- * contents do not change. Headroom is used only once, so a second call with the same array copies it.
+ * Returns `head` followed by `bytes` in one array. If `bytes` has headroom, the result uses that headroom and shares memory with
+ * `bytes`, whose contents do not change. Headroom is used only once, so a second call with the same array makes a copy.
  */
 export function behind(head: Uint8Array, bytes: Uint8Array): Uint8Array {
   const length = head.length + bytes.length;

@@ -15,7 +15,8 @@ export function toHex(bytes: Uint8Array): string {
     text[2 * i] = CHARACTERS[byte >> 4] as number;
     text[2 * i + 1] = CHARACTERS[byte & 15] as number;
   }
-  // Decode in one call. Concatenation would build a rope for every part name, retained until the string is used as a key.
+  // Decode in one call. Concatenation would build a V8 rope string for every chunk name, and the rope would be retained until the string
+  // is used as a key.
   return decoder.decode(text);
 }
 
@@ -26,7 +27,7 @@ const VALUES = Int8Array.from({ length: 103 }, (_, code) => DIGITS.indexOf(Strin
 export function fromHex(text: string): Uint8Array {
   if (text.length % 2 !== 0) throw new RangeError('not lower-case hex');
   const bytes = new Uint8Array(text.length / 2);
-  // This runs for every part of a checkpoint, so avoid creating substrings.
+  // This runs for every chunk of a checkpoint, so avoid creating substrings.
   for (let i = 0; i < bytes.length; i++) {
     const high = VALUES[text.charCodeAt(2 * i)] ?? -1;
     const low = VALUES[text.charCodeAt(2 * i + 1)] ?? -1;

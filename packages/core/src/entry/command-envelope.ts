@@ -17,8 +17,8 @@ export interface RunPart {
 }
 
 /**
- * A command outside any client session. It is appended to the log at most once. The sending node recognizes it by (origin, request),
- * whatever index it gets.
+ * A command outside any client session. It is appended to the log at most once. The sending node recognizes the command by (origin,
+ * request), whatever log index the command gets.
  */
 export interface PlainCommand extends RunPart {
   readonly type: 'plain';
@@ -32,13 +32,13 @@ export interface PlainCommand extends RunPart {
 /** The fields shared by all envelopes that use a sequence number of a client session. */
 export interface SessionPlace {
   readonly session: SessionKey;
-  /** The sequence number, starting at 1. A whole run has one number. */
+  /** The sequence number, starting at 1. All commands of an atomic run share one number. */
   readonly sequence: number;
   /** The client no longer needs the replies up to this number, which is less than `sequence`. */
   readonly through: number;
   /**
-   * The index that the client's node had applied when it created the session id. If it is not null, this entry opens the session unless the
-   * session exists.
+   * The log index that the client's node had applied when the session id was created. If this field is not null, the entry opens the
+   * session, unless the session already exists.
    */
   readonly opening: number | null;
 }
@@ -49,7 +49,7 @@ export interface SessionCommand extends SessionPlace, RunPart {
   readonly command: Uint8Array;
 }
 
-/** Uses up a sequence number without effect, unless it is already used. Number 0 only opens the session. */
+/** A no-op that uses up a sequence number, unless the number is already used. Sequence number 0 only opens the session. */
 export interface SessionFill extends SessionPlace {
   readonly type: 'fill';
 }

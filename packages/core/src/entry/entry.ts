@@ -13,7 +13,7 @@ export const EntryKind = {
   command: 3,
   /** A change of the configuration. Payload: see `Configuration`. */
   configuration: 4,
-  /** A sync strategy's own bytes (`feedCommand`). */
+  /** Bytes that a sync strategy has written to the log with `feedCommand`. */
   sync: 5,
   /** Makes every replica take a checkpoint at this index. Payload: see `Marker`. */
   marker: 6,
@@ -21,7 +21,7 @@ export const EntryKind = {
   tick: 7,
   /** Records the result of a checkpoint. Payload: see `CheckpointOutcome`. */
   outcome: 8,
-  /** Switches the machine version for all later commands. Payload: see `encodeMachineVersion`. */
+  /** Switches the state machine version for all later commands. Payload: see `encodeMachineVersion`. */
   version: 9,
   /** Makes every replica skip the command in an earlier entry. Payload: see `Skip`. */
   skip: 10,

@@ -21,7 +21,7 @@ import { type Entry, EntryKind } from './entry.ts';
 
 /** The size of a frame's header, in bytes. */
 export const FRAME_HEADER_BYTES = 36;
-/** The largest payload an entry may have: 16 MiB. Groups set a lower bound for commands. */
+/** The largest payload an entry may have: 16 MiB. Groups set a smaller limit for commands. */
 export const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
 
 const FORMAT = 1;

@@ -26,7 +26,7 @@ export interface Skip {
 /** The longest reason, in bytes of UTF-8. */
 export const MAX_SKIP_REASON_BYTES = 1024;
 
-/** The `reason` of the `RejectCommand` that a skipped command results in. State machines must not use this reason. */
+/** The `reason` of the `RejectCommand` that a skipped command produces. State machines must not use this reason. */
 export const SKIPPED_REASON = 'COMMAND_SKIPPED';
 
 const LAYOUT = 1;

@@ -1,7 +1,7 @@
 import { brand } from './brand.ts';
 
 /**
- * What is known about the commands that an error concerns:
+ * The outcome of the commands that an error concerns:
  * - `not-applied`: they are not in the log and never will be, or they were refused: nothing changed;
  * - `unknown`: they may or may not have been applied, or may still be;
  * - `none`: the error is not about commands.
@@ -115,7 +115,7 @@ export class RejectCommand extends Error {
   }
 
   override readonly name = 'RejectCommand';
-  /** A short, stable word for programs; the message is for people. */
+  /** A short, stable code for programs to test. The error's message is for people. */
   readonly reason: string;
 
   constructor(reason: string, message: string = reason) {
@@ -124,7 +124,10 @@ export class RejectCommand extends Error {
   }
 }
 
-/** Recognizes the unbranded `RejectCommand` of release 0.1.0. Mistaking it for another error would stop the state machine permanently. */
+/**
+ * Recognizes a `RejectCommand` from release 0.1.0, which has no brand symbol. Mistaking it for another error would stop the state
+ * machine permanently.
+ */
 function isReleased(value: object): boolean {
   return value instanceof Error && value.name === 'RejectCommand' && 'reason' in value;
 }

@@ -7,7 +7,7 @@ import { type MemberKey, memberKey, type PeerId, toIncarnation, toPeerId } from 
  * A member's preferred role.
  *
  * - `normal` may vote and lead.
- * - `reluctant` may too, but waits three times as long before it campaigns, and is the last choice for a leadership transfer.
+ * - `reluctant` may also vote and lead, but waits three times as long before it campaigns, and is the last choice for a leadership transfer.
  * - `observer` always stays a learner.
  */
 export type Preference = 'normal' | 'reluctant' | 'observer';
@@ -34,11 +34,14 @@ export interface Configuration {
   readonly outgoing: readonly Member[];
   /** Members that receive the log but count towards no quorum. */
   readonly learners: readonly Member[];
-  /** Absent until the group first uses one of its fields, and present from then on. The genesis entry never has it. */
+  /**
+   * The configuration's newer fields. The extension is absent until the group first uses one of those fields, and present from then on.
+   * The genesis entry never has an extension.
+   */
   readonly extension?: ConfigurationExtension;
 }
 
-/** The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored behind the members. */
+/** The part of a configuration that only nodes of group protocol 3 or later can decode. It is stored after the members. */
 export interface ConfigurationExtension {
   /** The number of voters that the group aims for, or null if none is set. */
   readonly targetVoters: number | null;
@@ -81,7 +84,7 @@ export function writeConfiguration(writer: ByteWriter, configuration: Configurat
   }
 }
 
-/** @throws DecodeError if the bytes are not a configuration with at least one voter and no member twice in a role. */
+/** @throws DecodeError if the bytes are not a configuration, or if the configuration has no voter or lists a member twice in one role. */
 export function readConfiguration(reader: ByteReader): Configuration {
   const voters = readMembers(reader);
   const outgoing = readMembers(reader);
@@ -112,7 +115,7 @@ export function decodeConfiguration(bytes: Uint8Array): Configuration {
   return { ...configuration, extension };
 }
 
-/** @param unlisted the keys of the members. Each key that is read is removed. */
+/** @param unlisted the keys of all members. Each ephemeral member's key is removed from this set as it is read. */
 function readExtension(reader: ByteReader, unlisted: Set<MemberKey>): ConfigurationExtension {
   const target = reader.varint();
   if (target > MAX_MEMBERS)

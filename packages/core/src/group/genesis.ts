@@ -11,7 +11,7 @@ export interface Genesis {
   readonly cluster: ClusterId;
   readonly group: GroupId;
   readonly configuration: Configuration;
-  /** The initial machine version: the oldest that the bootstrapping node supports. */
+  /** The initial state machine version: the oldest version that the bootstrapping node supports. */
   readonly machineVersion: number;
 }
 

@@ -6,7 +6,7 @@ import type { GroupId, NetworkId } from '../vocabulary/ids.ts';
 /** The inputs of a group id. Storage, timeouts and batch sizes do not affect it. */
 export interface GroupIngredients {
   readonly network: NetworkId;
-  /** The group key at bootstrap. It cannot be recovered from the id. */
+  /** The group key at bootstrap. The key cannot be recovered from the id. */
   readonly key: Uint8Array;
   /** `StateMachine.signature`. */
   readonly machine: string;

@@ -8,7 +8,7 @@ export interface KnownVersions {
   readonly newest: number;
 }
 
-/** Returns the versions that a machine supports. @throws RangeError if it declares an invalid range. */
+/** Returns the versions that a state machine supports. @throws RangeError if it declares an invalid range. */
 export function versionsOf(
   machine: Pick<StateMachine<never, never, unknown>, 'version' | 'oldestVersion'>,
 ): KnownVersions {
@@ -25,7 +25,10 @@ export function versionsOf(
 
 const LAYOUT = 1;
 
-/** Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than the current one. */
+/**
+ * Encodes the payload of a `version` entry. The version takes effect after the entry, if it is higher than the active state machine
+ * version.
+ */
 export function encodeMachineVersion(version: number): Uint8Array {
   return new ByteWriter(8).u8(LAYOUT).varint(version).finish();
 }

@@ -8,7 +8,7 @@ const nothing: Codec<void> = {
   },
 };
 
-/** Returns a stateless machine, for groups that only elect a leader. */
+/** Returns a state machine without state, for groups that only elect a leader. */
 export function noopMachine(): StateMachine<void, void, void> {
   return {
     descriptor: { name: '@smalti/core', version: '0.1.1', contract: 'state-machine', contractVersion: 1 },

@@ -15,8 +15,8 @@ export interface ApplyContext {
   readonly group: GroupId;
   readonly network: NetworkId;
   /**
-   * The machine version in effect at this entry, between `oldestVersion` and `version`. The machine must behave as that version does, even
-   * if its code supports a newer one.
+   * The state machine version that is active at this entry, between `oldestVersion` and `version`. The state machine must behave as that
+   * version does, even if its code supports a newer one.
    */
   readonly version: number;
 }
@@ -62,8 +62,8 @@ export interface ApplyContext {
 export interface StateMachine<Command, Query, Result> {
   readonly descriptor: PluginDescriptor;
   /**
-   * Identifies the machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
-   * different signatures never bond. Do not include options or limits.
+   * Identifies the state machine and the meaning of its commands, e.g. `example.com/counter/1`. It is part of the GroupId, so nodes with
+   * different signatures never connect as peers. Do not include options or limits.
    */
   readonly signature: string;
   /** The newest version of command semantics and item encoding that this code supports: an integer of at least 1. Default: 1. */
@@ -109,11 +109,13 @@ export interface StateMachine<Command, Query, Result> {
   query(query: Query): Result;
 
   /**
-   * Returns the group time in milliseconds at which the machine next needs a tick, or null. The leader calls it often, between commands, so
+   * Returns the group time in milliseconds at which the state machine next needs a tick, or null. The leader calls it often, between commands, so
    * keep it cheap.
    *
-   * Once the leader's wall clock passes the deadline, it commits one tick, on a timer or before the next linearizable read. It commits
-   * another if the next deadline has passed too, up to 40 per second apart from those that reads require. An error stops applying on this
+   * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before the next linearizable read.
+   * The leader commits another tick if the next deadline has passed too. The rate is limited to 40 ticks per second, not counting the ticks
+   * that reads require. An error stops
+   * applying on this
    * node, as in `apply`.
    */
   nextDeadline?(): number | null;
@@ -128,18 +130,18 @@ export interface StateMachine<Command, Query, Result> {
   tick?(context: ApplyContext): void;
 
   /**
-   * Called before the `tick` of an entry at which group time jumped: it may have advanced up to `ms` further than real time, because a clock
-   * was wrong or the group was down. A machine with leases extends them by `ms`, so that no wall clock can end one early. `ms` is never too
-   * low, but can exceed all the time since the last command. The method must be deterministic, like `apply`.
+   * Called before the `tick` of an entry at which group time jumped. Group time may have advanced up to `ms` further than real time, because a clock
+   * was wrong or the group was down. A state machine with leases extends them by `ms`, so that no wall clock can end a lease early. `ms` is never too
+   * low, but can exceed the total time since the last command. The method must be deterministic, like `apply`.
    *
-   * Leaders log jumps only for a machine that has this method. To add it to a running machine, raise `version`.
+   * Leaders log jumps only for a state machine that has this method. To add the method to a deployed state machine, raise `version`.
    */
   timeJumped?(ms: number, context: ApplyContext): void;
 }
 
 /**
- * A point-in-time view of a machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the same index
- * must produce byte-identical items.
+ * A point-in-time view of a state machine's state. Items are sorted by key as unsigned bytes and encoded canonically: replicas at the
+ * same index must produce byte-identical items.
  */
 export interface Snapshot {
   /** The number of items. */
@@ -151,16 +153,16 @@ export interface Snapshot {
   /** Frees the snapshot's resources. The runtime calls it once. */
   release(): void;
   /**
-   * Divides all items into consecutive spans, in order, which makes checkpoints incremental: the items of a span object that the previous
-   * checkpoint's snapshot also returned are not read again. Return the same object only for the same keys and values. A new object is
-   * always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
+   * Divides all items into consecutive spans, in order. Spans make checkpoints incremental: if the previous checkpoint's snapshot
+   * returned the same span object, that span's items are not read again. Return the same object only for the same keys and values. A new
+   * object is always correct. The runtime calls this only on the result of `createSnapshot`, and iterates in time slices.
    */
   spans?(): Iterable<SnapshotSpan>;
 }
 
 /**
- * Stands for consecutive items of a snapshot, by its identity. With a copy-on-write tree, keep one span per leaf in a `WeakMap`. The runtime
- * keeps spans after the snapshot is released, so a span must not refer to the items.
+ * Represents consecutive items of a snapshot. Spans are compared by object identity. With a copy-on-write tree, keep one span per leaf
+ * in a `WeakMap`. The runtime keeps spans after the snapshot is released, so a span must not refer to the items.
  */
 export interface SnapshotSpan {
   /** The number of items. */
@@ -178,13 +180,13 @@ export interface SnapshotItem {
 export interface SnapshotStateMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
   /**
    * Captures the current state in O(1). Later commands must not change the snapshot, and its items must be encoded for `version`, the
-   * version in effect. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may be alive at
-   * once, and the runtime releases each.
+   * active state machine version. The runtime calls it right after applying the log up to a checkpoint's position. Several snapshots may
+   * be alive at once, and the runtime releases each.
    */
   createSnapshot(version: number): Snapshot;
   /**
-   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. That is the version in effect where the items were
-   * captured, and one that this machine supports.
+   * Returns an empty snapshot, to which the runtime appends items encoded for `version`. `version` is the state machine version that was
+   * active when the original snapshot was taken. The runtime passes only versions that this state machine supports.
    */
   emptySnapshot(version: number): Snapshot;
   /**
@@ -194,7 +196,7 @@ export interface SnapshotStateMachine<Command, Query, Result> extends StateMachi
   installSnapshot(snapshot: Snapshot): void;
 }
 
-/** Returns true if the machine supports snapshots. */
+/** Returns true if the state machine supports snapshots. */
 export function isSnapshotStateMachine<C, Q, R>(
   machine: StateMachine<C, Q, R>,
 ): machine is SnapshotStateMachine<C, Q, R> {

@@ -7,8 +7,8 @@ export type OptionNames<Options> = Readonly<Record<keyof Options, true>>;
 const WRONG_PART = 0.4;
 
 /**
- * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that have always done so: existing
- * programs may pass extra properties to the others.
+ * Rejects unknown options, so that a misspelt one is not silently ignored. Use it only in entry points that have always rejected unknown options,
+ * because existing programs may pass extra properties to other entry points.
  *
  * @param where the receiver of the options, for the message, e.g. `map users`. Pass an empty string if it is obvious.
  * @throws SmaltiError `BAD_OPTION` naming the unknown option and the closest known one.

@@ -21,7 +21,7 @@ export interface PluginDescriptor {
   /** The plugin's own version, used in messages. */
   readonly version: string;
   readonly contract: ContractName;
-  /** The version of the contract that it was written for. */
+  /** The version of the contract that the plugin was written for. */
   readonly contractVersion: number;
 }
 

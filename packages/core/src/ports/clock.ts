@@ -4,7 +4,7 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The port to time. All times are in milliseconds; fractions are allowed. */
+/** The port (injected interface) for reading the time and setting timers. All times are in milliseconds; fractions are allowed. */
 export interface Clock {
   /** Returns monotonic time from an arbitrary origin. Elections, deadlines and leases use it. */
   now(): number;
@@ -14,14 +14,14 @@ export interface Clock {
   setTimer(delayMs: number, fire: () => void): Timer;
 }
 
-/** The port to turns of the event loop. */
+/** The port (injected interface) for scheduling work in turns of the event loop. */
 export interface Scheduler {
   /**
-   * Runs `work` at the end of this turn, after all input that has already arrived is handled. Callbacks run in the order they were
-   * scheduled. The runtime uses this to batch the work of a turn.
+   * Runs `work` at the end of this event loop turn, after all input that has already arrived is handled. Callbacks run in the order they
+   * were scheduled. The runtime uses this to batch the work of a turn.
    */
   endOfTurn(work: () => void): void;
-  /** Runs `work` in a later turn, after pending I/O. Use it to split long work into time slices. */
+  /** Runs `work` in a later event loop turn, after pending I/O. Use it to split long work into time slices. */
   nextTurn(work: () => void): void;
   /** Paces the process's background work. Without a pacer, that work only yields to the event loop between time slices. */
   readonly pacer?: Pacer;

@@ -38,11 +38,11 @@ export class DiskError extends Error {
 export type DiskCallback<T = void> = (error: DiskError | null, value: T) => void;
 
 /**
- * An open file. Operations may complete in any order. `sync` covers every write, truncate and allocate that had *completed* before it was
- * submitted.
+ * An open file. Operations may complete in any order. `sync` covers every write, truncate and allocate that had *completed* before the
+ * `sync` was submitted.
  *
- * After a failed `sync`, everything written since the last successful one has unknown contents, so callers must not just retry it. If it
- * failed with `full`, they may rewrite all of that data and then sync.
+ * After a failed `sync`, everything written since the last successful `sync` has unknown contents, so callers must not just retry the
+ * `sync`. If it failed with `full`, they may rewrite all of that data and then sync.
  */
 export interface DiskFile {
   readonly path: string;
@@ -59,7 +59,8 @@ export interface DiskFile {
   writeAndSync(offset: number, bytes: Uint8Array, done: DiskCallback): void;
   /**
    * Extends the file to `length` bytes with real, zero-filled blocks, so that later writes in that range cannot run out of space. On a
-   * copy-on-write file system such as btrfs they still can. Existing contents are kept, and a longer file is not shortened.
+   * copy-on-write file system such as btrfs writes can still run out of space. Existing contents are kept, and a longer file is not
+   * shortened.
    */
   allocate(length: number, done: DiskCallback): void;
   /** Shortens the file, or extends it sparsely. */
@@ -81,8 +82,8 @@ export type OpenMode =
   | 'create';
 
 /**
- * The port to a disk. Paths use `/` and are relative to the folder the disk was opened on; `''` is that folder.
- * Names that were created, renamed or unlinked are durable after `syncDirectory` of their folder, and not before.
+ * The port (injected interface) for disk access. Paths use `/` and are relative to the folder the disk was opened on; `''` is that
+ * folder. Names that were created, renamed or unlinked are durable after `syncDirectory` of their folder, and not before.
  */
 export interface Disk {
   /** The location of the disk for messages, e.g. an absolute path. */

@@ -1,7 +1,7 @@
 /** The structured fields of a log line. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** The port to the operator's log. Calls never throw and never block. */
+/** The port (injected interface) for logging. Calls never throw and never block. */
 export interface Logger {
   debug(message: string, fields?: LogFields): void;
   info(message: string, fields?: LogFields): void;
@@ -11,7 +11,7 @@ export interface Logger {
   with(fields: LogFields): Logger;
 }
 
-/** The port to metrics. Names are dotted, units are in the name (`wal.fsync_ms`). Calls never throw. */
+/** The port (injected interface) for metrics. Names are dotted, units are in the name (`wal.fsync_ms`). Calls never throw. */
 export interface Meter {
   /** Adds to a counter. */
   count(name: string, by?: number, labels?: Readonly<Record<string, string>>): void;
@@ -20,8 +20,8 @@ export interface Meter {
   /** Records one observation of a distribution. */
   observe(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /**
-   * Records `times` observations of one value. High-volume metrics, such as command latency, are reported only through this method, once
-   * per turn of the event loop.
+   * Records the same value as `times` separate observations. High-volume metrics, such as command latency, are reported only through
+   * this method, once per turn of the event loop.
    */
   observeMany?(name: string, value: number, times: number, labels?: Readonly<Record<string, string>>): void;
 }

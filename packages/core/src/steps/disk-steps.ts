@@ -1,7 +1,7 @@
 import type { Disk, DiskFile, DiskLock, OpenMode } from '../ports/disk.ts';
 import { call, type Steps } from './steps.ts';
 
-/** The functions in this file wrap the Disk port as steps. They throw DiskError. */
+/** The functions in this file wrap the Disk port as `Steps` coroutines. They throw DiskError. */
 export function open(disk: Disk, path: string, mode: OpenMode): Steps<DiskFile> {
   return call((done) => disk.open(path, mode, done));
 }

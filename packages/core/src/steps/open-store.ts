@@ -15,11 +15,14 @@ export const UNFINISHED_IDENTITY_FILE = 'identity.new';
 
 /** How a store recognizes its own directory. */
 export interface DirectoryOwner<Identity> {
-  /** The noun for the error message "Two … cannot share a directory". */
+  /** The noun that fills the gap in the error message "Two … cannot share a directory". */
   readonly users: 'nodes' | 'stores';
   /** Parses the identity file. @throws SmaltiError if it is corrupt or names another owner. */
   identify(bytes: Uint8Array): Identity;
-  /** Called with the directory's other files if it has no identity file. @throws SmaltiError if no store can be created there. */
+  /**
+   * Called if the directory has no identity file, with the names of the files that it does have. @throws SmaltiError if no store can be
+   * created there.
+   */
   checkUnmade(names: readonly string[]): void;
 }
 
@@ -32,7 +35,7 @@ export interface LockedDirectory<Identity> {
 }
 
 /**
- * Checks the directory's owner and locks it. Nothing in the directory changes until both have succeeded.
+ * Checks the directory's owner and locks it. Nothing in the directory changes until both the check and the locking have succeeded.
  *
  * @throws SmaltiError `STORAGE_LOCKED`, an error of `owner`, or DiskError.
  */
@@ -72,7 +75,7 @@ export interface DiskFaults {
 }
 
 /**
- * Runs the steps that open a store, and returns a promise. If `done` is given, calls it instead: promises do not settle inside a
+ * Runs the steps that open a store, and returns a promise. If `done` is given, calls `done` instead, because promises do not settle inside a
  * simulation's loop.
  *
  * Errors of the steps are passed on, except that a DiskError becomes `STORAGE_FULL`, `STORAGE_ACCESS` or `STORAGE_FAILED`.

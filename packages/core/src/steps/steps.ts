@@ -31,9 +31,12 @@ export function* yieldToForeground(clock: Clock, scheduler: Scheduler, workedMs:
 
 /** The limits of one time slice. */
 export interface StintBounds {
-  /** The maximum duration in milliseconds, which holds for any kind of work and on a slow machine. */
+  /** The maximum duration in milliseconds. This limit works for any kind of work, and on a slow machine too. */
   readonly ms: number;
-  /** The maximum units of work, as the caller counts them. This ends the slice when a virtual clock stands still. */
+  /**
+   * The maximum units of work, as the caller counts them. This limit ends the slice even in a simulation, where the virtual clock stands
+   * still during the work.
+   */
   readonly most: number;
 }
 

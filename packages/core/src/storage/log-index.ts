@@ -8,7 +8,10 @@ export function bringsConfiguration({ kind }: Entry): boolean {
   return kind === EntryKind.genesis || kind === EntryKind.configuration;
 }
 
-/** Gives all cursors of a log one object shape. A second shape would make V8 deoptimize all code that reads them. */
+/**
+ * Copies a cursor, so that all cursors of a log have the same object shape. A second shape would make V8 deoptimize all code that reads
+ * them.
+ */
 function copyOf({ index, term }: Cursor): Cursor {
   return { index, term };
 }
@@ -18,7 +21,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
   base: Cursor = copyOf(ORIGIN);
   terms: readonly TermStart[] = [];
   configurations: readonly Brought[] = [];
-  /** Returns the value to keep for a configuration or genesis entry, and null for other entries. */
+  /** Returns the value under which this index records a configuration entry or genesis entry. Returns null for other entries. */
   readonly #broughtBy: (entry: Entry) => Brought | null;
   /** The cursor of the last entry, if there is one. */
   #end: Cursor = copyOf(ORIGIN);
@@ -32,7 +35,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.terms.length === 0 ? this.base : this.#end;
   }
 
-  /** Copies the extent of another log into this one. */
+  /** Copies the bounds, terms and configurations of another log into this index. */
   take({ base, last, terms, configurations }: LogExtent<Brought>): this {
     this.base = copyOf(base);
     this.#end = copyOf(last);
@@ -48,7 +51,7 @@ export class LogIndex<Brought extends { readonly index: Index }> implements LogE
     return this.runAt(index)?.term;
   }
 
-  /** Returns the run of one term that contains the index, or undefined if the log has no such entry. */
+  /** Returns the run of consecutive entries with the same term that contains the index, or undefined if the log has no such entry. */
   runAt(index: Index): TermStart | undefined {
     if (index <= this.base.index || index > this.last.index) return undefined;
     let low = 0;

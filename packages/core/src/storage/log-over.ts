@@ -4,8 +4,8 @@ import type { LogState } from './log-state.ts';
 import type { GroupLog, StoreCallback } from './log-store.ts';
 
 /**
- * Calls `done` with `value` once all changes so far are durable, in call order and never synchronously. It passes on `error` if that is
- * set, but its own failure to persist takes precedence.
+ * Calls `done` with `value` once all changes so far are durable, in call order and never synchronously. If `error` is set, it is passed
+ * to `done`. A failure to persist the changes takes precedence over `error`.
  */
 export type SaveLog = <T>(value: T, error: SmaltiError | null, done: StoreCallback<T>) => void;
 

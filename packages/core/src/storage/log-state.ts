@@ -17,7 +17,7 @@ export class LogState extends LogIndex<Entry> {
     super((entry) => (bringsConfiguration(entry) ? entry : null));
   }
 
-  /** As `GroupLog.termAt`. */
+  /** Behaves like `GroupLog.termAt`. */
   override termAt(index: Index): Term | undefined {
     return index === 0 ? (0 as Term) : super.termAt(index);
   }

@@ -16,7 +16,8 @@ export interface HardState {
   readonly commit: Index;
   /**
    * True if the log may have lost entries, because recovery had to discard a final batch that may have been acknowledged. It stays true
-   * until the engine knows that nothing is missing. Meanwhile this node's votes are marked as doubtful.
+   * until the engine knows that nothing is missing. Meanwhile this node's votes are marked as doubtful, and do not count towards an
+   * ordinary quorum.
    */
   readonly doubt: boolean;
 }
@@ -32,13 +33,13 @@ export const NO_HARD_STATE: HardState = Object.freeze({
 /** One atomic write. All of it is on disk when it succeeds, and none of it is in the log if it fails. */
 export interface LogWrite {
   /**
-   * Entries from this index on are removed first. The caller has established that this is safe. It must be set whenever `entries` start at
-   * or below the end of the log: a store rejects overlapping entries otherwise.
+   * Entries from this index on are removed first. The caller has established that the removal is safe. This field must be set whenever
+   * `entries` start at or below the end of the log: a store rejects overlapping entries otherwise.
    */
   readonly truncateFrom?: Index;
   /** Consecutive entries that continue the log. */
   readonly entries?: readonly Entry[];
-  /** Replaces the hard state. Durable stores keep two copies of a change of term or vote. */
+  /** Replaces the hard state. When the term or the vote changes, a durable store writes two copies of the hard state. */
   readonly hardState?: HardState;
 }
 
@@ -48,17 +49,19 @@ export interface TermStart {
   readonly term: Term;
 }
 
-/** The metadata of a log, without its entries. `Brought` represents an entry of kind `genesis` or `configuration`. */
+/**
+ * The metadata of a log, without its entries. The type parameter `Brought` is the type that represents a `genesis` or `configuration` entry.
+ */
 export interface LogExtent<Brought> {
-  /** The entry before the first one: {@link ORIGIN} for a log that was never pruned or reset. Its term is known. */
+  /** The position just before the log's first entry: {@link ORIGIN} for a log that was never pruned or reset. Its term is known. */
   readonly base: Cursor;
   /** The last entry, or `base` if there is none. */
   readonly last: Cursor;
   /** Where each run of one term begins, ascending, for all entries after `base`. */
   readonly terms: readonly TermStart[];
   /**
-   * The configurations in ascending order: the one in effect at `base`, if any, then all those after `base`. `prunePrefix` keeps the one in
-   * effect, and `resetTo` receives it as an argument.
+   * The configurations in ascending order: the one in effect at `base`, if any, then all those after `base`. `prunePrefix` keeps the
+   * configuration in effect at the new base, and `resetTo` receives that configuration as an argument.
    */
   readonly configurations: readonly Brought[];
 }
@@ -128,11 +131,15 @@ export interface StoreIdentity {
 }
 
 /**
- * A few kilobytes that a node stores beside its logs for rollback detection: the generations of its own data, and those that peers reported
- * for theirs. Only the node uses it, one call at a time.
+ * A few kilobytes that a node stores beside its logs for rollback detection. The record holds the generation numbers of the node's own
+ * data directory, and the generation numbers that peers have reported for their directories. Only the node uses the record, one call at
+ * a time.
  */
 export interface NodeRecord {
-  /** The bytes of the last completed `replace`, or the recovered ones. Empty if the record was never written or is corrupt. */
+  /**
+   * The bytes of the last completed `replace`, or the bytes that were recovered at startup. Empty if the record was never written or is
+   * corrupt.
+   */
   readonly bytes: Uint8Array;
   /**
    * Replaces the record atomically. It is durable when `done` reports success. After an earlier crash, either the old or the new bytes are
@@ -154,11 +161,11 @@ export interface LogStore {
   readonly identity: StoreIdentity;
   /** Groups that have a log here. */
   readonly groups: readonly GroupId[];
-  /** True if what is written survives a crash of the process and of the machine. */
+  /** True if what is written survives a crash of the process and of the host. */
   readonly durable: boolean;
   /**
-   * Lets a node detect that its data was replaced by an older copy, so that it is not counted for entries it has lost. Without a record,
-   * such a rollback goes unnoticed.
+   * Lets a node detect that its data was replaced by an older copy, so that the node does not count towards a quorum for entries that it
+   * has lost. Without a record, such a rollback goes unnoticed.
    */
   readonly record?: NodeRecord;
   /**

@@ -17,7 +17,7 @@ export interface LogView {
   /** The inclusive range of entries that can be read now, or null if there are none. */
   readonly available: { readonly first: Index; readonly last: Index } | null;
   termAt(index: Index): Term | undefined;
-  /** As `GroupLog.read`. Frames can be sent as they are. */
+  /** Reads entries like `GroupLog.read`. The returned frames can be sent to peers unchanged. */
   read(first: Index, last: Index, maxBytes: number, done: StoreCallback<readonly Entry[]>): void;
 }
 
@@ -30,8 +30,8 @@ export interface SyncTiming {
 }
 
 /**
- * The runtime services available to providers and sessions. A context is revoked when its owner ends, and any later use throws
- * `CONTEXT_REVOKED`. The values it returns belong to the group and must not be modified.
+ * The runtime services available to sync providers and sync sessions. A context is revoked when its provider or session ends, and any later
+ * use throws `CONTEXT_REVOKED`. The values that a context returns belong to the group and must not be modified.
  *
  * Unlike in mosaik, where this contract comes from, the log is read-only and the runtime validates a session's writes. This is deliberate:
  * a bug in a strategy must never lose a write.
@@ -40,7 +40,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   /** The state machine, for queries and snapshots. A strategy must not call `apply`. */
   readonly machine: Readonly<Machine>;
   readonly log: LogView;
-  /** The newest committed cursor that this node knows and holds. */
+  /** The position of the newest entry that this node holds and knows to be committed. */
   readonly committed: Cursor;
   /** The checkpoints on this node, or null if this node keeps none. */
   readonly snapshots: SnapshotView | null;
@@ -51,7 +51,7 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   readonly bonds: readonly PeerIdentity[];
   readonly clock: Pick<Clock, 'now'>;
   readonly random: Pick<Random, 'next'>;
-  /** The hasher for verifying checkpoint parts. */
+  /** The hasher for verifying checkpoint chunks (parts). */
   readonly hasher: Hasher;
   readonly logger: Logger;
   readonly timing: SyncTiming;
@@ -60,28 +60,33 @@ export interface SyncContext<Machine extends AnyStateMachine, Message> {
   /** The last known leader, or null. */
   leader(): PeerId | null;
   /**
-   * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond, the peer has not yet announced its wire
-   * versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when any of these changes.
+   * Sends a message on the bulk lane. Returns false, and sends nothing, if there is no bond (peer connection), the peer has not yet
+   * announced its wire
+   * versions of this strategy, there is no common version, or the send queue is full. The runtime calls `poll` when any of these conditions changes.
    *
    * @throws RangeError if the message is longer than `maxMessageBytes`.
    */
   sendTo(peer: PeerId, message: Message): boolean;
-  /** Sends a message to every bonded peer, and returns the peers to which it was sent. */
+  /** Sends a message to every connected peer, and returns the peers to which it was sent. */
   broadcast(message: Message): readonly PeerId[];
-  /** Starts asynchronous work. When it settles, the runtime calls `completed(tag, …)` and then `poll`, unless the owner has ended. */
+  /**
+   * Starts asynchronous work. When the work settles, the runtime calls `completed(tag, …)` and then `poll`, unless the provider or
+   * session has ended.
+   */
   start(work: (signal: AbortSignal) => Promise<unknown>, tag: string): void;
   /** Requests a poll after `ms` milliseconds. Only the earliest pending request counts. */
   wakeAfter(ms: number): void;
 }
 
-/** The context of a provider. */
+/** The context of a sync provider. */
 export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   extends SyncContext<Machine, Message> {
   /** True if this node leads now. */
   isLeader(): boolean;
   /**
    * Returns the milliseconds that the provider should wait before its next response, or 0. The runtime measures the time that providers
-   * take, and limits it while this node is busy with its clients. Ask once per response: other background work can renew the pause.
+   * take, and limits that time while this node is busy with its clients. Call this only once per response, because other background work
+   * can start a new pause.
    */
   pauseMs?(): number;
   /** Returns the approximate size of the applied entries after `index`, in bytes, or null if it is unknown. */
@@ -93,7 +98,7 @@ export interface SyncProviderContext<Machine extends AnyStateMachine, Message>
   feedCommand(entry: { readonly command: unknown } | { readonly bytes: Uint8Array }): boolean;
 }
 
-/** The progress of a session. */
+/** The progress of a sync session. */
 export interface SyncProgress {
   /** A human-readable phase, such as `asking`, `fetching` or `installing`. */
   readonly phase: string;
@@ -103,7 +108,7 @@ export interface SyncProgress {
   readonly partsReused: number;
   /** The peers that the session is currently fetching from. */
   readonly peers: readonly PeerId[];
-  /** The number of entries or parts from each peer that this session has verified and kept. */
+  /** The number of entries or checkpoint chunks that this session has verified and stored, by the peer that sent them. */
   readonly sources: ReadonlyMap<PeerId, number>;
   /** Estimated milliseconds left, or null. */
   readonly remainingMs: number | null;
@@ -112,15 +117,15 @@ export interface SyncProgress {
 }
 
 /**
- * The context of a session. The runtime validates every write, and rejects an invalid one with `SYNC_REFUSED`, naming the strategy and the
- * reason. A rejected write changes nothing, and the session may continue.
+ * The context of a sync session. The runtime validates every write, and rejects an invalid one with `SYNC_REFUSED`, naming the strategy
+ * and the reason. A rejected write changes nothing, and the session may continue.
  */
 export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
   extends SyncContext<Machine, Message> {
   readonly snapshots: SnapshotWriter | null;
   /**
-   * The newest checkpoint that a leader has announced during this catch-up, or null if there is none. It advances as newer checkpoints are
-   * announced, and `install` accepts the last 1,024.
+   * The newest checkpoint that a leader has announced during this catch-up, or null if there is none. It advances as newer checkpoints
+   * are announced, and `install` accepts any of the last 1,024 announced checkpoints.
    */
   readonly anchor: Anchor | null;
   /**
@@ -128,7 +133,7 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    * then finish only by installing a checkpoint.
    */
   readonly mustInstall: boolean;
-  /** Returns the last known leader. A session always has one, though that node may have failed since. */
+  /** Returns the last known leader. During a sync session a leader is always known, though that node may have failed since. */
   leader(): PeerId;
   /** The committed cursor that the session must at least reach. It never moves back. */
   readonly position: Cursor;
@@ -165,8 +170,9 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   append(entries: readonly Entry[], done: StoreCallback): void;
   /**
-   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its parts must be in
-   * `snapshots`. Afterwards `verified` is at the anchor, or beyond it if the log already held the following entries. Only one install may
+   * Replaces the state with a checkpoint in one durable step. A leader must have announced the checkpoint, and all its chunks (parts) must be in
+   * `snapshots`. Afterwards `verified` is at the checkpoint's log position, or beyond it if the log already held the following entries.
+   * Only one install may
    * be in flight. `done` is called once, but never after the session has ended.
    *
    * Errors:
@@ -181,8 +187,9 @@ export interface SyncSessionContext<Machine extends AnyStateMachine, Message>
    */
   setCommitted(at: Cursor): void;
   /**
-   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, or when missing entries or parts become durable. Reports
-   * alone extend it by at most twenty deadline periods, which is also the time limit of an install.
+   * Reports progress. The no-progress deadline is extended when `bytesDone` grows, or when missing entries or chunks become durable. If
+   * nothing becomes durable, reports can extend the deadline by at most twenty times the no-progress timeout. A checkpoint install has
+   * the same time limit.
    */
   report(progress: SyncProgress): void;
 }

@@ -4,7 +4,10 @@ import type { PeerId } from '../vocabulary/ids.ts';
 import type { SyncProviderContext } from './contexts.ts';
 import type { AnyStateMachine } from './state-sync.ts';
 
-/** The result of a provider's `poll`. `pending` waits for the next event. `again` requests another poll, within this turn's budget. */
+/**
+ * The result of a provider's `poll`. `pending` waits for the next event. `again` requests another poll, within the budget of this event
+ * loop turn.
+ */
 export type ProviderPoll = 'pending' | 'again';
 
 /**
@@ -18,14 +21,16 @@ export type ProviderPoll = 'pending' | 'again';
  */
 export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   /**
-   * Does pending work. The runtime calls it first of all, after any other method or context callback, when `context.wakeAfter` expires, and
-   * when bonds or send capacity change. Each turn allows a fixed number of `again` results and a fixed amount of time.
+   * Does pending work. The runtime calls it before any other method. It calls it again after any other method or context callback, when
+   * `context.wakeAfter` expires, and when peer connections or send capacity change. Each event loop turn allows a fixed number of `again`
+   * results and a fixed
+   * amount of time.
    */
   poll?(context: SyncProviderContext<Machine, Message>): ProviderPoll;
 
   /**
-   * Handles a decoded message from a bonded peer. Called once per message. Return false to pass the message to this node's session, if
-   * there is one.
+   * Handles a decoded message from a connected peer. Called once per message. Return false to pass the message to this node's session,
+   * if there is one.
    */
   receive(message: Message, sender: PeerId, context: SyncProviderContext<Machine, Message>): boolean;
 
@@ -40,9 +45,9 @@ export interface SyncProvider<Machine extends AnyStateMachine, Message> {
   committed?(at: Cursor, context: SyncProviderContext<Machine, Message>): void;
 
   /**
-   * Called when an entry that this strategy fed as `bytes` is applied, at the same position on every node. `snapshot` is the state at that
-   * position, or null if the machine has no snapshots. The runtime releases it when the strategy's next entry is applied or the group
-   * closes.
+   * Called when one of this strategy's own marker entries is applied. The strategy proposes such entries with `feedCommand({ bytes })`.
+   * The call happens at the same log position on every node. `snapshot` is the state at that position, or null if the state machine has
+   * no snapshots. The runtime releases the snapshot when the strategy's next entry is applied or the group closes.
    */
   marker?(
     bytes: Uint8Array,

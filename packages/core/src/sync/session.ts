@@ -5,8 +5,8 @@ import type { Settled } from './provider.ts';
 import type { AnyStateMachine, CannotSync } from './state-sync.ts';
 
 /**
- * The result of a session's `poll`. `done` ends the session and resumes normal replication: it names the durable end of the local log, at
- * or beyond the session's position. `failed` ends the session with an error.
+ * The result of a session's `poll`. `done` ends the session and resumes normal replication. Its value is the durable end of the local
+ * log, which must be at or beyond the session's position. `failed` ends the session with an error.
  */
 export type SessionPoll = 'pending' | 'again' | { readonly done: Cursor } | { readonly failed: CannotSync };
 
@@ -18,7 +18,10 @@ export interface SyncCost {
   readonly impossible: string | null;
 }
 
-/** The context of a session's `close`, which lets it notify peers that they can release its resources. */
+/**
+ * The context passed to a session's `close`. It lets the session notify peers that they can release the resources that they hold for
+ * this session.
+ */
 export interface SyncFarewell<Message> {
   /** Like the context's `sendTo`. It is valid only during `close`, and throws `CONTEXT_REVOKED` afterwards. */
   sendTo(peer: PeerId, message: Message): boolean;
@@ -28,23 +31,26 @@ export interface SyncFarewell<Message> {
  * One catch-up attempt on a lagging follower. The runtime calls it under the same rules as a provider. A node runs at most one session per
  * group.
  *
- * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to have the missing
- * entries at hand, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed. When
+ * The session ends when `poll` returns `done` or `failed`, its no-progress deadline passes, the leader turns out to be able to send the
+ * missing entries itself, the disk is full, or this node is elected. It survives a leader change, because committed entries stay committed.
+ * When
  * it ends, its context is revoked and the signals of its tasks are aborted.
  *
  * If a method throws, the session fails with an error that names the strategy.
  */
 export interface SyncSession<Machine extends AnyStateMachine, Message> {
   /**
-   * Advances the session. The runtime calls it first of all, after any other method or context callback, when `context.wakeAfter` expires,
-   * and when bonds, send capacity, `position` or `ceiling` change. It has the same budget per turn as a provider's `poll`. The cursor in
+   * Advances the session. The runtime calls it before any other method. It calls it again after any other method or context callback, when
+   * `context.wakeAfter` expires,
+   * and when peer connections, send capacity, `position` or `ceiling` change. It has the same budget per event loop turn as a provider's
+   * `poll`. The cursor in
    * `done` must be on disk: the runtime checks it against the log.
    */
   poll(context: SyncSessionContext<Machine, Message>): SessionPoll;
 
   /**
-   * Returns the cost of catching up with this strategy, or null while that is unknown. A composite strategy calls it instead of `poll`
-   * until it has chosen one of its children. It may query peers, but must not start any other work.
+   * Returns the cost of catching up with this strategy, or null while that is unknown. A composite strategy calls this method instead of
+   * `poll` until it has chosen one of its child strategies. The method may query peers, but must not start any other work.
    */
   estimate?(context: SyncSessionContext<Machine, Message>): SyncCost | null;
 

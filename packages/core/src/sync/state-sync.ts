@@ -9,7 +9,7 @@ import type { SyncContext, SyncSessionContext } from './contexts.ts';
 import type { SyncProvider } from './provider.ts';
 import type { SyncSession } from './session.ts';
 
-/** Any state machine. This is the bound for strategies that do not depend on a particular one. */
+/** Any state machine. Use this type as the type parameter bound of a strategy that works with every state machine. */
 // biome-ignore lint/suspicious/noExplicitAny: a bound for type parameters; nothing is called through it
 export type AnyStateMachine = StateMachine<any, any, any>;
 
@@ -37,12 +37,14 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   /**
    * Identifies the meaning of the strategy's messages and of the state it serves. Two nodes use a strategy together only if its name and
    * signature are equal on both. By default the signature is also part of the GroupId. Do not include batch sizes, timeouts or
-   * preferences. If a running group is to change from one signature to another, change the name too, because markers carry only the name.
+   * preferences. If a running group is to change from one signature to another, change the name too, because the strategy's own log
+   * entries carry only its name.
    */
   readonly signature: string;
   /**
-   * True if a session can catch up from peers whose logs are compacted, by installing a checkpoint. False if it needs their entries. A node
-   * does not compact its log while a member lacks all of its strategies that declare true. Default: unknown.
+   * True if a session can catch up from peers whose logs are compacted, by installing a checkpoint. False if the session needs the
+   * peers' log entries. A node compacts its log only if it shares, with every member, at least one strategy for which this field is
+   * true. Default: unknown.
    */
   readonly installs?: boolean;
   /**
@@ -58,12 +60,13 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   createProvider(context: SyncContext<Machine, Message>): StateSyncProvider<Machine, Message>;
 
   /**
-   * Creates a session. Called whenever this node lacks committed entries older than those its leader keeps at hand. If every strategy
+   * Creates a session. Called whenever this node lacks committed entries that are too old for the leader to send by normal replication. If
+   * every strategy
    * fails, it is called again after a pause for as long as the gap remains. It is never called while this node has another session for the
    * group. An error counts as a failed session.
    *
    * @param position the committed cursor that the session must at least reach. It is never beyond `leaderCommit`.
-   * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` follows it as it rises.
+   * @param leaderCommit the highest index that may be fetched from peers now. `context.ceiling` tracks this limit as it rises.
    * @param entries the entries that the leader sent, starting right after `position`. They are for information only: the runtime buffers
    *   them and appends them when the session is done.
    */
@@ -75,8 +78,8 @@ export interface StateSync<Machine extends AnyStateMachine, Message> {
   ): StateSyncSession<Machine, Message>;
 
   /**
-   * Returns this strategy with a checkpoint archive as an additional source of parts. A node that has an archive calls it once at startup.
-   * The result must have the same name, signature and wire versions.
+   * Returns this strategy with a checkpoint archive as an additional source of chunks (parts). A node that has an archive calls it once
+   * at startup. The result must have the same name, signature and wire versions.
    */
   withArchive?(archive: PartArchive): StateSync<Machine, Message>;
 }

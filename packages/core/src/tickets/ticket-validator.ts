@@ -3,13 +3,16 @@ import type { PluginDescriptor } from '../plugin/descriptor.ts';
 /**
  * The rights of a ticket's holder. Everything that is not granted is denied.
  *
- * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters have names of their own, whereas
- * collections and topics share theirs.
+ * Each list holds patterns. A pattern is a whole name, or a prefix followed by `*`. Locks, job queues and rate limiters each have their own
+ * namespace, whereas collections and topics share one.
  */
 export interface TicketGrants {
   /** The collections and keys that the holder may read, watch and mirror, and the topics to which it may subscribe. */
   readonly read?: readonly string[];
-  /** The collections and keys that the holder may change, and the topics to which it may publish. This includes `read`, because writes return data. */
+  /**
+   * The collections and keys that the holder may change, and the topics to which it may publish. This grant implies `read`, because
+   * writes return data.
+   */
   readonly write?: readonly string[];
   /** The locks and elections in which the holder may take part. */
   readonly lock?: readonly string[];
@@ -48,7 +51,8 @@ export interface TicketValidator {
   /**
    * Resolves with the claims of a ticket that is authentic and has not expired. Calls may overlap, and a ticket may be presented many times.
    *
-   * Rejects with a `SmaltiError` of code `DENIED` if the ticket is invalid. The holder receives its message, which must not contain the ticket.
+   * Rejects with a `SmaltiError` of code `DENIED` if the ticket is invalid. The holder receives the error's message, which must not contain
+   * the ticket.
    * Any other rejection means that the ticket could not be checked, and the client tries again.
    *
    * @param ticket comes from an unauthenticated peer, and has at most 8,192 characters.

@@ -24,7 +24,7 @@ export interface PeerIdentity {
   readonly bootstrapping: boolean;
   /** The advertised address, or empty if the node cannot be dialled. */
   readonly address: string;
-  /** The group protocol versions it speaks, inclusive. */
+  /** The inclusive range of group protocol versions that the node supports. */
   readonly protocol: { readonly min: number; readonly max: number };
 }
 
@@ -33,10 +33,10 @@ export interface BondCredentials {
   readonly network: NetworkId;
   /**
    * Returns the ids under which this node knows the group: its current id first, then those derived from its other accepted keys. An
-   * initialized acceptor answers with its first id, and an uninitialized node adopts the acceptor's.
+   * initialized acceptor answers with its first id, and an uninitialized node adopts the id that the acceptor sent.
    */
   groups(): readonly GroupId[];
-  /** Accepted keys, 16 bytes or longer each, at most 8, the preferred one first. */
+  /** Returns the accepted keys, the preferred one first. There are at most 8, and each is at least 16 bytes long. */
   keys(): readonly Uint8Array[];
   local(): PeerIdentity;
 }
@@ -68,10 +68,11 @@ export interface Refusal {
 
 /**
  * Coalesced heartbeats for an idle bond. One periodic frame, the pulse, signals "nothing has changed" for all such bonds between two nodes.
- * One side beats and the other confirms. They agree on what a pulse means through messages on the bond's control lane, which are ordered
+ * One side sends pulses (`beat`) and the other confirms them (`confirm`). The two sides agree on what a pulse means through messages on the bond's
+ * control lane, which are ordered
  * with pulses and their answers.
  *
- * Beating and confirming both expire unless they are renewed, so a group never looks alive just because its process is.
+ * Beating and confirming both expire unless they are renewed, so a group never looks alive just because its process is alive.
  */
 export interface BondPulse {
   /** Lists this bond in outgoing pulses, about every `everyMs`, until `untilMs` on the monotonic clock. */
@@ -80,17 +81,17 @@ export interface BondPulse {
   still(): void;
   /** Accepts and confirms the peer's pulses for this bond until `untilMs` on the monotonic clock. */
   confirm(untilMs: number): void;
-  /** Stops confirming the peer's pulses for this bond, so that the peer gets an objection. */
+  /** Stops confirming the peer's pulses for this bond, so that the peer gets an `objected` event. */
   object(): void;
-  /** When this side last confirmed a pulse of the peer for this bond, or minus infinity. */
+  /** When this side last confirmed a pulse (coalesced heartbeat) of the peer for this bond, or minus infinity. */
   readonly heardAt: number;
-  /** When the peer last confirmed one of this side's pulses for this bond, or minus infinity. */
+  /** When the peer last confirmed one of this side's pulses (coalesced heartbeats) for this bond, or minus infinity. */
   readonly answeredAt: number;
 }
 
 /**
- * One group's authenticated channel to another node. Within a lane, messages arrive whole, unchanged, at most once and in order until the
- * bond ends. Messages with a topic are exempt from the ordering, and there is none between lanes.
+ * One group's authenticated channel to another node. Within a lane, messages arrive whole, unchanged, at most once and in order until
+ * the bond ends. Messages with a topic are exempt from the ordering, and there is no ordering between lanes.
  */
 export interface Bond {
   /** The authenticated peer. */
@@ -100,8 +101,8 @@ export interface Bond {
   /** The group protocol version to speak: the highest that both know. */
   readonly protocol: number;
   /**
-   * Queues a message. Returns false, and drops the message, if the lane's queue is full or the bond has ended. Consensus tolerates that,
-   * and bulk senders wait for `writable`. It never throws or emits an event synchronously. The caller must not modify the bytes afterwards.
+   * Queues a message. Returns false, and drops the message, if the lane's queue is full or the bond has ended. Consensus tolerates dropped messages,
+   * and bulk senders wait for `writable`. This method never throws or emits an event synchronously. The caller must not modify the bytes afterwards.
    *
    * @param topic marks a message that supersedes earlier ones with the same topic, which may be dropped if they are still queued in the
    *   lane. Later messages may overtake it. A transport may ignore the topic and send every message in order.
@@ -123,7 +124,7 @@ export interface BondEvents {
   message(bond: Bond, lane: Lane, bytes: Uint8Array): void;
   /** A lane that rejected a message has capacity again. */
   writable(bond: Bond, lane: Lane): void;
-  /** The peer objected to a pulse for this bond. Pulses no longer list the bond. */
+  /** The peer did not confirm a pulse (coalesced heartbeat) for this bond. Outgoing pulses no longer list the bond. */
   objected?(bond: Bond): void;
   /**
    * A bond has ended, after its last message. `ALREADY_BONDED` means that the peer is bonded with another live process that has this node's
@@ -144,7 +145,7 @@ export interface TransportGroup {
    * @param options set `mayBeAbsent` if the node comes and goes, so that failing to reach it logs no warning.
    */
   dial(address: string, options?: { readonly mayBeAbsent?: boolean }): void;
-  /** Stops dialling that address. A bond that exists stays. */
+  /** Stops dialling `address`. An existing bond stays open. */
   undial(address: string): void;
   /**
    * Returns the node that answers at a dialled address: a bonded peer or this node itself. Returns null if that is not known. By default,
@@ -170,13 +171,13 @@ export interface Transport {
    */
   isPlace?(address: string): boolean;
   /**
-   * Returns true if this node is reachable at `address` and not at `listed`, its address in the configuration. The node then has the
-   * configuration corrected. Default: false, so the listed address stays until it is changed explicitly.
+   * Returns true if this node is reachable at `address` but not at `listed`, which is its address in the group's configuration. The node
+   * then requests that the configuration be corrected. Default: false, so the listed address stays until it is changed explicitly.
    */
   hasMovedFrom?(listed: string): boolean;
   /**
-   * The longest time, in milliseconds from when this node starts listening, until a peer that keeps dialling `address` reaches it. A node
-   * with an empty directory waits this long before it bootstraps a cluster. Default: 8,000.
+   * The longest time that a peer which keeps dialling `address` needs to reach this node, in milliseconds. It is counted from when this
+   * node starts listening. A node with an empty directory waits this long before it bootstraps a cluster. Default: 8,000.
    */
   readonly reachedWithinMs?: number;
   /** The largest message that a bond carries, in bytes. */

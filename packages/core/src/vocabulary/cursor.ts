@@ -38,7 +38,7 @@ export function cursor(term: number, index: number): Cursor {
   return { term: toTerm(term), index: toIndex(index) };
 }
 
-/** True if both name the same entry. */
+/** True if both cursors identify the same entry. */
 export function sameCursor(a: Cursor, b: Cursor): boolean {
   return a.index === b.index && a.term === b.term;
 }
@@ -48,7 +48,7 @@ export function offset(index: Index, by: number): Index {
   return (index + by) as Index;
 }
 
-/** `index (term t)`, for messages and logs. */
+/** Formats a cursor as `index (term t)`, for messages and logs. */
 export function showCursor(at: Cursor): string {
   return `${at.index} (term ${at.term})`;
 }

@@ -12,7 +12,7 @@ export type ClusterId = string & { readonly __brand: 'ClusterId' };
 
 /**
  * The random, permanent id of a data directory: 32 hex digits. Consensus identifies a member by (id, incarnation). A node that lost its
- * disk returns under its old id as a new incarnation, and does not inherit the old one's votes and acknowledgements.
+ * disk returns under its old id as a new incarnation, and does not inherit the old incarnation's votes and acknowledgements.
  */
 export type Incarnation = string & { readonly __brand: 'Incarnation' };
 

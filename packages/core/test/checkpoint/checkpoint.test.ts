@@ -98,7 +98,7 @@ describe('a walk over split items', () => {
           }
         }
         expect(show(seen)).toEqual(show(given));
-        // Expect a few rounds per group, and one round per batch of segments.
+        // Expect a few read requests for each group of items, and one read request for each batch of segments.
         const bytes = all.reduce((sum, length) => sum + length, 0);
         expect(gets).toBeLessThan(8 + 4 * Math.ceil(bytes / (128 * 1024)) + all.length / 4);
       }),
@@ -143,7 +143,7 @@ describe('a checkpoint', () => {
         cutter.step(10_000).reduce((sum, { bytes }) => sum + bytes.length, 0),
       );
     }
-    // The last step may add a segment, and then the lists and leaves above it.
+    // The last step may overshoot its budget by a segment, and by the segment lists and leaves above that segment.
     expect(largest).toBeLessThanOrEqual(10_000 + 4 * FORMAT.maxBytes);
     expect(Math.max(...asked)).toBe(1);
   });
@@ -209,7 +209,7 @@ describe('a checkpoint', () => {
         /its parent lists/,
       );
     }
-    // The same items, chunked with other bounds than their root declares.
+    // Chunk the same items with size limits that differ from the limits declared in the checkpoint's root.
     const other = cutAll({ machine: items }, { ...FORMAT, targetBytes: 3000 });
     const lie = encodeRoot({ ...other.checkpoint.root, format: FORMAT });
     const name = toPartName(Buffer.from(nodeHasher.sha256(lie)).toString('hex'));
@@ -221,7 +221,7 @@ describe('a checkpoint', () => {
 
   it('can be enumerated by reading a few percent of it', () => {
     const long: SnapshotItem[] = [...items.slice(0, 1000), item(2000, 0, 600_000), ...items.slice(2001)];
-    // Each fills a leaf to its last byte.
+    // Each item fills a leaf to its last byte.
     const filling = Array.from({ length: 100 }, (_, i) => item(i, 0, 4_092));
     for (const machine of [items, long, filling]) {
       const { checkpoint, parts } = cutAll({ machine, sessions });
@@ -299,7 +299,7 @@ describe('a part plan', () => {
         const fetched: Parts = new Map();
         fetchAll(to.checkpoint.name, to.parts, fetched, (name) => from.parts.has(name));
         const missing = [...to.parts.keys()].filter((name) => !from.parts.has(name));
-        // The root is always requested: its children may be complete, but only the root lists them.
+        // The root is always requested: its children may all be stored already, but only the root lists them.
         expect(new Set(fetched.keys())).toEqual(new Set([to.checkpoint.name, ...missing]));
       }),
       { numRuns: 50 },

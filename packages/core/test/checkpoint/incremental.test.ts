@@ -12,7 +12,7 @@ import {
 import { nodeHasher } from '../node-hasher.ts';
 import { header, item, type Parts } from './parties.ts';
 
-/** Nodes have about eight children, and often end because the next entry does not fit. */
+/** In this format, tree nodes have about eight children, and often end because the next entry does not fit. */
 const TIGHT = header({ version: 1, minBytes: 256, targetBytes: 300, maxBytes: 400 });
 
 /** A state with one span per item. */
@@ -47,7 +47,8 @@ function filled(count: number, bytes: (at: number) => number): State {
 
 describe('an incremental checkpoint', () => {
   it('equals a full one after any chain of changes, and returns every part that is new', () => {
-    // The sizes cross the limit for splitting, and a varint's width.
+    // The sizes lie on both sides of two thresholds: the size at which an item is split into segments, and a size at which a varint
+    // needs another byte.
     const sizes = [14, 15, 34, 141, 142, 200, 370, 400, 2_000];
     const change = fc.record({
       at: fc.nat(900),

@@ -30,7 +30,7 @@ describe('items', () => {
     writeEntry(writer, item(1));
     const leaf = decodePart(writer.finish());
     if (leaf.kind !== 'leaf') throw new Error('it is no leaf');
-    // An own getter would be retained, and the bytes with it, long after the leaf is gone.
+    // A getter defined on the leaf itself would stay in memory, together with the leaf's bytes, long after the leaf is gone.
     expect(Object.getOwnPropertyDescriptor(leaf, 'entries')).toBeUndefined();
     expect(leaf.entries).toEqual([item(1)]);
   });

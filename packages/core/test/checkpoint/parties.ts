@@ -44,7 +44,7 @@ export function noise(length: number, seed: number): Uint8Array {
   });
 }
 
-/** An item with a key and a value of 100 bytes together. */
+/** Returns an item whose key and value together have 100 bytes by default. */
 export function item(i: number, version = 0, bytes = 100): SnapshotItem {
   const key = textCodec.encode(`key:${String(i).padStart(10, '0')}`);
   return { key, value: noise(bytes - key.length, i * 7919 + version) };

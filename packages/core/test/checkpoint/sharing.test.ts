@@ -9,7 +9,7 @@ const base = Array.from({ length: ITEMS }, (_, i) => item(i));
 const before = cutTree(base);
 const total = bytesOf(before.parts);
 
-/** Returns the cost of a change as a fraction of all bytes. */
+/** Returns the size of the chunks that a change rewrites, as a fraction of the checkpoint's total size. */
 function cost(items: readonly SnapshotItem[]): number {
   return newBytes(before.parts, cutTree(items).parts) / total;
 }
@@ -31,7 +31,8 @@ describe('the data shared by two states', () => {
   });
 
   it('is everything except one path and a few neighbours when one item changes', () => {
-    // On each of the three levels, the node with the change is new, as are the nodes up to where the chunk boundaries realign.
+    // On each of the tree's three levels, the node that contains the change is rewritten. So are the following nodes, until the chunk
+    // boundaries realign.
     const bytes = (items: readonly SnapshotItem[]): number => newBytes(before.parts, cutTree(items).parts);
     for (let i = 0; i < ITEMS; i += often(9001, 3001)) {
       expect(bytes(base.with(i, item(i, 1)))).toBeLessThanOrEqual(3 * FORMAT.maxBytes);
@@ -58,7 +59,7 @@ describe('the data shared by two states', () => {
               what === 'update' ? at * 2 : at * 2 + 1,
               item(at, version, what === 'update' ? 100 : 90),
             );
-          // An inserted item follows the item whose number it shares.
+          // An inserted item has the same number as an existing item, and sorts right after that item.
           const items = [...state]
             .sort(([a], [b]) => a - b)
             .map(([n, each]) => (n % 2 === 0 ? each : { ...each, key: new Uint8Array([...each.key, 0]) }));

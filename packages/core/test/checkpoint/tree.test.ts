@@ -151,7 +151,7 @@ describe('the tree of a checkpoint', () => {
   });
 
   it('splits an item that exceeds a part, exactly at the limit', () => {
-    // A key of 4 bytes and a value of two bytes of length: 7 bytes besides the value, and 1 for the leaf.
+    // The key has 4 bytes, and the value's length prefix has 2. So the item takes 7 bytes besides its value, and the leaf adds 1 more.
     const key = textCodec.encode('edge');
     const fits: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 8, 1) };
     const exceeds: SnapshotItem = { key, value: noise(FORMAT.maxBytes - 7, 1) };
@@ -171,7 +171,7 @@ describe('the tree of a checkpoint', () => {
     const changed = value.slice();
     changed[1_500_000] = (changed[1_500_000] as number) ^ 1;
     const after = cutTree([long[0] as SnapshotItem, { key: textCodec.encode('long'), value: changed }]);
-    // A segment, the two lists above it, and the leaf.
+    // The new chunks are one segment, the two segment lists above it, and the leaf.
     expect(newBytes(before.parts, after.parts)).toBeLessThanOrEqual((SEGMENT_BOUNDS + 3) * FORMAT.maxBytes);
   });
 

@@ -109,9 +109,9 @@ export class Board implements BondEvents {
   readonly links: ManualLink[] = [];
   readonly refusals: Refusal[] = [];
   readonly writables: Lane[] = [];
-  /** Bonds that were made and ended, with the first digit of the peer's boot. */
+  /** Records the bonds that were made and ended, each with the first digit of the peer's boot nonce. */
   readonly events: string[] = [];
-  /** Peers that objected to pulses. */
+  /** The peers that did not confirm a pulse (coalesced heartbeat). */
   readonly objections: string[] = [];
 
   constructor(credentials: BondCredentials, limits: Partial<BondLimits> = {}) {
@@ -152,7 +152,7 @@ export class Board implements BondEvents {
     return link;
   }
 
-  /** Runs the callbacks that wait for the end of the turn. */
+  /** Runs the callbacks that wait for the end of the event loop turn. */
   async settle(): Promise<void> {
     for (let i = 0; i < 5; i++) await Promise.resolve();
   }

@@ -3,7 +3,7 @@ import type { Challenge, Open, Prove } from '../../src/index.ts';
 import { Board, type ManualLink } from './board.ts';
 import { acceptor, opener, party } from './parties.ts';
 
-/** A member dials in and completes its side of the handshake. */
+/** Simulates a member that dials in and completes its side of the handshake. */
 function comes(board: Board, name = 'n2', boot = '1'): ManualLink {
   const link = board.accept();
   const member = opener(party(name, { boot }));
@@ -25,7 +25,7 @@ function endedWith(link: ManualLink): string | null {
   return end === undefined ? null : new TextDecoder().decode(end);
 }
 
-/** The dialled peer claims to be n2, without proof. */
+/** Makes the dialled peer claim to be n2, without sending a proof. */
 function claims(link: ManualLink, channel = 1): void {
   link.say(channel, acceptor(party('n2')).receive(link.heard(channel) as Open).reply as Challenge);
 }
@@ -95,7 +95,7 @@ describe('a second process with the data directory of a bonded member', () => {
     expect(board.group.bonds.map(({ peer }) => peer.boot)).toEqual(['1'.repeat(16)]);
     expect(board.events).toEqual(['bonded 1']);
     expect(board.refusals.map(({ code }) => code)).toEqual(['ALREADY_BONDED', 'ALREADY_BONDED']);
-    // A third boot is different: the first may have exited since it answered.
+    // A third process is treated differently: the first process may have exited since it answered the ping.
     expect(comes(board, 'n2', '3').heard(1)).toMatchObject({ kind: 'refuse' });
   });
 

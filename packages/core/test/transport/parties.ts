@@ -30,7 +30,7 @@ export interface PartyOptions {
   readonly protocol?: { readonly min: number; readonly max: number };
 }
 
-/** Returns a node's credentials. Names and ids are derived from one digit. */
+/** Returns a node's credentials. Each id is made by repeating a single digit. */
 export function party(id: string, options: PartyOptions = {}): BondCredentials {
   const { network = 'net', groups = ['a'], keys = [1], cluster = null } = options;
   const local = {

@@ -8,7 +8,10 @@ export interface Change {
   readonly place: number;
   /** The index of the log entry that made the change. */
   readonly index: number;
-  /** Counts the changes of that log entry from 0, across all keys. With `index` it names the change, and is the same on every node. */
+  /**
+   * The position of this change among all changes of its log entry, across all keys and starting at 0. `index` and `ordinal` together
+   * identify the change, and are the same on every node.
+   */
   readonly ordinal: number;
   /** The collection member that changed: `''` for a list, whose elements have no names. Null if the whole key changed. */
   readonly member: string | null;
@@ -27,7 +30,10 @@ export interface ChangeLimits {
 }
 
 export const CHANGE_LIMITS: ChangeLimits = { records: 65_536, bytes: 16 * 1024 * 1024 };
-/** The limits while no watcher has asked for changes yet. They are small, because the feed keeps values that the state has dropped. */
+/**
+ * The limits of the change feed while no watcher has asked for changes yet. They are small, because the feed keeps values in memory that
+ * the state has already dropped.
+ */
 export const RECENT_CHANGE_LIMITS: ChangeLimits = { records: 4_096, bytes: 1024 * 1024 };
 /** The memory of a change record, excluding its member and value. */
 const RECORD_BYTES = 128;
@@ -35,25 +41,31 @@ const RECORD_BYTES = 128;
 /** A subscriber to the changes of a key. */
 interface Follower {
   readonly wake: () => void;
-  /** The type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always woken. */
+  /**
+   * The collection type that a queued waiter needs; only the first waiter for a type is woken. Null for a watcher, which is always
+   * woken.
+   */
   readonly type: Type | null;
-  /** Names a separate queue among the waiters for the type. Its first waiter is woken whatever the key holds. */
+  /**
+   * The name of a separate wait queue within the waiters for `type`. The first waiter in that queue is woken regardless of what the key
+   * holds.
+   */
   readonly queue?: string | undefined;
 }
 
 /** The retained changes of one key. */
 interface Trail {
   readonly changes: Fifo<Change>;
-  /** The `place` of the last change that was evicted. */
+  /** The sequence number (`place`) of the last change that was evicted. */
   lost: number;
   /** An identity token for the key's current value. Null if it has not been requested since the last change. */
   state: object | null;
 }
 
 /**
- * A feed of the recent changes to a database. It is local to this node and not part of the replicated state. A reader holds only a cursor,
- * and gets `lost` if it falls too far behind. Followers are woken once per turn of the event loop, regardless of how many changes that turn
- * made.
+ * A feed of the recent changes to a database. It is local to this node and not part of the replicated state. A reader holds only a
+ * cursor, and gets `lost` if it falls too far behind. Subscribers are woken once per turn of the event loop, regardless of how many
+ * changes that turn made.
  */
 export class Changes {
   /** The limits may be raised at any time. */
@@ -66,13 +78,16 @@ export class Changes {
   readonly #touched = new Set<string>();
   #place = 0;
   #bytes = 0;
-  /** The `place` at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
+  /** The sequence number at which the feed started or the state was last replaced. Earlier cursors are invalid for every key. */
   #begun = 0;
-  /** The last change that is not kept. Its ordinal is infinite if the number of changes in that entry is unknown. */
+  /** The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in that entry is unknown. */
   #lost: Position;
   /** The last change that was added. */
   #last: Position = { index: -1, ordinal: 0 };
-  /** The index of the last entry before the state was replaced. Null once the next entry has revealed the new state's index. */
+  /**
+   * The index of the last log entry that was applied before the state was replaced by a snapshot. The field is reset to null when the
+   * next entry is applied, because that entry's index reveals the index of the new state.
+   */
   #replacedAt: number | null = null;
   #waking = false;
   /** Changes that are buffered because they may be rolled back. */
@@ -95,7 +110,10 @@ export class Changes {
     return this.#place;
   }
 
-  /** Returns the place after a change, or after the whole log entry if no ordinal is given. Null if a later change is not kept. */
+  /**
+   * Returns the feed cursor (`place`) just after the given change, or after the whole log entry if no ordinal is given. Returns null if
+   * a later change is no longer retained.
+   */
   placeAfter(index: number, ordinal = Number.POSITIVE_INFINITY): number | null {
     this.#lookForNext();
     const isPassed = (each: Position): boolean =>
@@ -105,22 +123,23 @@ export class Changes {
   }
 
   /**
-   * Returns the place to resume from for a reader that has seen at least one change of a log entry at the key: after the entry if that was its
-   * only change there, and otherwise before it. Null if the changes that decide this are not kept.
+   * Returns the feed cursor from which a reader should resume. The reader has seen at least one of the changes that log entry `index`
+   * made to the key. If the entry changed the key only once, the cursor is after the entry. Otherwise the cursor is before the entry.
+   * Returns null if the changes needed to decide this are no longer retained.
    */
   placeToResume(key: string, index: number): number | null {
     const after = this.placeAfter(index);
     if (after === null) return null;
     const changes = this.#trails.get(key)?.changes;
     const upTo = (last: number): number => changes?.countWhile((each) => each.index <= last) ?? 0;
-    // Any of the entry's changes that are not kept may have been at this key.
+    // Any of the entry's changes that are no longer retained may have affected this key.
     const unknown = this.#lost.index === index ? this.#lost.ordinal + 1 : 0;
     return unknown + upTo(index) - upTo(index - 1) <= 1 ? after : this.placeAfter(index, -1);
   }
 
   /**
-   * Returns the first change to the key after `place`, or the newest one if `newest` is set. Returns null if there is none, and `lost` if
-   * one of them has been evicted.
+   * Returns the first change to the key after the cursor `place`, or the newest change if `newest` is set. Returns null if there is no
+   * such change, and `lost` if a change after the cursor has been evicted.
    */
   next(key: string, place: number, newest = false): Change | 'lost' | null {
     const trail = this.#trails.get(key);
@@ -143,14 +162,14 @@ export class Changes {
     return trail.state;
   }
 
-  /** Calls `wake` at the end of each turn in which the key changed. Returns a function that unsubscribes. */
+  /** Calls `wake` at the end of each event loop turn in which the key changed. Returns a function that unsubscribes. */
   follow(key: string, wake: () => void): () => void {
     return this.#join([key], { wake, type: null });
   }
 
   /**
    * Joins the wait queue for a collection of `type` at any of the keys. The first waiter at a key is woken if such a collection exists, at
-   * the end of a turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
+   * the end of an event loop turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
    * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if the collection is gone.
    * @returns a function that leaves the queue.
    */
@@ -180,8 +199,8 @@ export class Changes {
   }
 
   /**
-   * Until a watcher exists, a write with this many changes restarts the feed instead of being recorded. It would push everything else out
-   * anyway, and collecting its changes could stall a node whose heap is nearly full.
+   * Until a watcher exists, a write with this many changes restarts the feed instead of being recorded. Such a write would evict all
+   * other changes anyway, and collecting its changes could stall a node whose heap is nearly full.
    */
   get maxPerWrite(): number {
     return this.limits === RECENT_CHANGE_LIMITS ? this.limits.records : Number.POSITIVE_INFINITY;
@@ -198,7 +217,7 @@ export class Changes {
     if (counts) for (const each of held) this.add(...each);
   }
 
-  /** Records that the whole state was replaced, so all followers must read it again. */
+  /** Records that the whole state was replaced, so all subscribers must read it again. */
   replaced(): void {
     if (this.#held !== null) this.#held = [];
     while (this.#order.size > 0) this.#drop();
@@ -209,7 +228,7 @@ export class Changes {
     for (const key of this.#followers.keys()) this.#touch(key);
   }
 
-  /** Infers the index of the replacement state: it precedes the next entry that is applied. */
+  /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
   #lookForNext(): void {
     const now = this.#now();
     if (this.#replacedAt === null || this.#replacedAt === now) return;
@@ -234,7 +253,10 @@ export class Changes {
     this.#forget(first.key);
   }
 
-  /** Drops an empty trail, unless a follower needs it to detect evicted changes. New readers start after all evicted changes. */
+  /**
+   * Drops the key's change list if it is empty, unless a subscriber needs the list to detect evicted changes. New readers start after
+   * all evicted changes.
+   */
   #forget(key: string): void {
     if (this.#trails.get(key)?.changes.size === 0 && !this.#followers.has(key)) this.#trails.delete(key);
   }
@@ -252,7 +274,7 @@ export class Changes {
   #leave(key: string, follower: Follower): void {
     const all = this.#followers.get(key);
     if (all?.delete(follower) !== true) return;
-    // The waiter that leaves may have left data for the next one in the queue.
+    // A departing waiter may not have consumed all the data, so the next waiter in the queue must check too.
     if (all.size > 0) {
       if (follower.type !== null) this.#touch(key);
       return;
@@ -265,7 +287,7 @@ export class Changes {
     this.#touched.add(key);
     if (this.#waking) return;
     this.#waking = true;
-    // Wake followers after this turn's synchronous work, such as applying a batch of entries.
+    // Wake subscribers after the synchronous work of this event loop turn, such as applying a batch of entries.
     void Promise.resolve().then(() => this.#wake());
   }
 
@@ -275,7 +297,7 @@ export class Changes {
     this.#waking = false;
     for (const key of keys) {
       const served = new Set<string>();
-      // A follower that unsubscribes during this loop is not called.
+      // A subscriber that unsubscribes during this loop is not called.
       for (const { type, wake, queue } of this.#followers.get(key) ?? []) {
         if (type !== null) {
           const name = type + (queue ?? '');

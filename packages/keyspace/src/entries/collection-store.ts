@@ -88,7 +88,7 @@ export class CollectionStore {
     }
   }
 
-  /** Marks all current trees as shared, so that the next write to one copies it first. */
+  /** Marks all current trees as shared, so that the next write to a tree copies it first. */
   share(): void {
     this.#generation = {};
   }

@@ -5,8 +5,8 @@ import type { Tree } from './tree.ts';
 import type { Type } from './types.ts';
 
 /**
- * The value of a key that does not hold a string. The record is immutable, so a captured one stays valid. Its trees are updated in place,
- * and copied on write after a capture. Its counts are those at the time the record was created.
+ * The value of a key that does not hold a string. The record is immutable, so it stays valid in a state snapshot. Its trees are updated
+ * in place, and copied on write after a snapshot. Its counts are those at the time the record was created.
  */
 export interface Collection {
   readonly type: Type;

@@ -8,7 +8,7 @@ const EXPIRY = 8;
 
 /**
  * The entries of a small collection, packed into one string. This takes far less memory than a string for each member and value, and a
- * linear search of it is no slower than a tree lookup.
+ * linear search of the packed string is no slower than a tree lookup.
  *
  * An entry is a length-prefixed member, a length-prefixed value and an optional expiry. The lowest bit of the second length is set if the
  * expiry is present.

@@ -3,8 +3,8 @@ import { compact, type KvInteger } from '../machine/integer.ts';
 const view = new DataView(new ArrayBuffer(8));
 
 /**
- * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to them breaks
- * ties between equal numbers.
+ * Encodes a number other than NaN as eight characters that sort with `<` as the numbers do; -0 equals 0. A suffix appended to these
+ * characters breaks ties between equal numbers.
  */
 export function scoreOrder(score: number): string {
   // Adding 0 turns -0 into 0.

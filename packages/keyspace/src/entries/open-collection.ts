@@ -10,7 +10,7 @@ import type { Draft, Entries, Entry, Type } from './types.ts';
 const FEW_ENTRIES = 64;
 const FEW_BYTES = 1024;
 
-/** Returns false if the key has expired, or if all fields of the hash have. */
+/** Returns false if the key has expired, or if all fields of the hash have expired. */
 export function isThere(collection: Collection, time: number): boolean {
   const { at, nextExpiry, type } = collection;
   if (at !== null && at <= time) return false;
@@ -24,12 +24,15 @@ export function entriesOf({ entries, size }: Collection): FewEntries | Tree {
 
 /** A collection opened for reading or writing at a given group time. Expired hash fields are hidden. */
 export class OpenCollection implements Draft {
-  /** Collects the changed entries, with null for a removed one. It is null if changes are not tracked, and after a refill. */
+  /**
+   * Collects the changed entries, with null for a removed entry. The whole field is null if changes are not tracked, and after `refill`
+   * has replaced all entries.
+   */
   changed: (readonly [string, KvItem | null])[] | null = null;
   /** `changed` stops growing at this length. */
   maxChanged = Number.POSITIVE_INFINITY;
   readonly type: Type;
-  /** True if the key held no live collection when this was opened. */
+  /** True if the key held no live collection when this collection was opened. */
   readonly isNew: boolean;
   readonly #time: number;
   readonly #generation: object;
@@ -73,7 +76,7 @@ export class OpenCollection implements Draft {
     return this.#entries;
   }
 
-  /** True if it has expired fields that are not removed yet. */
+  /** True if the hash has expired fields that are not removed yet. */
   get hasExpired(): boolean {
     return this.#due > 0;
   }
@@ -174,7 +177,8 @@ export class OpenCollection implements Draft {
     const [entries, order, bytes] = [this.#entries, this.#order, this.#bytes];
     const { size } = entries;
     const common = { type: this.type, revision, at, size, bytes, nextExpiry: this.#expiryAt(0) };
-    // The representation must depend only on the content, because replicas reach the same content by different paths.
+    // The choice between a packed string and a tree must depend only on the content, because replicas reach the same content by
+    // different paths.
     if (entries instanceof FewEntries) return { ...common, entries: entries.text, order: null };
     if (isSmall(size, bytes))
       return { ...common, entries: FewEntries.from(entries.walk()).text, order: null };
@@ -204,7 +208,7 @@ export class OpenCollection implements Draft {
   #write(): void {
     if (this.#written) return;
     this.#written = true;
-    // Packed entries are private to this instance, but trees may be shared with a capture.
+    // Packed entries are private to this instance, but trees may be shared with a state snapshot.
     if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);
     if (this.#order instanceof Tree) this.#order = this.#order.of(this.#generation);
   }

@@ -4,8 +4,8 @@ import { leafSpans, OrderedTree, textOrder } from '../tree/index.ts';
 import type { Entries, Entry } from './types.ts';
 
 /**
- * The entries of a large collection. They are updated in place within one copy-on-write generation. A captured tree belongs to an
- * earlier generation, and shares its nodes with the copy that receives later writes.
+ * The entries of a large collection. They are updated in place within one copy-on-write generation. A tree in a state snapshot belongs
+ * to an earlier generation, and shares its nodes with the copy that receives later writes.
  */
 export class Tree implements Entries {
   readonly #items: OrderedTree<string, KvItem>;

@@ -9,7 +9,7 @@ export type MemberType = 'hash' | 'list' | 'set' | 'zset';
 
 export const TYPES: readonly MemberType[] = Object.freeze(['hash', 'list', 'set', 'zset']);
 
-/** A checkpoint stores the position of a type in this list. Streams need machine version 4. */
+/** A checkpoint stores the position of a type in this list. Streams need state machine version 4. */
 export const STORED_TYPES: readonly Type[] = Object.freeze([...TYPES, 'stream']);
 
 /** Members and their stored values, in the byte order of the members. For latin1 strings, that is the order of `<`. */
@@ -30,9 +30,9 @@ export type Entry = readonly [member: string, item: KvItem];
 export interface Content extends Entries {
   /** For a sorted set, `scoreOrder(score) + member` for each member, which sorts by score and then by member. */
   readonly order: Entries;
-  /** All entries, including the expired fields of a hash that are not removed yet. Its ranks never cost more than O(log n). */
+  /** All entries, including the expired fields of a hash that are not removed yet. Access by rank never costs more than O(log n). */
   readonly stored: Entries;
-  /** The bytes of all stored members and their values, and 2 more for each. */
+  /** The bytes of all stored members and their values, plus 2 bytes per entry. */
   readonly bytes: number;
   /** For a hash, the earliest expiry of a field; null if no field expires. */
   readonly nextExpiry: KvInteger | null;
@@ -46,6 +46,6 @@ export interface Draft extends Content {
   delete(member: string): boolean;
   /** From now on, watchers learn only that the collection changed as a whole. */
   changeWhole(): void;
-  /** Replaces all entries. The new ones must be sorted by member, without duplicates. */
+  /** Replaces all entries. The new entries must be sorted by member, without duplicates. */
   refill(all: Iterable<Entry>): void;
 }

@@ -72,7 +72,7 @@ const hdel = operation({
   },
 });
 
-/** Makes a field expire in `in` milliseconds, or never if that is null; 0 removes it. The result is 1, or 0 if nothing changed. */
+/** Makes a field expire in `in` milliseconds, or never if `in` is null. 0 removes the field. The result is 1, or 0 if nothing changed. */
 const hexpire = operation({
   op: 'hexpire',
   number: 121,
@@ -136,7 +136,7 @@ const hincrbyfloat = operation({
   },
 });
 
-/** Returns all fields in byte order, or their values, or both alternating. */
+/** Returns the hash's field names in byte order, or their values, or names and values alternating. */
 const hall = listQuery({
   op: 'hall',
   number: 31,

@@ -25,14 +25,14 @@ interface Chunk extends Uint8Array {
   writeBigInt64LE(value: bigint, offset: number): number;
 }
 
-/** Computes the digest that `KvCapture.digest` describes. */
+/** Computes the digest that is described at `KvCapture.digest`. */
 export async function computeDigest(
   strings: Iterator<readonly [string, KvItem]>,
   collections: Iterator<SnapshotItem>,
   signal?: AbortSignal,
 ): Promise<string> {
   const sink = new ItemSink();
-  // A long value can fill a slice by itself.
+  // Hashing one long value can use up a whole time slice.
   await inSlices(strings, ([key, item]) => (sink.add(key, item) ? 'pause' : 'next'), signal);
   await inSlices(collections, (item) => (sink.addItem(item) ? 'pause' : 'next'), signal);
   return sink.finish();
@@ -56,7 +56,7 @@ class ItemSink {
     this.#chunk = process.getBuiltinModule('node:buffer').Buffer.allocUnsafe(CHUNK_BYTES);
   }
 
-  /** Adds a string. Returns true if it was too long for the chunk. */
+  /** Adds a string. Returns true if the string was too long for the buffer that collects small items. */
   add(key: string, item: KvItem): boolean {
     const value = textOf(item);
     const length = HEADER_BYTES + key.length + value.length;
@@ -74,7 +74,7 @@ class ItemSink {
     return false;
   }
 
-  /** Adds a snapshot item. Returns true if it was too long for the chunk. */
+  /** Adds a snapshot item. Returns true if the item was too long for the buffer that collects small items. */
   addItem({ key, value }: SnapshotItem): boolean {
     const length = HEADER_BYTES + key.length + value.length;
     if (length > CHUNK_BYTES - this.#length) this.#flush();

@@ -9,7 +9,10 @@ const host = globalThis as unknown as {
   readonly setTimeout: (callback: () => void) => unknown;
 };
 
-/** Visits each item and yields to the event loop between slices. `pause` checks the clock at once; `enough` ends the walk. */
+/**
+ * Visits each item and yields to the event loop between time slices. If the visitor returns `pause`, the clock is checked at once. If it
+ * returns `enough`, the walk ends.
+ */
 export async function inSlices<Item>(
   items: Iterator<Item>,
   visit: (item: Item) => 'next' | 'pause' | 'enough',

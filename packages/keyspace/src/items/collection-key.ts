@@ -1,9 +1,9 @@
 import { DecodeError } from '@smalti/core';
 
 /*
- * A collection's snapshot items are its head followed by its entries. Every item key starts with a database byte, the collection's key with
- * each zero byte escaped as 0, 255, and then two zero bytes. Items therefore sort by key, and the items of different collections never
- * interleave. The key of an entry continues with the byte 1 and the member.
+ * A collection's snapshot items are a head item, which holds its metadata, followed by one item for each entry. Every item key starts
+ * with a database byte, the collection's key with each zero byte escaped as 0, 255, and then two zero bytes. Items therefore sort by
+ * key, and the items of different collections never interleave. The key of an entry continues with the byte 1 and the member.
  */
 
 const END = '\0\0';
@@ -14,7 +14,7 @@ export function headKey(database: string, key: string): string {
   return database + (key.includes('\0') ? key.replaceAll('\0', '\0\xff') : key) + END;
 }
 
-/** Returns the prefix of the entries' keys, which the member follows. */
+/** Returns the prefix of the item keys of a collection's entries. Each key consists of this prefix and the member. */
 export function entryPrefix(head: string): string {
   return head + ENTRY;
 }

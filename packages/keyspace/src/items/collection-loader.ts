@@ -17,9 +17,9 @@ interface Current {
   /** When the key expires. */
   readonly at: KvInteger | null;
   readonly key: string;
-  /** The prefix of its entries' keys. */
+  /** The prefix of the item keys of the collection's entries. */
   readonly prefix: string;
-  /** Null while all entries received so far are stored in the content. */
+  /** Null while all entries received so far have been written to the database that is being loaded. */
   open: OpenCollection | null;
 }
 
@@ -48,7 +48,7 @@ export class CollectionLoader {
     if (current !== null && text.startsWith(current.prefix)) {
       const { collections } = this.#content;
       current.open ??= collections.open(current.type, collections.get(current.key) ?? null, 0);
-      // Decode the member into a separate string: a slice of `text` would retain all of it.
+      // Decode the member into a separate string: a slice of `text` would keep all of `text` in memory.
       const member = latin1Of(key, current.prefix.length);
       current.open.set(member, decodeEntry(current.type, member, value));
       return;
@@ -58,7 +58,7 @@ export class CollectionLoader {
     this.#current = this.#begin(text, value);
   }
 
-  /** Stores the entries received so far in the content. */
+  /** Writes the entries received so far to the database that is being loaded. */
   settle(): void {
     const current = this.#current;
     const collection = current?.open?.close(current.revision, current.at) ?? null;
@@ -93,7 +93,7 @@ function decodeEntry(type: Type, member: string, value: Uint8Array): KvItem {
   return text;
 }
 
-/** Checks for a score, optionally followed by a marker byte and a value. */
+/** Returns true if the text is a valid stored value of a sorted set: a score, optionally followed by a marker byte and a value. */
 function isScored(text: string): boolean {
   if (text.length < 8 || Number.isNaN(scoreOf(text))) return false;
   return text.length === 8 || text.charCodeAt(8) === 1;

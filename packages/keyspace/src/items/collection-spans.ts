@@ -5,18 +5,27 @@ import type { Tree } from '../entries/tree.ts';
 /** The entries of a large collection, which have their own spans. */
 interface LargeEntries {
   readonly tree: Tree;
-  /** The item keys contain the section and the collection's key, and the type decides how values are encoded. */
+  /**
+   * Everything besides the tree that affects the snapshot items. The section and the collection's key are part of each item key, and the
+   * collection's type decides how values are encoded.
+   */
   readonly scope: string;
 }
 
-/** The snapshot items of the collections in one leaf. Consecutive heads and packed collections share a span. */
+/**
+ * The layout of the snapshot items of the collections in one leaf of the key tree. Consecutive head items and packed (small) collections
+ * share one span.
+ */
 interface LeafLayout {
   readonly section: number;
   readonly length: number;
   readonly pieces: readonly (SnapshotSpan | LargeEntries)[];
 }
 
-/** Every write to a collection replaces its record, and so copies its leaf if a snapshot has seen that leaf. */
+/**
+ * Caching by leaf is safe. Every write to a collection replaces its record, and a leaf that a snapshot shares is copied before such a
+ * write.
+ */
 const layouts = new WeakMap<CollectionLeaf, LeafLayout>();
 
 /** Yields the spans of a database's collections. The store must belong to a snapshot. */

@@ -13,7 +13,7 @@ import { bytesOf, textItem } from './value.ts';
 interface Place {
   readonly head: string;
   readonly collection: Collection;
-  /** The number of its items already consumed. */
+  /** The number of the collection's items already consumed. */
   done: number;
   /** Iterates over the remaining entries. Null before the first entry, and after a skip. */
   rest: Iterator<Entry> | null;
@@ -24,7 +24,7 @@ export class CollectionWalk {
   readonly #section: string;
   readonly #leaves: Iterator<CollectionLeaf, undefined>;
   #leaf: CollectionLeaf | undefined;
-  /** The index in the leaf of the collection after the current one. */
+  /** The position of the next collection within the current leaf. */
   #nextInLeaf = 0;
   #place: Place | null;
   #at = 0;
@@ -79,7 +79,7 @@ export class CollectionWalk {
     return { key: bytesOf(prefix, member), value: bytesOf(textOf(item), '') };
   }
 
-  /** At the end of a leaf, skips whole leaves with up to `count` items in all. Returns the number of items left to skip. */
+  /** At the end of a leaf, skips whole leaves as long as they total at most `count` items. Returns the number of items left to skip. */
   #skipLeaves(count: number): number {
     if (this.#nextInLeaf !== this.#leaf?.size) return count;
     this.#nextInLeaf = 0;

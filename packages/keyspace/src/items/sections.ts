@@ -6,15 +6,18 @@ import { collectionSpans } from './collection-spans.ts';
 import { CollectionWalk } from './collection-walk.ts';
 
 /*
- * The first byte of an item's key names its section: 0 is group time, 1 and 2 are the strings and the collections of database 0, and 3 is the
- * system database. From machine version 4 on, 2n + 2 and 2n + 3 are the strings and the collections of database n.
+ * The first byte of an item's key names its section: 0 is group time, 1 and 2 are the strings and the collections of database 0, and 3
+ * is the system database. From state machine version 4 on, 2n + 2 and 2n + 3 are the strings and the collections of database n.
  */
 export const TIME = 0;
 export const MAIN_STRINGS = 1;
 export const MAIN = 2;
 export const SYSTEM = 3;
 
-/** Consecutive snapshot items with the same first byte. Reading is fastest if no range starts before the end of the last one. */
+/**
+ * Consecutive snapshot items with the same first byte. Reading is fastest if each range starts at or after the end of the previously
+ * read range.
+ */
 export interface Section {
   readonly length: number;
   /** Appends the items from `from` up to, but excluding, `to`. */
@@ -42,7 +45,7 @@ export function stringSection(section: number, strings: PackedMap): Section {
       reader.skip(from - reader.at);
       const first = found.length;
       reader.read(to - from, found);
-      // The items are copies, and are stored with the first byte of database 0.
+      // Every database stores its keys with the section byte of database 0. The items are copies, so that byte can be overwritten here.
       if (section !== MAIN_STRINGS) for (const { key } of found.slice(first)) key[0] = section;
     },
   };

@@ -29,7 +29,7 @@ export function decodeText(bytes: Uint8Array): KvItem {
 export function readExpiry(reader: Latin1Reader): KvInteger | null {
   const form = reader.u8();
   if (form > EXPIRES) throw new DecodeError('invalid value', 0);
-  // Use the machine's canonical form: a number if that is exact.
+  // Use the state machine's canonical form for integers: a `number` if the value fits exactly, and otherwise a `bigint`.
   return form === LASTS ? null : compact(reader.i64());
 }
 

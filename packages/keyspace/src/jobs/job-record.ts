@@ -5,14 +5,15 @@ import { type JobExtras, type JobTerms, NO_EXTRAS, NO_TERMS } from './job-option
 import { PackedReader, packedText } from './packed-text.ts';
 
 /*
- * How jobs are encoded. Machine version 4 added a header to the records. The top bit of the attempt count says that a record has one, and an
- * empty header is left out, so the operations of version 3 write the same bytes as in that version.
+ * This file defines how jobs are encoded. State machine version 4 added a header to the job records. The top bit of the attempt count is
+ * set if a record has a header. An empty header is left out, so the operations of version 3 still write the same bytes as they did in
+ * version 3.
  */
 
 const COUNT_BYTES = 4;
 const HAS_HEADER = 2 ** 31;
 
-/** Returns the id of the job at `place` in one `put`. Ids sort in the order in which jobs were put. */
+/** Returns the id of the job at position `place` among the jobs of one `put`. Ids sort in the order in which jobs were put. */
 export function jobId(token: number, place: number): string {
   return expiryText(token) + countText(place);
 }
@@ -28,24 +29,27 @@ export function idOf(shown: string): string | null {
   return token === undefined || Number(place) >= 2 ** 32 ? null : jobId(Number(token), Number(place));
 }
 
-/** Returns the group time at which a job was put. Its id starts with a token, which is that time in microseconds. */
+/** Returns the group time at which a job was put. A job's id starts with a fencing token, whose value is that time in microseconds. */
 export function createdAt(id: string): number {
   return Math.floor(Number(expiryIn(id, 0)) / 1_000);
 }
 
 export interface JobHeader {
-  /** Set once an operation of version 4 has handled the job. Only then may older operations write the collections of version 4 for it. */
+  /**
+   * Set once an operation of state machine version 4 has handled the job. Only then may older operations record the job in the queue
+   * collections that version 4 added.
+   */
   readonly isTracked: boolean;
-  /** True if the job holds one of the slots of its key. */
+  /** True if the job holds one of the concurrency slots of its key. */
   readonly hasSlot: boolean;
   /** True if the deduplication key is released when the job starts, rather than when it ends. */
   readonly dedupEndsAtStart: boolean;
-  /** How often the job's lease ran out. Its other attempts have failed, or one is running. */
+  /** How often the job's lease ran out. Each of the job's other attempts has either failed or is still running. */
   readonly lostLeases: number;
   /** The producer's options. */
   readonly terms: JobTerms;
   readonly extras: JobExtras;
-  /** Jobs with the same key share a concurrency limit. It is empty if the job has none, as is the next. */
+  /** Jobs with the same key share a concurrency limit. This field and `dedupKey` are empty if the job has no such key. */
   readonly key: string;
   readonly dedupKey: string;
 }
@@ -61,7 +65,7 @@ export const NO_HEADER: JobHeader = Object.freeze({
   dedupKey: '',
 });
 
-/** The header starts with these flags. The last four announce its optional parts. */
+/** The header starts with these flags. Each of the last four flags shows that an optional part of the header is present. */
 const [TRACKED, SLOT, DEDUP_ENDS_AT_START, COUNTS, KEYS, EXTRAS, BACKOFF] = [1, 2, 4, 8, 16, 32, 64];
 const EMPTY_HEADER = '\0';
 
@@ -112,7 +116,7 @@ function readHeader(reader: PackedReader): JobHeader {
 /** A waiting or running job. */
 export interface JobRecord {
   readonly id: string;
-  /** The fencing token of the worker that has it; 0 while it waits. */
+  /** The fencing token of the worker that has leased the job; 0 while the job waits. */
   readonly token: number;
   /** The number of attempts. */
   readonly attempt: number;
@@ -181,7 +185,7 @@ function countIn(text: string, from: number): number {
 
 export interface TakenJob extends KvJob, JobHeader {}
 
-/** A lease that a take found expired. */
+/** A lease that a take operation found to have expired. */
 export interface ExpiredLease {
   readonly id: string;
   readonly lostLeases: number;

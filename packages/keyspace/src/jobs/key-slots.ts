@@ -2,8 +2,9 @@ import { PackedReader, packedText } from './packed-text.ts';
 import type { StoredPart } from './stored-part.ts';
 
 /**
- * Counts the slots that the jobs of each key hold, and keeps the other jobs of the key in order. The hash has a field with the count for each
- * key, which is directly followed by one field for each of its waiting jobs. A key with waiting jobs always has a slot in use.
+ * Enforces the concurrency limit per key. It counts the slots that the jobs of each key hold, and keeps the key's waiting jobs in order.
+ * For each key, the hash has one field with the count, directly followed by one field for each waiting job. A key with waiting jobs
+ * always has a slot in use.
  */
 export class KeySlots {
   readonly #part: StoredPart;
@@ -12,7 +13,7 @@ export class KeySlots {
     this.#part = part;
   }
 
-  /** Gives the job a slot and returns true, or else puts it into its key's line. */
+  /** Gives the job a slot and returns true, or else adds the job to its key's wait queue. */
   enter(key: string, id: string, maxSlots: number): boolean {
     const used = this.used(key);
     const isFree = used < maxSlots && this.#firstWaiting(key) === null;

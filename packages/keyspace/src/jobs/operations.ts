@@ -41,7 +41,7 @@ const PROGRESS_TOO_LONG = error(`ERR the progress of a job has at most ${MAX_PRO
 /** The fields that name a job's lease. */
 const lease = { name: text, id: text, token: atLeast(1, position) };
 
-/** Adds jobs that need no index. Returns the token from which their ids are made. */
+/** Adds jobs that are stored only in the `jobs` collection, without a secondary index. Returns the token from which their ids are made. */
 function putPlain(
   system: Database,
   name: string,
@@ -75,7 +75,10 @@ const put = operation({
   },
 });
 
-/** Like `put`, and stores the producer's options with each job. The result is a value: the decimal token from which the ids are made. */
+/**
+ * Like `put`, and stores the producer's options with each job. The result is the token from which the job ids are derived, as a decimal
+ * string.
+ */
 const putjobs = operation({
   op: 'putjobs',
   number: 118,
@@ -92,9 +95,10 @@ const putjobs = operation({
 });
 
 /**
- * Like `putjobs`, with the options that a fallback would silently drop. `keys` and `dedupKeys` are empty, or have one item for each payload. A
- * deduplication key is held until its job ends or starts, or for `dedupMs`. The result has one member for each payload: the id, and the
- * score 1 for a new job or 0 for a duplicate of that id.
+ * Like `putjobs`, with the additional options that a fallback to version 3 would silently drop. `keys` and `dedupKeys` are empty, or
+ * have one item for each payload. A deduplication key is held until its job ends, until its job starts, or for `dedupMs`, depending on
+ * the options. The result has one member for each payload. The member is a job id. Its score is 1 if the job is new, or 0 if the payload
+ * is a duplicate of the job with that id.
  */
 const addjobs = operation({
   op: 'addjobs',
@@ -139,7 +143,7 @@ const addjobs = operation({
   },
 });
 
-/** Calls `change` with the job if the token is that of its lease. The result is 1 in that case, and 0 otherwise. */
+/** Calls `change` with the job if the given token is the fencing token of the job's lease. The result is 1 in that case, and 0 otherwise. */
 function ifHeld(
   system: Database,
   { name, id, token }: { readonly name: string; readonly id: string; readonly token: number },
@@ -153,8 +157,8 @@ function ifHeld(
 }
 
 /**
- * Ends or extends a job's lease. The result is 0 if `token` is not the job's any more. `again` makes the job due in `delay` milliseconds;
- * `back` does the same and refunds the attempt; `keep` extends the lease to `delay` milliseconds from now.
+ * Ends or extends a job's lease. The result is 0 if `token` is no longer the job's fencing token. The mode `again` makes the job due in
+ * `delay` milliseconds. `back` does the same, but does not count the attempt. `keep` extends the lease to `delay` milliseconds from now.
  */
 const settle = operation({
   op: 'settle',
@@ -179,7 +183,10 @@ const settle = operation({
     }),
 });
 
-/** Like `settle` with `done`, and retains the job's result. While memory is full, the gateway sends the fallback, which drops the result. */
+/**
+ * Like `settle` in the mode `done`, but also retains the job's result. While memory is full, the gateway sends `settle` instead, which
+ * drops the result.
+ */
 const finish = operation({
   op: 'finish',
   number: 213,
@@ -195,7 +202,10 @@ const finish = operation({
     ),
 });
 
-/** Like `settle` with `dead`, and stores the error of the last attempt too. While memory is full, the gateway sends the fallback. */
+/**
+ * Like `settle` in the mode `dead`, but also stores the error of the last attempt. While memory is full, the gateway sends `settle`
+ * instead.
+ */
 const bury = operation({
   op: 'bury',
   number: 120,
@@ -210,7 +220,7 @@ const bury = operation({
     ifHeld(system, command, (queue, job) => queue.bury(job, command.reason, command.error)),
 });
 
-/** Stores a progress report of a running job, until the next one or the end of the job. */
+/** Stores a progress report of a running job, until the next report or the end of the job. */
 const progress = operation({
   op: 'progress',
   number: 214,
@@ -241,7 +251,8 @@ const deadjobs = operation({
     }),
   run({ system }, { name, ids, how }) {
     const queue = new StoredQueue(system, name);
-    // In the order of their ids, revived jobs get the slots of their keys in the order in which they were put.
+    // Ids sort in the order in which the jobs were put. Sort the ids, so that requeued jobs get their concurrency slots in that order
+    // too.
     const found = ids.toSorted().filter((id) => queue.removeDead(id, how === 'revive'));
     return { kind: 'integer', value: found.length };
   },
@@ -266,8 +277,9 @@ const changejob = operation({
 });
 
 /**
- * Changes the settings that are not null. A rate of 0 jobs removes the rate limit. The result is two integers: 1 if a setting has changed, and
- * the sequence number of the last event. This works while memory is full, because a worker takes no jobs until its limits are stored.
+ * Changes the settings that are not null. A rate of 0 jobs removes the rate limit. The result is two integers: 1 if a setting has
+ * changed, and the sequence number of the last event. This operation is allowed even while memory is full, because a worker takes no
+ * jobs until its limits are stored.
  */
 const configure = operation({
   op: 'configure',

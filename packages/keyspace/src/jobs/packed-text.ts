@@ -1,4 +1,4 @@
-/** Encodes non-negative safe integers with seven bits in each character, and texts after their length. */
+/** Encodes non-negative safe integers with seven bits in each character, and strings with a length prefix. */
 export function packedText(...parts: readonly (number | string)[]): string {
   let text = '';
   for (const part of parts) {

@@ -25,7 +25,7 @@ import {
 /** A page ends after this many bytes of payloads, results and errors. Its first job may be larger. */
 const MAX_PAGE_BYTES = 1024 * 1024;
 const MAX_QUEUES_PER_PAGE = 100;
-/** The search for the oldest job that waits for its key skips at most this many delayed jobs. */
+/** The maximum number of delayed jobs to skip while searching for the oldest job that waits for a concurrency slot. */
 const MAX_PARKED_EXAMINED = 16;
 
 function json(value: unknown): KvResult {
@@ -38,7 +38,7 @@ interface LiveJob {
   readonly due: number;
 }
 
-/** Finds a job that has not ended. It counts as running until a take has ended its expired lease. */
+/** Finds a job that has not ended. A job with an expired lease still counts as running, until a take operation ends the lease. */
 export function liveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
@@ -130,10 +130,10 @@ const getjobs = operation({
   },
 });
 
-/** A collection in the order of its ids, or the range of its scores from `min` to just below `max`. */
+/** A source of job ids. It is either a whole collection in id order, or the members whose scores are from `min` to just below `max`. */
 type Source = readonly [part: QueuePart, min?: number, max?: number];
 
-/** Returns the places that hold the jobs in a state, and few other jobs. */
+/** Returns the sources that contain all jobs in `state`. They may also contain a few jobs in other states. */
 function sourcesOf(state: JobState, time: number): readonly Source[] {
   if (state === 'waiting') return [['suspects'], ['jobs', -PARKED, time + 1], ['jobs', PARKED]];
   if (state === 'delayed')
@@ -222,7 +222,10 @@ function viewOfQueue(system: Database, name: string): QueueView {
   };
 }
 
-/** Looks at the first ready job of each priority, the first suspect, and the first job that waits for its key. */
+/**
+ * Looks at the first ready job of each priority, the first job that waits to run in isolation, and the first job that waits for a
+ * concurrency slot.
+ */
 function oldestWaitingAt(queue: StoredQueue): number | null {
   const { jobs, time } = queue;
   let oldest = Math.min(
@@ -256,7 +259,10 @@ const queuestats = operation({
 /** A queue is listed while one of these collections exists. */
 const LISTED_PARTS: readonly QueuePart[] = ['jobs', 'suspects', 'dead', 'settings', 'counters', 'schedule'];
 
-/** Returns the `QueueView`s of the next queues after the name `after`, or of only those with a schedule. The last page is empty. */
+/**
+ * Returns the `QueueView`s of the next queues after the name `after`, optionally only for queues that have a schedule. The last page is
+ * empty.
+ */
 const queues = operation({
   op: 'queues',
   number: 224,
@@ -287,8 +293,8 @@ const queues = operation({
 });
 
 /**
- * Returns the state of a queue: when the next job is due, the number of waiting and running jobs, the number of dead jobs, up to `dead` of
- * these after the id `after`, and when a suspect can be taken.
+ * Returns the state of a queue: when the next job is due, the number of waiting and running jobs, the number of dead jobs, up to `dead`
+ * dead jobs after the id `after`, and when a suspect (a job that must run in isolation) can be taken.
  */
 const jobs = operation({
   op: 'jobs',

@@ -8,7 +8,10 @@ import { PackedReader, packedText } from './packed-text.ts';
 import { StoredPart } from './stored-part.ts';
 import { JOB_EVENT_TYPES, type JobEventView, type JobView, type QueueCounters } from './views.ts';
 
-/* These bounds are part of machine version 4. Beyond them, the outcomes that expire first and the oldest events are dropped. */
+/*
+ * These bounds are part of the definition of state machine version 4. When a bound is exceeded, the outcomes that expire first and the
+ * oldest events are dropped.
+ */
 const MAX_OUTCOMES = 100_000;
 const MAX_OUTCOME_BYTES = 64 * 1024 * 1024;
 const MAX_EVICTED_BY_OUTCOME = 1_000;
@@ -20,7 +23,10 @@ const DAY_MS = 86_400_000;
 
 const [CANCELLED, COMPLETED, COMPLETED_WITHOUT_RESULT] = [0, 1, 2];
 
-/** What a queue remembers of attempts that have ended: counters, a capped log of events, and the outcomes of jobs that ask for it. */
+/**
+ * A queue's history of the attempts that have ended: counters, a capped log of events, and the outcomes of jobs that set
+ * `keepResultMs`.
+ */
 export class QueueHistory {
   readonly #time: number;
   readonly #counters: StoredPart;
@@ -40,7 +46,7 @@ export class QueueHistory {
     return { completed: reader.number(), failed: reader.number(), dead: reader.number() };
   }
 
-  /** Stores the sum of all counts of `work` with one write. */
+  /** Runs `work`, and stores the sum of all its counter updates with one write. */
   countingOnce(work: () => void): void {
     this.#deferred = [0, 0, 0];
     work();
@@ -104,7 +110,7 @@ export class QueueHistory {
     return events;
   }
 
-  /** Retains the outcome of a job that has asked for it. @param result is null if the worker could not send it. */
+  /** Retains the outcome of a job that sets `keepResultMs`. @param result the job's result, or null if the worker could not send it. */
   keepOutcome(
     { id, attempt, header }: JobRecord,
     state: 'completed' | 'cancelled',
@@ -125,7 +131,7 @@ export class QueueHistory {
     this.#outcomes.change((outcomes) => {
       for (let left = MAX_EVICTED_BY_OUTCOME; left > 0 && outcomes.size > 0; left--) {
         if (outcomes.size < MAX_OUTCOMES && outcomes.bytes + value.length <= MAX_OUTCOME_BYTES) break;
-        // Expired fields that are not removed yet come first.
+        // Skip the expired fields that are not removed yet. They come first in the expiry order.
         outcomes.delete(memberAt(outcomes.order.at(outcomes.stored.size - outcomes.size)?.[0] ?? ''));
       }
       outcomes.set(id, { value, at: coarseExpiry(this.#time + keepResultMs) });

@@ -4,11 +4,11 @@ import { MAX_COLLECTION_KEY_BYTES } from '../limits.ts';
 export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 /**
- * A queue consists of these collections of the system database. The key of each is a letter and the queue's name. Machine version 3 has only
+ * A queue consists of these collections of the system database. The key of each is a letter and the queue's name. State machine version 3 has only
  * `jobs` and `dead`.
  */
 export const QUEUE_PARTS = {
-  /** The record of every live job except suspects. `StoredQueue` explains the scores. */
+  /** The record of every live job except those in `suspects`. `StoredQueue` explains the scores. */
   jobs: ['q', 'zset'],
   /** The jobs that wait to be run in isolation, because they may be crashing their workers. */
   suspects: ['s', 'zset'],
@@ -16,7 +16,7 @@ export const QUEUE_PARTS = {
   dead: ['d', 'zset'],
   /** The ids of running jobs, by the end of their leases. */
   running: ['r', 'zset'],
-  /** The ids of delayed jobs that have a priority or need a slot of their key, by due time. */
+  /** The ids of delayed jobs that have a priority or need a concurrency slot of their key, by due time. */
   delayed: ['u', 'zset'],
   /** See `KeySlots`. */
   slots: ['k', 'hash'],
@@ -36,7 +36,7 @@ export const QUEUE_PARTS = {
   schedule: ['c', 'hash'],
 } as const;
 
-/** The name of a schedule's queue is this prefix and the name of the schedule. */
+/** The name of a schedule's queue is this prefix followed by the name of the schedule. */
 export const SCHEDULE_QUEUE_PREFIX = 'schedule:';
 
 export type QueuePart = keyof typeof QUEUE_PARTS;

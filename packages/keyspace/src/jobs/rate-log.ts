@@ -4,12 +4,15 @@ import { PackedReader, packedText } from './packed-text.ts';
 import type { StoredPart } from './stored-part.ts';
 import type { QueueSettings } from './views.ts';
 
-/** Each charge adds at most one item, so removing more than one lets the log shrink. */
+/**
+ * The maximum number of outdated rate log items that one charge against the rate limit removes. A charge adds at most one item, so
+ * removing more than one lets the log shrink.
+ */
 const MAX_REMOVED_BY_CHARGE = 16;
 
 /**
- * Enforces a queue's rate over every window, wherever that starts. The sorted set has one member for each millisecond in which jobs were
- * taken. Its score is the running total of jobs after that millisecond, and its value the total before it.
+ * Enforces a queue's rate limit over a sliding window. The sorted set has one member for each millisecond in which jobs were taken. A
+ * member's score is the running total of jobs after that millisecond, and its value is the total before that millisecond.
  */
 export class RateLog {
   readonly #part: StoredPart;
@@ -54,7 +57,7 @@ export class RateLog {
     return this.#item(this.#part.size - 1)?.after ?? 0;
   }
 
-  /** The number of items that have left the window. */
+  /** The number of rate log items that are older than the sliding window. */
   get #outdated(): number {
     return this.#part.content?.rank(expiryText(Math.max(0, this.#time - this.#windowMs + 1))) ?? 0;
   }

@@ -24,7 +24,7 @@ import { DECLARATION_MS, type ScheduleRecord, type ScheduleView } from './views.
 const RECORD_FIELD = '';
 const MAX_SPEC_BYTES = 1_024;
 const MAX_DECLARATIONS = 64;
-/** All jobs of a schedule have the same key, so its runs do not overlap. */
+/** All jobs of a schedule have the same concurrency key, so its runs do not overlap. */
 const RUN_HEADER = { ...NO_HEADER, isTracked: true, key: 'schedule' };
 
 const INVALID_SPEC = error(`ERR the declaration of a schedule has 1 to ${MAX_SPEC_BYTES} bytes`);
@@ -63,7 +63,7 @@ function answer(queue: StoredQueue): KvResult {
   return { kind: 'value', value: JSON.stringify(view) };
 }
 
-/** Enqueues the job of an occurrence, unless the schedule skips one that is this late. */
+/** Enqueues the job of an occurrence, unless the occurrence is more than `skipAfterMs` late. */
 function enqueueRun(system: Database, queue: StoredQueue, { skipAfterMs }: ScheduleRecord, at: number): void {
   if (skipAfterMs !== null && queue.time - at > skipAfterMs) return;
   const id = jobId(newToken(system), 0);

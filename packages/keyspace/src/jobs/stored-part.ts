@@ -8,8 +8,9 @@ import { scored } from '../sorted-sets/member.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
 
 /**
- * One collection of a queue. Calls inside {@link change} share its draft, so the transitions of jobs can call each other: with two drafts of a
- * small collection, the outer one would overwrite the inner one's writes.
+ * One collection of a queue. Calls inside {@link change} share one draft (writable copy) of the collection, so the methods for job state
+ * transitions can call each other. If nested calls had separate drafts of a small collection, the outer draft would overwrite the writes
+ * to the inner draft.
  */
 export class StoredPart {
   readonly #system: Database;
@@ -23,7 +24,7 @@ export class StoredPart {
     this.#type = QUEUE_PARTS[part][1];
   }
 
-  /** It may be null if the collection is empty, and must not be used after a write. */
+  /** The collection's content. It may be null if the collection is empty, and must not be used after a write. */
   get content(): Content | null {
     return this.#draft ?? contentAt(this.#system, this.#key, this.#type);
   }
@@ -71,7 +72,10 @@ export class StoredPart {
     this.#system.remove(this.#key);
   }
 
-  /** `work` must use this collection only through this object, and must not clear it. */
+  /**
+   * Runs `work` on a writable draft of the collection. `work` must access the collection only through this object, and must not clear
+   * the collection.
+   */
   change(work: (draft: Draft) => unknown): void {
     if (this.#draft !== null) {
       work(this.#draft);

@@ -12,13 +12,14 @@ import { RateLog } from './rate-log.ts';
 import { StoredPart } from './stored-part.ts';
 import type { QueueSettings } from './views.ts';
 
-/** The score of a ready job is lower by this much for each level of priority. Group time stays below it until 2109. */
+/** The score of a ready job is lower by this much for each level of priority. Group time stays below this constant until the year 2109. */
 export const PRIORITY_STEP = 2 ** 42;
-/** The score of a job that another collection schedules. */
+/** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for a concurrency slot. */
 export const PARKED = Number.POSITIVE_INFINITY;
 
 /**
- * The transitions of a queue's jobs, which all operations use. An instance serves one operation. The scores of `jobs` order the jobs for taking:
+ * The state transitions of a queue's jobs, which all operations use. An instance serves one operation. The scores of `jobs` order the jobs
+ * for taking:
  *
  * - a plain job that is ready or delayed has its due time;
  * - a ready job with a priority has its ready time, minus a multiple of {@link PRIORITY_STEP};
@@ -27,8 +28,9 @@ export const PARKED = Number.POSITIVE_INFINITY;
  *
  * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never scanned.
  *
- * Operations do not know the machine version in force, and at version 3 they must write exactly what that version wrote. So the newer
- * collections are written only for a tracked job, or because of settings; only operations of version 4 create either.
+ * Operations do not know the active state machine version, and at version 3 they must write exactly what that version wrote. So the newer
+ * collections are written only for a job with `isTracked` set, or because of queue settings. Only operations of version 4 create such jobs
+ * and settings.
  */
 export class StoredQueue {
   readonly time: number;
@@ -52,7 +54,7 @@ export class StoredQueue {
     return this.#parts[part];
   }
 
-  /** Runs transitions of many jobs, and opens the collections that each of them changes only once. */
+  /** Runs the state transitions of many jobs. The collections that every transition changes are opened only once for the whole batch. */
   batch(work: () => void): void {
     this.history.countingOnce(() =>
       this.jobs.change(() => this.part('running').change(() => this.part('slots').change(work))),
@@ -97,8 +99,9 @@ export class StoredQueue {
   }
 
   /**
-   * The time from which a take has something to do, suspects aside; null if only a write can change that. Workers sleep until then, so it must
-   * agree with the takes: too early makes them poll, and too late makes them miss jobs.
+   * The earliest time at which a take operation has something to do, not counting jobs in `suspects`. Null if only a write can create
+   * work. Workers sleep until this time, so it must agree with the take operations: if it is too early workers poll, and if it is too
+   * late they miss jobs.
    */
   get nextDue(): number | null {
     if (this.settings.isPaused) return null;
@@ -109,12 +112,12 @@ export class StoredQueue {
     return due === PARKED ? null : due;
   }
 
-  /** Returns a job of `jobs`. */
+  /** Looks up a job in the `jobs` collection. */
   find(id: string): JobRecord | null {
     return recordOf(this.jobs.scored(id));
   }
 
-  /** Returns the job if `token` is that of its lease. */
+  /** Returns the job if `token` is the fencing token of its lease. */
   held(id: string, token: number): JobRecord | null {
     const job = this.find(id);
     return job?.token === token ? job : null;
@@ -126,7 +129,7 @@ export class StoredQueue {
     return first !== undefined && first.score <= this.time ? recordOf(first) : null;
   }
 
-  /** Returns the first job of an index if its time there has come. */
+  /** Returns the first job of `running` if its lease has expired, or the first job of `delayed` if it is due. */
   firstDueIn(index: 'running' | 'delayed'): JobRecord | null {
     const first = this.part(index).scoredAt(0);
     return first !== undefined && first.score <= this.time ? this.find(first.member) : null;
@@ -145,7 +148,7 @@ export class StoredQueue {
     return id;
   }
 
-  /** Stores a job that no worker has, to be taken from `due` on. */
+  /** Stores a job that is not leased. It can be taken from the time `due` on. */
   enqueue(job: JobRecord, due: number): void {
     const { key, hasSlot, extras } = job.header;
     const needsSlot = key !== '' && !hasSlot;
@@ -170,17 +173,20 @@ export class StoredQueue {
     this.enqueue(job, due);
   }
 
-  /** Starts an attempt. The job may come from `jobs` or from the suspects. */
+  /** Starts an attempt. The job may come from `jobs` or from `suspects`. */
   lease(job: JobRecord, token: number, leaseMs: number): JobRecord {
     const leased = { ...job, token, attempt: job.attempt + 1 };
     if (job.header.dedupEndsAtStart) this.#releaseDedupKey(job);
     this.renew(leased, this.time + leaseMs);
-    // The limit may have been raised since the key's jobs were put.
+    // The per-key concurrency limit may have been raised since the key's jobs were put.
     if (job.header.hasSlot && this.settings.keyConcurrency > 1) this.#admitWaiting(job.header.key, 0);
     return leased;
   }
 
-  /** Sends a ready job back to its key's line and returns true, if the key holds more slots than a lowered limit allows. */
+  /**
+   * Handles a concurrency limit that was lowered. If the job's key holds more slots than the limit allows, returns the ready job to the
+   * key's wait queue and returns true.
+   */
   revokeExcessSlot(job: JobRecord): boolean {
     if (job.token !== 0 || !job.header.hasSlot) return false;
     const isExcess = this.#slots.used(job.header.key) > this.settings.keyConcurrency;
@@ -193,12 +199,15 @@ export class StoredQueue {
     if (job.header.isTracked) this.part('running').set(job.id, kept(leaseEnd, null));
   }
 
-  /** Ends a lease and refunds its attempt. The handler may still be running, so the job keeps its slot. */
+  /** Ends a lease without counting its attempt. The handler may still be running, so the job keeps its concurrency slot. */
   giveBack(job: JobRecord, delayMs: number): void {
     this.enqueue({ ...this.#endLease(job), attempt: job.attempt - 1 }, this.time + delayMs);
   }
 
-  /** Ends a failed attempt. If a key's jobs run one at a time, the job keeps its slot through the backoff, so that none overtakes it. */
+  /**
+   * Ends a failed attempt. If a key's jobs run one at a time, the job keeps its concurrency slot during the backoff, so that no later
+   * job overtakes it.
+   */
   retry(job: JobRecord, delayMs: number, reason: string): void {
     this.#record('failed', job, reason);
     const waiting = this.#endLease(job);
@@ -206,19 +215,22 @@ export class StoredQueue {
     this.enqueue(keepsSlot ? waiting : this.#releaseSlot(waiting), this.time + delayMs);
   }
 
-  /** Ends an expired lease. The job returns to the place that it had when it was put, ahead of any backlog, because it may hold up its key. */
+  /**
+   * Ends an expired lease. The job returns to the place that it had when it was put, ahead of any backlog, because it may be blocking
+   * other jobs with the same concurrency key.
+   */
   recover(job: JobRecord): void {
     this.#record('failed', job, 'the lease expired');
     this.enqueue(this.#endLease(job), Math.min(createdAt(job.id), this.time));
   }
 
-  /** Moves a job to the suspects, where it keeps its slot. */
+  /** Moves a job to `suspects`, where it waits to be run in isolation. The job keeps its concurrency slot. */
   setAside(job: JobRecord): void {
     this.jobs.delete(job.id);
     this.part('suspects').set(job.id, kept(this.time, jobText(job)));
   }
 
-  /** @param result is null if the worker has not sent one. */
+  /** @param result the job's result, or null if the worker has not sent a result. */
   complete(job: JobRecord, result: string | null): void {
     this.#remove(job);
     this.#record('completed', job, '');
@@ -269,7 +281,7 @@ export class StoredQueue {
     return { ...job, token: 0 };
   }
 
-  /** Removes a live job and frees what it holds. */
+  /** Removes a live job and releases its resources, such as its concurrency slot. */
   #remove(job: JobRecord): JobRecord {
     this.jobs.delete(job.id);
     this.part('progress').delete(job.id);
@@ -288,7 +300,10 @@ export class StoredQueue {
     return withHeader(job, { hasSlot: false });
   }
 
-  /** Fills the key's free slots. After the limit was raised there may be many, so all admissions but the first share a bound. */
+  /**
+   * Gives the key's free concurrency slots to waiting jobs. Many slots may be free after the limit was raised, so each admission after
+   * the first counts against a limit for the whole operation.
+   */
   #admitWaiting(key: string, freed: 0 | 1): void {
     let toFree = freed;
     do {
@@ -303,7 +318,7 @@ export class StoredQueue {
     const { history } = this;
     if (this.settings.recordsEvents) history.addEvent(type, job, reason);
     if (!job.header.isTracked || type === 'cancelled') return;
-    // A job that dies without a lease has had its last failure counted.
+    // If a job moves to the dead-letter queue while it is not leased, its last failure has already been counted.
     history.count(
       Number(type === 'completed'),
       Number(type !== 'completed' && job.token !== 0),

@@ -13,12 +13,12 @@ import { queueKey } from './queue-keys.ts';
 import { StoredQueue, withHeader } from './stored-queue.ts';
 
 /**
- * A job becomes a suspect when it has lost this many leases. One is not enough: after an ordinary crash, a worker's whole batch would be run
- * one job at a time.
+ * A job is suspected of crashing its workers, and runs in isolation, once it has lost this many leases. A threshold of one would be too
+ * low: after an ordinary crash, a worker's whole batch would be run one job at a time.
  */
 const SUSPECT_LOST_LEASES = 2;
 
-/** A take stops moving the jobs of an index when it has copied this many bytes of payloads. */
+/** A take operation stops moving due jobs out of an index (`running` or `delayed`) once it has copied this many bytes of payloads. */
 const MAX_MOVED_BYTES = 16 * 1024 * 1024;
 
 /** The rules in which the two take operations differ. */
@@ -42,7 +42,8 @@ function leaseJobs(
 ): JobRecord[] {
   if (queue.settings.isPaused) return [];
   forEachDue(queue, 'running', rules.reap);
-  // A due job that is not promoted yet may come first, by its priority or its key. The worker asks again at once.
+  // Lease nothing while due jobs remain in `delayed`, because one of them may take precedence by its priority or its key. The worker
+  // asks again at once.
   if (!forEachDue(queue, 'delayed', (job) => queue.promote(job))) return [];
   const { rate } = queue;
   const maxJobs = Math.min(count, rate.allowance, MAX_JOBS_PER_ENTRY);
@@ -68,7 +69,10 @@ function leaseJobs(
   return leased;
 }
 
-/** `move` must remove the job from the index. Returns false if due jobs are left for the next take. */
+/**
+ * Calls `move` for a limited number of due jobs in the index. `move` must remove the job from the index. Returns false if due jobs are
+ * left for the next take operation.
+ */
 function forEachDue(
   queue: StoredQueue,
   index: 'running' | 'delayed',
@@ -85,7 +89,8 @@ function forEachDue(
 
 /**
  * Leases at most `count` due jobs for `lease` milliseconds, oldest first. A job that was already taken `attempts` times moves to the
- * dead-letter queue instead. The result is the jobs or, if there are none, the time at which the next is due. `takejobs` supersedes this.
+ * dead-letter queue instead. The result is the jobs or, if there are none, the time at which the next job is due. `takejobs` supersedes
+ * this operation.
  */
 const take = operation({
   op: 'take',
@@ -113,9 +118,9 @@ const take = operation({
 });
 
 /**
- * Leases at most `count` due jobs to a worker whose options are `terms`. A lost lease is counted apart from a job's failures. Jobs that keep
- * losing leases are set aside as suspects, and in the end move to the dead-letter queue. With `suspect`, the worker gets one suspect and
- * nothing else, if there is one. `takenIn` reads the result.
+ * Leases at most `count` due jobs to a worker whose options are `terms`. Lost leases are counted separately from a job's failures. Jobs
+ * that keep losing leases are set aside as suspects (jobs that may be crashing their workers), and in the end move to the dead-letter
+ * queue. If `suspect` is set and a suspect exists, the worker gets that one job and nothing else. `takenIn` reads the result.
  */
 const takejobs = operation({
   op: 'takejobs',
@@ -133,8 +138,8 @@ const takejobs = operation({
 });
 
 /**
- * Completes many jobs as `settle` does, and then takes the `next` ones as `takejobs` does. The result is that of `takejobs`, followed by the
- * ids whose token is not the job's any more.
+ * Completes many jobs as `settle` does, and then takes further jobs, as specified by `next`, as `takejobs` does. The result is that of
+ * `takejobs`, followed by the ids of the jobs whose fencing token was no longer valid.
  */
 const finishjobs = operation({
   op: 'finishjobs',
@@ -207,7 +212,10 @@ function takenJob({ id, token, attempt, payload }: JobRecord, header: string): K
   return { id, token, attempt, value: header + payload };
 }
 
-/** The reasons are part of the replicated state, so their wording is fixed. */
+/**
+ * Returns the reason to move the job to the dead-letter queue, or null. The reasons are part of the replicated state, so their wording
+ * must never change.
+ */
 function reasonToGiveUp({ attempt, header: { lostLeases } }: JobRecord, terms: JobTerms): string | null {
   if (lostLeases >= terms.maxLostLeases)
     return `lost leases: ${lostLeases}; the job may be crashing its worker, or blocking the event loop for longer than leaseMs`;
@@ -217,12 +225,15 @@ function reasonToGiveUp({ attempt, header: { lostLeases } }: JobRecord, terms: J
     : null;
 }
 
-/** A job runs in isolation at least once before it dies of lost leases, unless a single one is its limit. */
+/** A job runs in isolation at least once before lost leases move it to the dead-letter queue, unless `maxLostLeases` is 1. */
 function isSuspect({ header: { lostLeases } }: JobRecord, { maxLostLeases }: JobTerms): boolean {
   return lostLeases > 0 && lostLeases >= Math.min(SUSPECT_LOST_LEASES, maxLostLeases - 1);
 }
 
-/** Moves the end of every running job's lease by `ms`. Workers renew through the log, so its throughput bounds their number. */
+/**
+ * Extends the lease of every running job by `ms`. Workers renew their leases through the log, so the log's throughput bounds the number
+ * of leases.
+ */
 export function extendJobLeases(system: Database, ms: number): void {
   for (const key of keysWithPrefix(system, queueKey('running', ''))) {
     const queue = new StoredQueue(system, key.slice(1));

@@ -1,6 +1,9 @@
 /* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time. */
 
-/** `waiting` includes jobs that wait for a slot of their key. Only jobs with `keepResultMs` are retained as `completed` or `cancelled`. */
+/**
+ * `waiting` includes jobs that wait for a concurrency slot of their key. Only jobs with `keepResultMs` are retained as `completed` or
+ * `cancelled`.
+ */
 export const JOB_STATES = ['waiting', 'delayed', 'running', 'dead', 'completed', 'cancelled'] as const;
 
 export type JobState = (typeof JOB_STATES)[number];
@@ -16,7 +19,7 @@ export interface JobView {
   /** When a delayed job is due, or when a job has ended. */
   readonly at?: number;
   readonly progress?: string | undefined;
-  /** JSON, or empty for `undefined`. A completed job lacks it if its result was dropped. */
+  /** The job's result as JSON, or empty for `undefined`. A completed job lacks this field if its result was dropped. */
   readonly result?: string;
   readonly reason?: string;
   readonly error?: string;
@@ -83,9 +86,9 @@ export type Occurrence = readonly [at: number, local: number];
 export interface ScheduleRecord {
   /** The token of the declaration. */
   readonly revision: number;
-  /** The declaration. The machine only compares it. */
+  /** The declaration of the schedule. The state machine only compares this text, and never interprets it. */
   readonly spec: string;
-  /** An occurrence that is later than this is skipped; null if none is. */
+  /** An occurrence that is more than this many milliseconds late is skipped. Null if no occurrence is ever skipped. */
   readonly skipAfterMs: number | null;
   /** Null if the expression has no further occurrence. */
   readonly next: Occurrence | null;

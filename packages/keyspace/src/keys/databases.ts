@@ -29,7 +29,7 @@ const swapdb = operation({
   },
 });
 
-/** Moves a key with its expiry to the database `target`, unless it exists there. The result is 1, or 0 if nothing was moved. */
+/** Moves a key with its expiry to the database `target`, unless the key already exists there. The result is 1, or 0 if nothing was moved. */
 const move = operation({
   op: 'move',
   number: 163,

@@ -11,7 +11,10 @@ type TypedKey = readonly [key: string, type: Type | 'string'];
 /** Returns true for a key that belongs in the result. */
 export type KeyFilter = (...key: TypedKey) => boolean;
 
-/** Lists the keys of the capture that `matches` accepts: of all keys, or of those in `among`. The listing owns the capture. */
+/**
+ * Lists the keys in a state snapshot that `matches` accepts. If `among` is given, only those keys are considered. The listing takes
+ * ownership of the snapshot.
+ */
 export function listKeys(capture: KvCapture, matches: KeyFilter, among?: readonly string[]): Listing {
   function* steps(): Steps<string> {
     for (const found of among === undefined ? allKeys(capture) : existingKeys(capture, among)) {

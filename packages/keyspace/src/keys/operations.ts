@@ -8,8 +8,8 @@ import { type KvResult, NO, NONE, OK, TOO_LATE, YES } from '../machine/result.ts
 import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../machine/touches.ts';
 
 /**
- * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`), only if the new one is later
- * (`gt`) or earlier (`lt`). No expiry counts as the latest of all.
+ * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`), only if the new expiry is
+ * later (`gt`) or earlier (`lt`). A key without an expiry counts as expiring infinitely late.
  */
 export type KvExpireIf = 'always' | 'nx' | 'xx' | 'gt' | 'lt' | 'xx-gt' | 'xx-lt';
 
@@ -25,7 +25,7 @@ const del = operation({
   run: (database, { keys }) => count(keys, (key) => database.remove(key)),
 });
 
-/** Makes the key expire in `in` milliseconds; 0 or less removes it now. The result is 1, or 0 if nothing changed. */
+/** Makes the key expire in `in` milliseconds; 0 or less removes the key now. The result is 1, or 0 if nothing changed. */
 const expire = operation({
   op: 'expire',
   number: 6,
@@ -123,7 +123,8 @@ const scan = operation({
   number: 22,
   since: 1,
   touches: touchesAll,
-  // As a step, a few bytes could make every replica examine many keys, again and again.
+  // A scan is not allowed as a step of a transaction. Otherwise a few bytes in the log could make every replica examine many keys, again
+  // and again.
   step: false,
   fields: { after: optional(rest), count: natural },
   codec: {
@@ -145,7 +146,7 @@ const scan = operation({
   run: (database, { after, count }) => ({ kind: 'page', ...database.page(after, count) }),
 });
 
-/** @param at is null for a time beyond 64 bits. */
+/** @param at the expiry time, or null if that time does not fit in 64 bits. */
 function expireAt(database: Database, key: string, at: KvInteger | null, when: KvExpireIf): KvResult {
   if (at === null) return TOO_LATE;
   const before = database.expiry(key);

@@ -20,7 +20,10 @@ const NOT_A_NUMBER = error("ERR One or more scores can't be converted into doubl
 /** The work of sorting one element, and of looking up one pattern. */
 const SORT_WORK = 4;
 const LOOKUP_WORK = 4;
-/** The memory of an element while it is sorted, and of one that is returned or stored, besides their characters. */
+/**
+ * The memory overhead of an element while it is sorted, and of an element that is returned or stored. Neither includes the element's
+ * characters.
+ */
 const ELEMENT_BYTES = 128;
 /** Comparing this many bytes counts as one more step. */
 const BYTES_PER_STEP = 4_096;
@@ -77,7 +80,7 @@ const sort = operation({
   },
 });
 
-/** Like `sort`, but replaces `to` by a list of the values, in which a missing one is empty. The result is the list's length. */
+/** Like `sort`, but replaces `to` by a list of the values, in which a missing value is an empty string. The result is the list's length. */
 const sortstore = operation({
   op: 'sortstore',
   number: 183,
@@ -218,7 +221,7 @@ function numberIn(value: string): number | null {
   return sign === undefined ? null : Number(`${sign}Infinity`);
 }
 
-/** `bytes` bounds the values of the result. Which elements are chosen is unknown before sorting, so it assumes the longest. */
+/** `bytes` bounds the values of the result. Which elements are chosen is unknown before sorting, so the bound assumes the longest values. */
 function sortCost(database: Database, query: Sort, maxWork: number): Cost & { readonly bytes: number } {
   const source = sourceAt(database, query.key);
   if (source === null || 'kind' in source) return { ...FREE, bytes: 0 };

@@ -220,7 +220,7 @@ const splice = operation({
     costAt(database, key, 'list', (found) => {
       const from = Math.max(0, rankOf(index, found.size));
       const end = Math.min(found.size, from + remove);
-      // Elements that are inserted in the middle move their neighbours apart.
+      // An insertion in the middle of the list may reposition neighbouring elements to make room.
       const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES) : 0;
       const moving = rebuildCost('list', moved);
       const removing = answerCost(walk(found, { from, end }, false), maxWork, WRITE_WORK.list);
@@ -276,7 +276,7 @@ const lrange = listQuery({
 
 /**
  * Returns the indexes of the elements that equal `value`, as decimal strings. It starts at the `rank`th match, counted from the end if
- * `rank` is negative, returns at most `count` matches, and examines at most `most` elements. 0 means all, for both limits.
+ * `rank` is negative, returns at most `count` matches, and examines at most `most` elements. For both `count` and `most`, 0 means no limit.
  */
 const lfind = listQuery({
   op: 'lfind',
@@ -335,7 +335,10 @@ function removeRanks(found: Draft, ranks: Span): void {
   );
 }
 
-/** Returns the cost of searching for `wanted` elements that equal `value`, among the first `most`. 0 means all, for both. */
+/**
+ * Returns the cost of searching for `wanted` elements that equal `value`, among the first `most` elements. For both `wanted` and `most`,
+ * 0 means no limit.
+ */
 function search(
   found: Content,
   value: string,

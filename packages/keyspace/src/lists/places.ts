@@ -9,15 +9,16 @@ const MIDDLE = 2 ** 52;
 const MAX = 2 ** 53 - 1;
 /** The gap between elements that are pushed onto an end. */
 const APART = 1024;
-/** The approximate number of elements that move for each insertion in the middle. */
+/** The approximate number of elements that move for each insertion in the middle of a list. */
 export const MOVES = 20;
 
 /**
- * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them, so a
- * block that was spread takes long to fill again, and an insertion moves O(log n) elements, amortized.
+ * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them,
+ * so a block whose elements were spread out takes many insertions to fill again. An insertion therefore moves O(log n) elements,
+ * amortized.
  */
 const MAX_COUNTS: number[] = [1];
-// Repeated multiplication gives the same values on every machine.
+// Repeated multiplication gives the same values on every host.
 while (MAX_COUNTS.length <= 53) MAX_COUNTS.push((MAX_COUNTS.at(-1) ?? 1) * 1.6);
 
 /** Inserts elements before the one at `rank`, or at the end. */
@@ -67,7 +68,7 @@ function insertOne(list: Draft, rank: number, value: string): void {
   list.set(memberOf(before + Math.floor((behind - before) / 2)), value);
 }
 
-/** Spreads out the elements of the smallest block around the position that is sparse enough. */
+/** Finds the smallest block of positions around `around` that is sparse enough, and spreads out its elements. */
 function makeRoom(list: Draft, around: number): void {
   for (let power = 4; ; power++) {
     const size = 2 ** power;

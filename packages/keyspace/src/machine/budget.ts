@@ -6,15 +6,15 @@ import { error, type KvError } from './result.ts';
 import type { KvStep } from './types.ts';
 
 /**
- * Bounds what a command may cost on the state that it meets. The gateway puts the limits into the log entry, because `apply` must not look
- * at the memory or the clock of its process. From version 4 on.
+ * The limits on the work and memory that a command may use when it is applied. The gateway puts the limits into the log entry, because
+ * `apply` must not look at the memory or the clock of its process. Requires state machine version 4.
  */
 export interface KvLimits {
   /** The work of all steps together, in units of about a microsecond. */
   readonly work: number;
   /**
-   * The bytes by which the state may grow. All commands with limits that are applied after `spent` was read draw on it, so commands that are
-   * in flight together, from any node, cannot each use the same free memory.
+   * The bytes by which the state may grow. The allowance is also charged for every other command with limits that has been applied since
+   * `spent` was read. So concurrent commands, from any node, cannot each use the same free memory.
    */
   readonly allowance: number;
   /** `KvMachine.spentBytes` when the allowance was computed. */
@@ -23,7 +23,7 @@ export interface KvLimits {
   readonly spare: number;
 }
 
-/** The result of a step that would exceed the allowance. These are the words of Redis. */
+/** The result of a step that would exceed the memory allowance. The wording is the same as in Redis. */
 export const OUT_OF_MEMORY = error("OOM command not allowed when used memory > 'maxmemory'.");
 /** The result of a step that would exceed the work limit. */
 export const TOO_MUCH_WORK = error(
@@ -44,12 +44,12 @@ export class Budget {
     this.#spare = spare;
   }
 
-  /** The bytes of an answer that fit, given that each is copied once. */
+  /** The size of the largest answer that fits in the remaining memory, assuming that each byte of the answer is copied once. */
   get maxAnswerBytes(): number {
     return Math.floor((this.#bytes + this.#spare) / 2);
   }
 
-  /** Records growth that was checked elsewhere. */
+  /** Charges the memory allowance for growth of the state that was already checked elsewhere. */
   draw(bytes: number): void {
     this.#bytes = Math.max(0, this.#bytes - bytes);
   }
@@ -59,7 +59,8 @@ export class Budget {
     const cost = costOf(database, operation, step, this.#work);
     const { work, temporaryBytes = 0, answerBytes = 0, retainedBytes = 0 } = cost;
     if (work > this.#work) {
-      // Computing the cost took time too. Halving bounds the sum of that over any number of refused steps.
+      // Computing the cost of a refused step takes time too. Halving the remaining work budget bounds the total time spent on that,
+      // however many steps are refused.
       this.#work = Math.floor(this.#work / 2);
       return TOO_MUCH_WORK;
     }
@@ -72,7 +73,7 @@ export class Budget {
   }
 }
 
-/** A query without a `cost` of its own costs what returning its items does. */
+/** If a query has no `cost` function, its cost is that of returning its items. */
 function costOf(database: Database, operation: AnyOperation, step: KvStep, maxWork: number): Cost {
   if (operation.cost !== undefined) return operation.cost(database, step, maxWork);
   const listing = operation.list?.(database, step);

@@ -9,7 +9,7 @@ import { isLive, type KvItem, textOf } from './item.ts';
 import type { OrderedMap } from './ordered-map.ts';
 import type { StateContent } from './state.ts';
 
-/** The state of the machine at one moment. Its keys are those of one database; only the digest covers all databases. */
+/** A snapshot of the keyspace at one moment. The methods that read keys see only one database. Only the digest covers all databases. */
 export class KvCapture {
   /** The strings, in the unsigned byte order of their keys. This includes expired strings that are not removed yet. */
   readonly items: OrderedMap;
@@ -22,7 +22,7 @@ export class KvCapture {
   readonly #others: ReadonlyMap<number, StateContent>;
 
   /**
-   * @param items is owned by the capture from now on, as are `collections`, `system` and `others`.
+   * @param items is owned by this snapshot from now on, as are `collections`, `system` and `others`.
    * @param time is the group time.
    * @param others holds databases 1 to 15.
    */
@@ -40,7 +40,10 @@ export class KvCapture {
     this.system = system;
   }
 
-  /** Releases the capture, which may not be used afterwards. Until all are released, the machine copies strings to overwrite them. */
+  /**
+   * Releases this state snapshot, which may not be used afterwards. Until all snapshots are released, the state machine must copy string
+   * data on write, instead of overwriting it in place.
+   */
   release(): void {
     this.items.release();
     for (const { items } of this.#others.values()) items.release();

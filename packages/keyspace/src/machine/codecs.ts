@@ -11,7 +11,7 @@ const WHOLE_TRANSACTION = 12;
 const LIMITED = 150;
 const limitFields = tuple(natural, position, position, position);
 
-/** This opcode precedes a command that holds a script, so that a leader recognises it by its first byte. */
+/** This opcode precedes a command that holds a script, so that a leader can recognise such a command by its first byte. */
 const UNPREPARED = 200;
 
 /** Returns true for an encoded command that holds a script. */
@@ -99,7 +99,7 @@ function encodeStep(step: { readonly op: string }): Uint8Array {
   return encodeOperation(step);
 }
 
-/** Reads a step, which its length precedes. A transaction is not in the operation table, so transactions cannot nest. */
+/** Reads a length-prefixed step. A transaction is not in the operation table, so transactions cannot nest. */
 function readStep(reader: Latin1Reader): KvStep {
   const step = reader.within(reader.varint(), decodeOperation);
   if (!isStep(step.op)) throw new DecodeError(`${step.op} is not allowed in a transaction`, 0);

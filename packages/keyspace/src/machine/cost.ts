@@ -5,13 +5,14 @@ import { textOf } from './item.ts';
 import type { KvScored } from './result.ts';
 
 /*
- * Costs decide whether a logged command is applied, so every number here and in the rows' `cost` functions is part of machine version 4.
- * A cost may depend on what the state holds, but never on how it is stored or on how an operation is implemented.
+ * Costs decide whether a logged command is applied, so every number here and in the operations' `cost` functions is part of the
+ * definition of state machine version 4. A cost may depend on what the state holds, but never on how it is stored or on how an operation
+ * is implemented.
  */
 
-/** What an operation costs on the current state, beyond what its arguments show. */
+/** The cost of running an operation on the current state, in addition to the cost that is evident from the operation's arguments. */
 export interface Cost {
-  /** In units of about a microsecond. */
+  /** The CPU work, in units of about a microsecond. */
   readonly work: number;
   /** Memory that is needed while the operation runs. */
   readonly temporaryBytes?: number;
@@ -19,7 +20,10 @@ export interface Cost {
   readonly answerBytes?: number;
   /** Memory by which the state grows. */
   readonly retainedBytes?: number;
-  /** Set if the cost arises only once for this key. `isPaidFor` then returns true for it, until other keys displace it. */
+  /**
+   * A key for which this cost has to be paid only once. After the cost is charged, `isPaidFor` returns true for the key, until the key
+   * is evicted from the short list of recently paid keys.
+   */
   readonly paysFor?: string;
 }
 
@@ -35,7 +39,7 @@ const ANSWER_WORK = 2;
 const LOOKUP_WORK = 6;
 /** The work of adding or removing one member. */
 export const WRITE_WORK: Readonly<Record<Type, number>> = { hash: 1, list: 1, set: 1, zset: 5, stream: 1 };
-/** The work of one member of a new collection that is built in order. */
+/** The work of storing one member in a new collection that is built in order. */
 const STORE_WORK = { set: 1, zset: 3 } as const;
 /** Copying this many bytes is one unit of work. */
 export const BYTES_PER_WORK = 512;
@@ -46,10 +50,10 @@ const MEMBER_BYTES: Readonly<Record<Type, number>> = { hash: 72, list: 72, set: 
 const ITEM_BYTES = 192;
 /** The temporary memory of one member that is removed. */
 const REMOVED_BYTES = 64;
-/** A longer item is shared with the state rather than copied into the reply. */
+/** An item longer than this is shared with the state rather than copied into the reply. */
 const MAX_COPIED_BYTES = 16 * 1024;
 
-/** Returns the cost of an operation on the collection at `key`. It is free if there is none of that type. */
+/** Returns the cost of an operation on the collection at `key`. The cost is zero if the key holds no collection of that type. */
 export function costAt(database: Database, key: string, type: Type, cost: (found: Content) => Cost): Cost {
   const found = database.read(key, type, (content) => (content === null ? FREE : cost(content)));
   return 'kind' in found ? FREE : found;
@@ -83,7 +87,7 @@ export function answerCost(items: Steps<string | KvScored | null>, maxWork: numb
   return { work, answerBytes };
 }
 
-/** Returns the cost of `count` items that are short, or that are not copied. */
+/** Returns the cost of returning `count` items that are short, or that are not copied. */
 export function itemsCost(count: number): Cost {
   return { work: count * ANSWER_WORK, answerBytes: count * ITEM_BYTES };
 }
@@ -92,7 +96,7 @@ export function itemsCost(count: number): Cost {
 export function sampleCost(found: Content, count: number): Cost {
   const chosen = count < 0 ? -count : Math.min(count, found.size);
   const { size } = found.stored;
-  // While a hash holds expired fields, each choice walks through it.
+  // While a hash holds expired fields, each random choice scans the hash.
   const search = size === found.size ? LOOKUP_WORK : size * SCAN_WORK;
   const bytes = 2 * ITEM_BYTES + Math.min(found.bytes / size, MAX_COPIED_BYTES);
   return { work: chosen * (ANSWER_WORK + search), answerBytes: chosen * bytes };
@@ -103,7 +107,10 @@ export function removalCost(type: Type, count: number): Cost {
   return { work: count * WRITE_WORK[type], temporaryBytes: count * REMOVED_BYTES };
 }
 
-/** Returns the cost of removing a range. If that is most of the collection, the rest is rebuilt instead. */
+/**
+ * Returns the cost of removing a range. If the range covers most of the collection, the collection is rebuilt from the remaining members
+ * instead.
+ */
 export function rangeRemovalCost(type: Type, removed: number, size: number): Cost {
   const kept = size - removed;
   return removed <= kept ? removalCost(type, removed) : rebuildCost(type, kept);

@@ -22,7 +22,7 @@ export interface Database {
    * checks before it writes, because an error result means that nothing changed.
    *
    * Returns `WRONGTYPE` if the key holds another type, and an error if a new collection's key is too long. An operation on two keys must
-   * therefore first change the one that it may create.
+   * therefore first change the key that it may create.
    */
   change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult;
 
@@ -32,7 +32,7 @@ export interface Database {
   /** Stores a string, replacing any value at the key. `at` is the group time at which it expires, or null for never. */
   put(key: string, value: string, at: KvInteger | null): void;
 
-  /** Removes the key. Returns false if it did not exist. */
+  /** Removes the key. Returns false if the key did not exist. */
   remove(key: string): boolean;
 
   /** Sets the expiry of an existing key to a group time, or to never. A time in the past removes the key. */
@@ -59,7 +59,7 @@ export interface Database {
   /** The number of keys. */
   readonly size: number;
 
-  /** Examines `count` keys after `after`, or fewer if they are long. */
+  /** Examines `count` keys after `after`, or fewer if the keys are long. */
   page(after: string | null, count: number): KeyPage;
 
   /** Returns a snapshot of this database, in O(1). The caller must release it. */
@@ -84,16 +84,19 @@ export interface Database {
   readonly system: Database;
 
   /**
-   * Reserves room in the log entry's answer for `values` more values with a total of `bytes`. Call it before changing anything. If it
-   * returns false, the operation's result must be `TOO_MUCH`.
+   * Reserves room for `values` more values, `bytes` in total, in the size-limited result of the current log entry. Call it before
+   * changing anything. If it returns false, the operation's result must be `TOO_MUCH`.
    */
   mayAnswer(values: number, bytes: number): boolean;
 
-  /** Like `mayAnswer`, for collection entries that are examined but not returned. */
+  /** Like `mayAnswer`, but reserves budget for collection entries that are examined and not returned. */
   mayLook(entries: number): boolean;
 }
 
-/** Returns the collection at the key, or null if there is none of that type. It must not be used after the key has been changed. */
+/**
+ * Returns the collection at the key, or null if there is none of that type. The returned collection must not be used after the key has
+ * been changed.
+ */
 export function contentAt(database: Database, key: string, type: Type): Content | null {
   let content: Content | null = null;
   database.read(key, type, (found) => {

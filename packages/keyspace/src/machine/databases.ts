@@ -3,10 +3,13 @@ import { KeyWatches } from '../watch/key-watch.ts';
 import { textOf } from './item.ts';
 import { emptyState, KvState, type StateContent } from './state.ts';
 
-/** The hash in the system database that has, for each database, the index of the last entry that swapped it. */
+/**
+ * The key of a hash in the system database. For each database, the hash stores the index of the last log entry that swapped that
+ * database.
+ */
 export const SWAPS_KEY = '#swaps';
 
-/** The data of all databases at one moment. The receiver takes ownership of it. */
+/** The data of all databases at one moment. Code that receives this object takes ownership of it. */
 export interface KvContent {
   /** Database 0. */
   readonly main: StateContent;
@@ -28,7 +31,7 @@ export class Databases {
   readonly system = new KvState();
   /** Called when an expired key of a numbered database is removed or overwritten. */
   onExpired: ((db: number, key: string) => void) | null = null;
-  /** In ascending order. */
+  /** Databases 1 to 15, in ascending order of their numbers. */
   #others = new Map<number, KvState>();
   readonly #watches: KeyWatches[] = [];
   #inTransaction = false;
@@ -43,7 +46,7 @@ export class Databases {
     return [[0, this.main], ...this.#others];
   }
 
-  /** Returns this node's watches of a database. They stay with the number when databases are swapped. */
+  /** Returns this node's watches of a database. The watches stay with the database number when databases are swapped. */
   watchesAt(db = 0): KeyWatches {
     this.#watches[db] ??= new KeyWatches();
     return this.#watches[db];
@@ -69,7 +72,10 @@ export class Databases {
     return first;
   }
 
-  /** Advances group time. The numbered databases together remove up to `most` expired keys and fields, and so does the system database. */
+  /**
+   * Advances group time. The numbered databases together remove up to `most` expired keys and fields, and the system database removes up
+   * to `most` more.
+   */
   moveTo(time: number, most: number): void {
     let left = this.main.moveTo(time, most);
     this.system.moveTo(time, most);
@@ -100,7 +106,7 @@ export class Databases {
     this.system.replace(system, time);
     for (const db of others.keys()) this.at(db);
     for (const [db, state] of this.#others) state.replace(others.get(db) ?? emptyState(), time);
-    // The entries that the content replaces may have written any key.
+    // The new content stands in for log entries that this node did not apply. Those entries may have written any key.
     for (const watches of this.#watches) watches?.allWritten();
   }
 

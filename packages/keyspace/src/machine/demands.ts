@@ -12,7 +12,7 @@ const FIELD_BYTES = 10;
 /** A new key, or a new member of a collection, takes about this much memory besides its characters. */
 const ELEMENT_BYTES = 160;
 
-/** The limits that the gateway may add to a command take at most this many bytes. */
+/** The gateway may add a `limits` field to a command. That field takes at most this many bytes. */
 const LIMITS_BYTES = 32;
 
 /** Returns an upper bound of the encoded size of a command or query, without encoding it. */
@@ -20,7 +20,7 @@ export function sizeOf(operation: KvCommand | KvQuery): number {
   return weigh(operation) + LIMITS_BYTES;
 }
 
-/** What a command needs, as far as its arguments show it. */
+/** The resources that a command needs, estimated from its arguments alone. */
 export interface Demands {
   /** An estimate of the memory that the arguments add to the state; 0 if the command cannot grow the state. */
   bytes: number;
@@ -28,7 +28,7 @@ export interface Demands {
   elements: number;
   /** True if the work or the memory also depends on the state, so that the command needs `limits`. */
   dependsOnState: boolean;
-  /** True if the command returns as much as its limits allow. */
+  /** True if the command returns fewer items to fit its limits, instead of being refused. */
   shortens: boolean;
   /** True if the command holds a script, which may grow the state whatever its arguments are. */
   hasScript: boolean;
@@ -58,7 +58,8 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   }
   // Characters count twice, because a sorted set stores them twice.
   if (canGrow(operation, step)) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
-  // Replicas replay effects without limits, so only a leader may make them: no gateway admits this much work.
+  // Replicas replay a script's `effects` command without limits, so only the leader may create that command. Counting it as infinitely
+  // many elements makes every gateway reject it from clients.
   demands.elements += step.op === 'effects' ? Number.POSITIVE_INFINITY : elements;
   demands.hasScript ||= step.op === 'eval';
   demands.shortens ||= operation.shortens === true;
@@ -66,7 +67,10 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   return demands;
 }
 
-/** Returns the priority of a command. A transaction never overtakes, and is a completion if one of its steps is. */
+/**
+ * Returns the priority of a command. A transaction never overtakes other calls: it has the priority `completion` if one of its steps
+ * does, and `normal` otherwise.
+ */
 export function priorityOf(command: KvCommand): Priority {
   if (command.op !== 'transaction') return operationOf(command.op).priority?.(command) ?? 'normal';
   return command.steps.some((step) => priorityOf(step as KvCommand) === 'completion')
@@ -75,21 +79,22 @@ export function priorityOf(command: KvCommand): Priority {
 }
 
 /**
- * Returns the names that a command or query uses, including the steps and conditions of a transaction. An operation whose row yields no name
- * counts as `all`, so that tickets deny it. The exception is `exists` without keys, which serves as a read barrier.
+ * Returns the names of the keys, locks and queues that a command or query uses, including the steps and conditions of a transaction. An
+ * operation whose `touches` function returns no name counts as `all`, so that tickets deny it. The exception is `exists` without keys,
+ * which serves as a read barrier.
  */
 export function touchesOf(operation: KvCommand | KvQuery): Touches {
   if (operation.op === 'transaction') {
     const parts = [...operation.conditions.map(touchesOfCondition), ...operation.steps.map(touchesOf)];
     return parts.every((part) => part !== 'all') ? parts.flat() : 'all';
   }
-  // A ticket's patterns name the keys of database 0.
+  // A ticket's patterns match only the keys of database 0.
   if (operation.db) return 'all';
   const touches = operationOf(operation.op).touches(operation);
   return touches.length > 0 || operation.op === 'exists' ? touches : 'all';
 }
 
-/** A condition is a read. One with a token names a raw key of the system database. */
+/** A condition is a read. A condition on a fencing token refers to a raw key of the system database. */
 function touchesOfCondition(condition: KvCondition): Touches {
   const { key, db } = condition;
   if (db) return 'all';

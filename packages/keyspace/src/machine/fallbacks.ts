@@ -17,8 +17,8 @@ interface Queue {
 }
 
 /**
- * The version 3 operation that replaces each newer one. The rows of the operation table refer to these functions. They are in a file of their
- * own because the typed API needs them too, and must not load the table.
+ * Functions that convert a newer operation to its machine version 3 equivalent. The rows of the operation table refer to these
+ * functions. They are in a separate file because the typed API needs them too, and must not load the table.
  */
 export const FALLBACKS = {
   lock: ({ name, holder, ttl, permits, note }: Holder & { ttl: number; permits: number; note: string }) =>

@@ -21,7 +21,7 @@ interface HostBufferClass {
 }
 
 const native = (globalThis as { readonly Buffer?: unknown }).Buffer as HostBufferClass | undefined;
-/** The `Buffer` that bundlers add to a page has no `latin1Slice`. */
+/** The `Buffer` polyfill that bundlers add for browsers has no `latin1Slice`. */
 const Buffer: HostBufferClass =
   native?.prototype.latin1Slice === undefined
     ? {
@@ -54,7 +54,7 @@ export function writeText(bytes: HostBuffer, text: string, at: number): void {
 
 /** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. @throws RangeError above 2^53 - 1. */
 export function varintBytes(value: number): number {
-  // Neither this loop nor that of the writer would end for an infinite value.
+  // For an infinite value, both this loop and the writer's loop would run forever.
   if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} is too large for a varint`);
   let bytes = 1;
   for (let rest = value; rest > 0x7f; rest = Math.floor(rest / 0x80)) bytes++;

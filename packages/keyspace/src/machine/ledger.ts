@@ -4,26 +4,26 @@ import type { Database } from './database.ts';
 import { textOf } from './item.ts';
 import { OK } from './result.ts';
 
-/** The hash in the system database in which commands with limits record what they have drawn from their allowances. */
+/** The key of a hash in the system database. Commands with limits record in that hash how much of their memory allowances they have used. */
 const LEDGER_KEY = '#allowances';
-/** This field counts the bytes, modulo {@link SPENT_MODULUS}. */
+/** This field counts the allowance bytes used so far, modulo {@link SPENT_MODULUS}. */
 const SPENT_FIELD = 'spent';
 const SPENT_MODULUS = 2 ** 50;
 /** This field lists the hashes of the keys whose one-time cost was paid most recently. */
 const PAID_FIELD = 'paid';
 const MAX_PAID_KEYS = 16;
 
-/** Returns the bytes that commands have drawn from their allowances so far. */
+/** Returns the total bytes that commands have used of their memory allowances so far. */
 export function spentBytes(database: Database): number {
   return Number(fieldOf(database, SPENT_FIELD));
 }
 
-/** Returns the bytes that were drawn since {@link spentBytes} returned `spent`. */
+/** Returns the allowance bytes that were used since {@link spentBytes} returned `spent`. */
 export function spentSince(database: Database, spent: number): number {
   return (spentBytes(database) - (spent % SPENT_MODULUS) + SPENT_MODULUS) % SPENT_MODULUS;
 }
 
-/** Returns true if a recent cost had this key as its `paysFor`. */
+/** Returns true if the key's one-time cost was paid recently, by a step whose cost had this key as `paysFor`. */
 export function isPaidFor(database: Database, key: string): boolean {
   return fieldOf(database, PAID_FIELD).split(' ').includes(hashOf(key));
 }

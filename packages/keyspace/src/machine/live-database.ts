@@ -12,7 +12,7 @@ import { KEY_TOO_LONG, type KvError, type KvResult, OK, WRONG_TYPE } from './res
 import type { KeyPage, KvState } from './state.ts';
 import type { Turn } from './turn.ts';
 
-/** The views of all databases for one `Turn`. */
+/** The views of all databases for one `Turn`, which is the log entry being applied or the query being answered. */
 export class LiveDatabases {
   readonly databases: Databases;
   readonly turn: Turn;
@@ -190,7 +190,7 @@ export class LiveDatabase implements Database {
     other.#written(to);
     if (item !== undefined) other.#state.set(to, textOf(item), expiryOf(item));
     if (found === undefined) return null;
-    // Neither database may write the shared trees in place.
+    // The copy shares its trees with the original, so neither database may write them in place.
     this.#state.freezeOpenCollections();
     other.#state.copy(to, { ...found, revision: this.index });
     return null;
@@ -204,7 +204,7 @@ export class LiveDatabase implements Database {
     return this.#turn.mayLook(entries);
   }
 
-  /** Ends the watches and the guard of a key that a command writes. */
+  /** Called when a command writes a key. Invalidates the key's local watches and its replicated guard. */
   #written(key: string): void {
     if (this.#watches === null) return;
     this.#watches.written(key);

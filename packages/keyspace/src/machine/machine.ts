@@ -36,19 +36,23 @@ import { Turn } from './turn.ts';
 import type { KvCommand, KvCondition, KvQuery, KvStep } from './types.ts';
 
 /**
- * The newest machine version. Each row of the operation table names the version that introduced it. Version 2 added transactions, and
- * version 3 collections, locks and job queues, whose checkpoint items follow those of strings. Version 4 adds databases 1 to 15, and streams.
+ * The newest machine version. Each row of the operation table names the version that introduced it. Version 2 added transactions.
+ * Version 3 added collections, locks and job queues, which are stored after the strings in a checkpoint. Version 4 adds databases 1 to
+ * 15, and streams.
  */
 const KV_VERSION = 4;
 
 /*
- * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. Each command
- * removes more expired keys than the one expiry it can add. Ticks remove the rest, and repeat until none are left.
+ * Millions of keys can expire at once, and removing them all in one go would block the event loop for seconds on every node. A command
+ * can add one expiry, so each command removes more than one expired key. Ticks remove the rest, and repeat until none are left.
  */
 const REMOVED_BY_COMMAND = 8;
 const REMOVED_BY_TICK = 4_096;
 
-/** A jump may be overestimated without bound. A lease then has at most this much more time left than it had at the last command. */
+/**
+ * Leases are extended when group time jumps, but the length of the jump may be greatly overestimated. So an extended lease's remaining
+ * time may exceed its remaining time at the last command by at most this much.
+ */
 const MAX_EXTRA_LEASE_MS = 100;
 
 /** The part of a log entry's context that the machine needs. */
@@ -59,7 +63,7 @@ export interface KvContext {
   readonly at?: { readonly index: number };
 }
 
-/** Runs a script on a fork, and returns its effects. */
+/** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
 type Evaluate = (request: ScriptRequest, target: ScriptTarget) => ScriptEffects;
 
 /** The state machine of the key-value server. Keys and values are binary-safe, and commands have Redis semantics. */
@@ -82,11 +86,17 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly #system = this.#databases.system;
   readonly #live = new LiveDatabases(this.#databases, this.#turn);
   readonly #database = this.#live.at(0);
-  /** Costs are computed on the same state with a turn of their own, so that they use up none of the entry's answer. */
+  /**
+   * Costs are computed on the same state, but with a separate `Turn` budget, so that computing them does not count against the log
+   * entry's answer limit.
+   */
   readonly #costTurn = new Turn();
   readonly #costDatabases = new LiveDatabases(this.#databases, this.#costTurn);
   #notifier: Notifier | null = null;
-  /** The newest entry that was applied before a snapshot was installed. A repair applies entries up to it again. */
+  /**
+   * The index of the newest entry that was applied before a snapshot was installed. A repair installs an older snapshot, so the entries
+   * up to this index are then applied a second time.
+   */
   #repeatedThrough = 0;
 
   /** Group time of the last entry that was applied here, in milliseconds. */
@@ -104,12 +114,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#databases.total('memory') + this.#system.memory;
   }
 
-  /** The bytes that commands have drawn from their allowances so far: see {@link KvLimits}. */
+  /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
   get spentBytes(): number {
     return spentBytes(this.#database);
   }
 
-  /** The number of cached scripts, and the bytes that they count for. */
+  /** The number of cached scripts, and the bytes that they count against the cache's size limit. */
   get scriptCache(): { readonly count: number; readonly bytes: number } {
     return cacheSize(this.#database);
   }
@@ -119,7 +129,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#databases.total('expiring');
   }
 
-  /** The databases that hold keys, in ascending order, with their numbers of keys, of keys that expire, and of hashes whose fields do. */
+  /**
+   * The databases that hold keys, in ascending order. Each has three counts: all keys, keys that expire, and hashes with expiring
+   * fields.
+   */
   get keyCounts(): readonly Readonly<Record<'db' | 'size' | 'expiring' | 'expiringHashes', number>>[] {
     const all = this.#databases.numbered.map(([db, { size, expiring, expiringHashes }]) => ({
       db,
@@ -140,7 +153,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#databases.at(db).follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
-  /** Starts a short change feed before any watcher exists, so that the first watcher can resume from a position of another process. */
+  /**
+   * Starts a change feed with a short history before any watcher exists. The first watcher can then resume from a log position that it
+   * got from another process.
+   */
   keepRecentChanges(): void {
     this.#state.follow(() => this.#turn.index, RECENT_CHANGE_LIMITS);
   }
@@ -150,12 +166,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
   }
 
-  /** The flags of keyspace notifications that the group has stored, or null if it has stored none. */
+  /** The keyspace notification flags that the group has stored, or null if it has stored none. */
   get eventFlags(): string | null {
     return storedEventFlags(this.#database);
   }
 
-  /** Sends the keyspace notifications of the entries that are applied from now on to a sink, or with null to none. The state is unaffected. */
+  /**
+   * Sends the keyspace notifications of the entries that are applied from now on to `sink`. Null stops the notifications. The state is
+   * unaffected.
+   */
   notifyTo(sink: NotificationSink | null): void {
     const notifier = sink === null ? null : new Notifier(this.#live, sink);
     this.#notifier = notifier;
@@ -163,9 +182,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Applies a command. Failures are returned as error results, so no other command that the codec accepts makes this throw.
+   * Applies a command. Failures are returned as error results, so apart from the case below, this never throws for a command that the codec accepts.
    * @param evaluate is given only on the leader's fork. Without it, a script is not run.
-   * @throws RejectCommand if the command is newer than the version in force.
+   * @throws RejectCommand if the command is newer than the active machine version.
    */
   apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     const result = this.#apply(command, context, evaluate);
@@ -178,7 +197,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
-    // A group passes the version in force. A standalone caller passes only the time, and gets the newest version.
+    // A Raft group passes the active machine version. A standalone caller passes only the time, and gets the newest version.
     const { time, version = KV_VERSION }: KvContext & Partial<Pick<ApplyContext, 'version'>> = context;
     if (version < KV_VERSION && version < needsVersion(command)) {
       const needed = `needs version ${needsVersion(command)} of the state machine`;
@@ -228,8 +247,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Runs a step of a script. The fork and the replicas both come through here, with no limit that the steps share, so a write that succeeded
-   * on the fork does the same on replay. Reads and failed writes are not logged, so they must not remove expired keys.
+   * Runs a step of a script. Both the leader's fork and the replicas use this method, and each step gets a fresh budget. So a write that
+   * succeeded on the fork has the same effect when it is replayed. Reads and failed writes are not logged, so they must not remove
+   * expired keys.
    */
   #runForScript(step: KvStep): KvResult {
     const operation = operationOf(step.op);
@@ -259,8 +279,9 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Charges all steps of a command against the current state, and changes nothing. Returns the bytes by which they would grow it, or the first
-   * refusal. This is only an estimate: it sees neither the commands in flight nor the writes of earlier steps.
+   * Checks the cost of each step of a command against `limits`, without changing the state. Returns the bytes by which the steps would
+   * grow the state, or the error of the first step that is refused. This is only an estimate: it sees neither the commands in flight nor
+   * the writes of earlier steps.
    */
   estimate(command: KvCommand, limits: KvLimits): number | KvError {
     const budget = new Budget(this.#database, limits);
@@ -278,7 +299,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#databases.moveTo(time, most);
   }
 
-  /** Extends the leases of locks and jobs by a jump of group time. Expiries, delays and rate windows follow the wall clock. */
+  /**
+   * Extends the leases of locks and jobs by the length of a jump in group time. Expiries, delays and rate windows are not extended,
+   * because they follow the wall clock.
+   */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 4) return;
     this.#turn.begin(at?.index ?? this.#turn.index + 1);
@@ -326,7 +350,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new KvStream(listing);
   }
 
-  /** Streams the keys that exist now and that `matches` accepts: of all keys, or of those in `among`. The caller must release the stream. */
+  /**
+   * Streams the keys that exist now and that `matches` accepts. If `among` is given, only those keys are considered. The caller must
+   * release the stream.
+   */
   keys(matches: KeyFilter, among?: readonly string[], db = 0): KvStream {
     return new KvStream(listKeys(this.#live.at(db).capture(), matches, among));
   }
@@ -336,7 +363,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return conditionOn(key, this.#databases, member, db);
   }
 
-  /** Returns a watch without keys. The caller must release it. */
+  /** Creates a watch that has no keys yet. The caller must release it. */
   watch(): KeyWatch {
     return new KeyWatch((db) => this.#databases.watchesAt(db), this);
   }
@@ -354,23 +381,23 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   /**
-   * Examines `count` keys, or fewer if they are long. Keys are ordered by their hashes, from 0 to 2^32 - 1. That order is the same on every
-   * node and unaffected by other keys, so a key that exists throughout a scan, from `from` 0 until `next` is null, is returned exactly
-   * once.
+   * Examines `count` keys, or fewer if they are long. Keys are ordered by their hashes, from 0 to 2^32 - 1. That order is the same on
+   * every node and unaffected by other keys, so a key that exists throughout a full scan is returned exactly once. A full scan starts
+   * with `from` set to 0, and ends when `next` is null.
    */
   scan(from: number, count: number, db = 0): ScanPage {
     return this.#databases.at(db).scan(from, count);
   }
 
   /**
-   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot or capture is held. The default is 0. With less
-   * heap it copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
+   * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot of the state is held. The default is 0. With
+   * less heap the machine copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
    */
   allowHeap(bytes: number): void {
     this.#state.spareHeap = bytes;
   }
 
-  /** Captures the current state in O(1). Later commands do not change the capture. */
+  /** Takes a snapshot of the current state in O(1). Later commands do not change the snapshot. */
   capture(): KvCapture {
     const { main, system, others, time } = this.#databases.content();
     system.items.release();
@@ -386,7 +413,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return fork;
   }
 
-  /** Empties a fork, so that the machine that it shared blocks with stops copying them. */
+  /** Empties a fork, so that the original machine no longer has to copy the blocks that the two shared. */
   release(): void {
     this.installSnapshot(new KvSnapshot(KV_VERSION));
   }

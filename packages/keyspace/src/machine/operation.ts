@@ -13,15 +13,22 @@ export type Fields = Readonly<Record<string, Field<unknown>>>;
 type ValuesOf<F extends Fields> = { readonly [Name in keyof F]: ValueOf<F[Name]> };
 
 /**
- * How a command is queued during a burst of calls. A `renewal` extends a lease and may overtake other calls. A `completion` ends a lease: it
- * has reserved capacity but keeps call order, so that an earlier write cannot land under the next holder.
+ * How a command is queued during a burst of calls. A `renewal` extends a lease and may overtake other calls. A `completion` ends a
+ * lease: it uses reserved queue capacity but stays in call order, so that an earlier write cannot land after the lease has passed to the
+ * next holder.
  */
 export type Priority = 'renewal' | 'completion' | 'normal';
 
-/** An operation is one row of the machine's table: a command or a query. A released row keeps its bytes and its behaviour. */
+/**
+ * An operation is one row of the machine's table: a command or a query. Once an operation has been released, its encoding and its
+ * behaviour must never change.
+ */
 export interface Operation<Op extends string, F extends Fields> {
   readonly op: Op;
-  /** The opcode, which is the first byte of the encoding. Commands and queries share one range: 11 and 12 are transactions, 150 precedes limits, and 160 a database. */
+  /**
+   * The opcode, which is the first byte of the encoding. Commands and queries share one range: 11 and 12 are transactions, 150 is the
+   * prefix for a command's limits, and 160 is the prefix for a database number.
+   */
   readonly number: number;
   /** The machine version that introduced the operation. */
   readonly since: 1 | 2 | 3 | 4;
@@ -39,14 +46,20 @@ export interface Operation<Op extends string, F extends Fields> {
     encode(number: number, operation: ValuesOf<F>): Uint8Array;
     decode(reader: Latin1Reader): { readonly op: NoInfer<Op> } & ValuesOf<F>;
   };
-  /** Returns the older operation that is sent instead while `since` is not in force. It is an entry of `FALLBACKS`. */
+  /**
+   * Returns the older operation that is sent instead while machine version `since` is not yet active. This function is an entry of
+   * `FALLBACKS`.
+   */
   fallback?(operation: ValuesOf<F>): { readonly op: string };
   /**
-   * Set if the work or the memory of `run` depends on the state. It must not write, and may stop counting once the work exceeds `maxWork`.
-   * A command with limits is refused if its cost exceeds them, so a released cost must never change.
+   * Set if the work or the memory of `run` depends on the state. This function must not write, and may stop counting once the work
+   * exceeds `maxWork`. A command with limits is refused if its cost exceeds them, so a released cost must never change.
    */
   cost?(database: Database, operation: ValuesOf<F>, maxWork: number): Cost;
-  /** Set if `run` returns fewer items when `mayAnswer` is false. Its answer is then shortened to fit the limits, rather than refused. */
+  /**
+   * Set if `run` returns fewer items when `mayAnswer` is false. The result is then shortened to fit the limits, and the command is not
+   * refused.
+   */
   readonly shortens?: true;
   /** Must be deterministic: it uses only the database and the operation. An error result means that nothing was changed. */
   run(database: Database, operation: ValuesOf<F>): KvResult;

@@ -27,7 +27,7 @@ import { atLeast, databaseNumber, type Field } from './fields.ts';
 import { type Latin1Reader, Latin1Writer, varintBytes } from './latin1-bytes.ts';
 import type { AnyOperation, Sent } from './operation.ts';
 
-/** A write of a script, which its length precedes. */
+/** A length-prefixed write command that a script issued. */
 const scriptStep: Field<{ readonly op: string }> = {
   bytes(step) {
     const length = operationBytes(step);
@@ -94,11 +94,11 @@ const queries = [
 
 /** Names the database of an operation or a condition. */
 export type InDatabase = {
-  /** From 0, the default, to 15. Any other than 0 requires version 4. */
+  /** The database number, from 0 (the default) to 15. A number other than 0 requires machine version 4. */
   readonly db?: number;
 };
 
-/** Any command but a transaction. Each is described at its row: in `hashes/operations.ts`, for example. */
+/** Any command but a transaction. Each command is described where it is declared: in `hashes/operations.ts`, for example. */
 export type KvPlainCommand = Sent<(typeof commands)[number]> & InDatabase;
 
 /** A read of the state. A key that has expired by group time does not exist. */
@@ -122,7 +122,7 @@ const rows = operations.map((operation): Row => ({ operation, fields: Object.ent
 const byOp: ReadonlyMap<string, Row> = new Map(rows.map((row) => [row.operation.op, row]));
 const byNumber: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
 
-/** @throws RangeError if the machine has no operation of that name. */
+/** @throws RangeError if the machine has no operation with the name `op`. */
 export function operationOf(op: string): AnyOperation {
   return rowOf(op).operation;
 }
@@ -174,7 +174,7 @@ function encodeFields(sent: { readonly op: string }): Uint8Array {
 /**
  * Decodes an operation that fills the rest of the reader. Each operation has exactly one encoding.
  *
- * @param check may refuse the row before its fields are read.
+ * @param check may reject the operation before its fields are read.
  * @throws DecodeError
  */
 export function decodeOperation(

@@ -8,14 +8,14 @@ export function needsMemory(command: KvCommand): boolean {
   return steps.some((step) => canGrow(operationOf(step.op), step));
 }
 
-/** Returns true if this use of the operation can make the state larger. */
+/** Returns true if the operation, with the arguments in `step`, can make the state larger. */
 export function canGrow({ grows }: AnyOperation, step: KvStep): boolean {
   return grows === true || (grows?.(step) ?? false);
 }
 
 /**
- * Returns the machine version that introduced the command. A node that does not know that version cannot decode the command and would stop
- * applying the log, so the command must not be sent before the version is in force.
+ * Returns the machine version that introduced the command. A node that does not know that version cannot decode the command and would
+ * stop applying the log, so the command must not be sent before the version is active.
  */
 export function needsVersion(command: KvCommand): number {
   let version = command.limits === undefined ? 1 : 4;

@@ -57,7 +57,7 @@ export const NO_FLOAT = error('ERR increment would produce NaN or Infinity');
 export const OVERFLOW = error('ERR increment or decrement would overflow');
 export const TOO_LATE = error('ERR invalid expire time');
 export const TOO_LONG = error('ERR string exceeds maximum allowed size (proto-max-bulk-len)');
-/** Replaces an answer that `mayAnswer` refuses. */
+/** The error that is returned instead of a result that is too large for `mayAnswer`. */
 export const TOO_MUCH = error('ERR the answer would have more than 64 MiB of values: ask for less at a time');
 export const KEY_TOO_LONG = error(
   `ERR the key of a collection has at most ${MAX_COLLECTION_KEY_BYTES} bytes`,

@@ -9,14 +9,14 @@ export interface ScanPage {
 
 /** The largest hash; the smallest is 0. */
 export const MAX_HASH = 2 ** 32 - 1;
-/** Hashes are shifted into the signed range, because V8 stores only signed 32-bit integers unboxed. */
+/** Hashes are shifted into the signed range, because V8 boxes any integer outside the signed 32-bit range. */
 const MIDDLE = 2 ** 31;
 
 /**
  * An index of the keys by hash. A numeric cursor identifies the same position on every node, regardless of which keys were added or removed
  * in the meantime.
  *
- * The index is built incrementally, in key order. `add` and `remove` maintain the keys up to the last one indexed, and `grow` picks up the
+ * The index is built incrementally, in key order. `add` and `remove` handle only keys up to the last indexed key, and `grow` picks up the
  * later ones.
  */
 export class ScanOrder {
@@ -63,7 +63,7 @@ export class ScanOrder {
     else this.#places.set(hash, rest.length === 1 ? only : rest);
   }
 
-  /** Returns `count` keys starting at the hash `from`, or fewer if they are long. Keys with the same hash are never split. */
+  /** Returns `count` keys starting at the hash `from`, or fewer if they are long. Keys with the same hash are never split across pages. */
   page(from: number, count: number, maxBytes: number): ScanPage {
     const keys: string[] = [];
     let bytes = 0;

@@ -16,20 +16,20 @@ import { isDatabase, type KvContent } from './databases.ts';
 import { Latin1Reader, Latin1Writer, latin1Of } from './latin1-bytes.ts';
 import { emptyState, type StateContent } from './state.ts';
 
-/** The machine versions that introduced collections, and streams and databases other than 0. */
+/** Machine version 3 introduced collections. Version 4 introduced streams, and databases other than 0. */
 const WITH_COLLECTIONS = 3;
 const WITH_DATABASES = 4;
 
 /**
- * The state as snapshot items: the group time unless it is 0, one item per string, and for each collection a head item and one item per
- * entry. Expired data that is not removed yet is part of the state.
+ * The state as snapshot items: one for the group time (omitted if it is 0) and one per string. Each collection has a header item and one
+ * item per entry. Expired data that is not removed yet is part of the state.
  */
 export class KvSnapshot implements Snapshot {
   readonly #version: number;
   #content: KvContent;
   /** Null until items are read, and again after items were appended. */
   #sections: readonly Section[] | null = null;
-  /** The section of the last item that was appended, and its key if that section holds collections. */
+  /** The section of the last item that was appended, and that item's key if that section holds collections. */
   #section = TIME;
   #last = '';
   /** The loader for the database whose collections are being appended. */
@@ -155,7 +155,7 @@ function emptyContent(): KvContent {
   return { main: emptyState(), system: emptyState(), others: new Map(), time: 0 };
 }
 
-/** All databases store their strings with the first byte of database 0. */
+/** In memory, the keys of strings start with the section byte of database 0, whichever database they belong to. */
 function asOfDatabase0({ key, value }: SnapshotItem): SnapshotItem {
   const copy = new Uint8Array(key);
   copy[0] = MAIN_STRINGS;

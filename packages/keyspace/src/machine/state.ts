@@ -15,9 +15,9 @@ export interface KeyPage {
   readonly next: string | null;
 }
 
-/** The data of a state. The receiver takes ownership of it. */
+/** The data of one database. Code that receives this object takes ownership of it. */
 export interface StateContent {
-  /** Strings. */
+  /** The keys that hold strings, with their values. */
   readonly items: PackedMap;
   readonly deadlines: DeadlineSet;
   readonly collections: CollectionStore;
@@ -61,14 +61,14 @@ export class KvState {
   }
 
   /**
-   * Returns the change feed, which starts at the first call and keeps at least `limits` from now on.
+   * Returns the change feed, which starts at the first call. From now on it keeps at least as much history as `limits` specifies.
    *
    * @param index returns the index of the entry that is being applied, or was applied last.
    */
   follow(index: () => number, limits: ChangeLimits): Changes {
     if (this.#changes === null) {
       this.#changes = new Changes(index, (key, type) => this.collection(key)?.type === type, limits);
-      // An installed snapshot does not say which entry it is of, so the feed cannot know where it starts.
+      // An installed snapshot does not record its log index, so the feed cannot know its own start index.
       if (this.#wasReplaced) this.#changes.replaced();
     }
     if (limits.records > this.#changes.limits.records) this.#changes.limits = limits;
@@ -121,7 +121,7 @@ export class KvState {
     );
   }
 
-  /** Advances group time, and removes up to `most` expired keys and fields, keys first. Returns what is left of `most`. */
+  /** Advances group time, and removes up to `most` expired keys and fields, keys first. Returns `most` minus the number removed. */
   moveTo(time: number, most: number): number {
     if (time > this.#time) this.#time = time;
     if (this.#scans !== null && this.#time > this.#scannedAt + SCANS_KEPT_MS) this.#scans = null;
@@ -195,18 +195,19 @@ export class KvState {
 
   /** Stores a modified collection, or removes the key if the collection is empty. */
   close(key: string, open: OpenCollection, revision: number, at: KvInteger | null): void {
-    // Expired data that is dropped here will not be removed by a tick, so watchers get a change of the whole key instead.
+    // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal. Report the whole key as
+    // changed instead.
     const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
     this.#keep(key, open.close(revision, at));
     if (this.#changes === null) return;
     if (open.changed?.length === open.maxChanged) this.#changes.replaced();
     else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
-    // List elements have no stable names.
+    // List elements have no stable names, so the change does not name an element.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
     else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
   }
 
-  /** Returns true if the key holds data, even if that has expired. */
+  /** Returns true if the key holds data, even if the data has expired. */
   #isStored(key: string): boolean {
     return this.#items.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
   }
@@ -242,7 +243,7 @@ export class KvState {
   delete(key: string): boolean {
     const keys = this.#items.size + this.#collections.size;
     const found = this.#remove(key);
-    // An expired key counts as absent, but watchers have not seen it go yet.
+    // An expired key counts as absent, but watchers have not been notified of its removal yet.
     if (this.#items.size + this.#collections.size < keys) this.#changes?.add(key, null, null);
     return found;
   }
@@ -294,7 +295,7 @@ export class KvState {
     return { items: items.clone(), deadlines: deadlines.clone(), collections: collections.clone() };
   }
 
-  /** Makes all collections copy-on-write, in O(1), so that those that are open now stay as they are. */
+  /** Makes all collections copy-on-write, in O(1), so that later writes do not change the collections that are open now. */
   freezeOpenCollections(): void {
     this.#collections.share();
   }

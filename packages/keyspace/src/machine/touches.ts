@@ -1,8 +1,8 @@
 import { TRANSACTION_LOCK_PREFIX } from '../system/lock-keys.ts';
 
 /**
- * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues, and `inspect` to
- * the counters of a job queue, which both of its rights include. `limit` applies to rate limiters.
+ * A right that a ticket can grant on a name. `read` and `write` apply to keys, `lock` to locks, `put` and `work` to job queues. `inspect`
+ * applies to the counters of a job queue, and is included in both `put` and `work`. `limit` applies to rate limiters.
  */
 export type Right = 'read' | 'write' | 'lock' | 'put' | 'work' | 'inspect' | 'limit';
 
@@ -17,12 +17,12 @@ interface ManyKeyed {
   readonly keys: readonly string[];
 }
 
-/** Returns the same right on each name. */
+/** Returns a list that pairs `right` with each of the names. */
 export function each(right: Right, names: readonly string[]): Exclude<Touches, 'all'> {
   return names.map((name) => [right, name]);
 }
 
-/* These functions are the `touches` column of most rows. `write` includes `read`, because writes return data. */
+/* Most operations use one of these functions as their `touches`. `write` includes `read`, because writes return data. */
 
 export const readsKey = ({ key }: Keyed): Touches => [['read', key]];
 export const writesKey = ({ key }: Keyed): Touches => [['write', key]];
@@ -43,7 +43,10 @@ export function needs(right: Right): (operation: { readonly name: string }) => T
   return ({ name }) => [[right, name]];
 }
 
-/** The operation uses the lock in its field `name`. The lock of a contended transaction needs `onKey` on the transaction's key instead. */
+/**
+ * The operation uses the lock in its field `name`. A contended transaction takes a lock for its key. For such a lock, the operation needs
+ * the right `onKey` on that key instead of the `lock` right.
+ */
 export function usesLock(onKey: 'read' | 'write'): (operation: { readonly name: string }) => Touches {
   return ({ name }) => {
     if (!name.startsWith(TRANSACTION_LOCK_PREFIX)) return [['lock', name]];

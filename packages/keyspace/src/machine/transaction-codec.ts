@@ -10,7 +10,10 @@ import type { KvCondition, KvStep, KvTransaction } from './types.ts';
  * has the same encoding as a standalone command or query, so any future command can be a step.
  */
 
-/** The kinds of condition. New kinds may be appended. `database` and a number from 1 to 15 precede a condition on another database than 0. */
+/**
+ * The kinds of condition. New kinds may be appended. A condition on a database other than 0 is prefixed with `database` and the
+ * database's number, from 1 to 15.
+ */
 const Form = Object.freeze({
   absent: 0,
   lasting: 1,

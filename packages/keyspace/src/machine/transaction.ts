@@ -19,7 +19,8 @@ export function carryOut(
 ): { readonly kind: 'results'; readonly results: readonly KvResult[] } {
   const results: KvResult[] = [];
   for (const step of steps) {
-    // Check before running the step, because its answer is the only record of a value that it removes.
+    // Check the size before running the step. If the step removes a value, its result is the only remaining copy and must not be
+    // dropped.
     const result = turn.mayAnswer(answerBytes(step, databases.at(step.db))) ? run(step) : TOO_LONG;
     results.push(result);
     if (whole && result.kind === 'error') break;

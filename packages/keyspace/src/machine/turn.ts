@@ -5,14 +5,14 @@
 export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The overhead that is charged for each value. */
 const VALUE_BYTES = 16;
-/** The total number of collection entries that may be examined after the first call of `mayLook`. */
+/** The total number of collection entries that one log entry may examine, not counting its first call of `mayLook`. */
 const MAX_LOOKS = 1_000_000;
 
 /** The log entry being applied, or the query being answered, and its remaining budget. */
 export class Turn {
   #index = 0;
   #bytes = 0;
-  /** A lower bound on `#bytes` that only the first item of the answer may pass. */
+  /** A lower bound on `#bytes`, the remaining answer budget. Only the first item of the answer may take the budget below this bound. */
   #floor = 0;
   #looks = 0;
   #looked = false;
@@ -54,7 +54,10 @@ export class Turn {
     return true;
   }
 
-  /** Returns false if examining `entries` more would exceed the budget. The first call always succeeds, as a lone command must. */
+  /**
+   * Returns false if examining `entries` more would exceed the budget. The first call always succeeds, because a single command must
+   * always be able to run.
+   */
   mayLook(entries: number): boolean {
     if (this.#looked && entries > this.#looks) return false;
     if (this.#looked) this.#looks -= entries;

@@ -28,7 +28,10 @@ export interface KvTransaction {
 /** A step of a transaction. `scan` is excluded, because a few bytes could make every replica examine many keys repeatedly. */
 export type KvStep = KvPlainCommand | Exclude<KvQuery, { readonly op: 'scan' }>;
 
-/** A condition that a key has not changed since it was read. `db` is the key's database: any other than 0, the default, requires version 4. */
+/**
+ * A condition that a key has not changed since it was read. `db` is the key's database: the default is 0, and any other requires machine
+ * version 4.
+ */
 export type KvCondition =
   | StringCondition
   /** The collection has the same revision and size. Without a write, only expiry can change the size. Requires version 3. */

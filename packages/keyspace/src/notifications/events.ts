@@ -20,7 +20,7 @@ export interface KeyWrite {
   emit(eventClass: EventClass, event: string): void;
 }
 
-/** Emits the events of a command that has succeeded. `at` returns its effect on a key, by default in the command's database. */
+/** Emits the events of a command that has succeeded. `at` returns the command's effect on a key, by default in the command's database. */
 type Rule<Command> = (command: Command, at: (key: string, db?: number) => KeyWrite) => void;
 
 type Rules = { readonly [Command in KvPlainCommand as Command['op']]?: Rule<Command> };
@@ -31,7 +31,10 @@ function emitIfNew(write: KeyWrite): void {
   if (!exists(write.before) && exists(write.after)) write.emit('n', 'new');
 }
 
-/** Emits an event if the key was written, with `new` before it if that created the key, and `del` after it if that emptied the key. */
+/**
+ * Emits an event if the key was written. The event is preceded by `new` if the write created the key, and followed by `del` if the write
+ * emptied the key.
+ */
 function changed(write: KeyWrite, eventClass: EventClass, event: string): void {
   if (!write.isWritten) return;
   emitIfNew(write);
@@ -53,12 +56,12 @@ function stringSet(write: KeyWrite, setsExpiry: boolean): void {
   if (!exists(write.after)) write.emit('x', 'expired');
 }
 
-/** Emits `del`, `persist` or `expire`, by the key's state afterwards. */
+/** Emits `del`, `persist` or `expire`, depending on the key's state after the command. */
 function expiryChanged({ isWritten, after: { expiry }, emit }: KeyWrite): void {
   if (isWritten) emit('g', expiry === undefined ? 'del' : expiry === null ? 'persist' : 'expire');
 }
 
-/** Emits the events of a key that arrives from another name or database. Redis calls it new even if it replaces a key. */
+/** Emits the events of a key that is renamed, moved or copied. Redis emits `new` even if the key replaces an existing one. */
 function moved(from: KeyWrite | null, to: KeyWrite, verb: string): void {
   if (!to.isWritten) return;
   to.emit('n', 'new');
@@ -92,7 +95,7 @@ const onEntry: Rule<{ readonly key: string }> = ({ key }, at) => {
   if (write.isWritten && write.after.entries <= write.before.entries) write.emit('t', 'xtrim');
 };
 
-/** The events of each command, with Redis's names and in its order. Locks, jobs and commands on whole databases have none. */
+/** The events of each command, with the names and in the order that Redis uses. Locks, jobs and commands on whole databases have none. */
 export const EVENTS: Rules = {
   del({ keys }, at) {
     for (const key of new Set(keys)) expiryChanged(at(key));
@@ -139,7 +142,7 @@ export const EVENTS: Rules = {
   linsert: on('l', 'linsert'),
   lrem: on('l', 'lrem'),
   splice: ({ key, values }, at) => changed(at(key), 'l', values.length > 0 ? 'linsert' : 'lrem'),
-  // Redis reports a trim that removes nothing.
+  // Redis emits this event even if the trim removes nothing.
   ltrim: ({ key }, at) => changed({ ...at(key), isWritten: exists(at(key).before) }, 'l', 'ltrim'),
 
   sadd: on('s', 'sadd'),

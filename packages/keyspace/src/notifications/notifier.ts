@@ -10,7 +10,7 @@ import { storedEventFlags } from './operations.ts';
 
 /** Receives the keyspace notifications of one node. Its methods must neither throw nor use the machine. */
 export interface NotificationSink {
-  /** The flags that apply while the group has stored none. */
+  /** The `notify-keyspace-events` flags that apply as long as the group has not stored any. */
   readonly defaultFlags: string;
   publish(channel: string, payload: string): void;
   /** Called when a checkpoint has replaced the state, so that the events of the entries in between are missing. */
@@ -21,11 +21,14 @@ type AnyRule = (step: KvStep, at: (key: string, db?: number) => KeyWrite) => voi
 
 const ABSENT: KeyState = { expiry: undefined, entries: 0, hasConsumer: false };
 
-/** Derives keyspace notifications from the commands that one node applies. It only reads the state, and exists only while the node has subscribers. */
+/**
+ * Derives keyspace notifications from the commands that one node applies. The notifier never writes the state, and exists only while the
+ * node has subscribers.
+ */
 export class Notifier {
   readonly #live: LiveDatabases;
   readonly #sink: NotificationSink;
-  /** The flags in force, or empty if they enable no channel. Null if they must be read again. */
+  /** The active notification flags, or empty if they enable no channel. Null if they must be read again. */
   #flags: string | null = null;
   /** The channels and payloads of the entry that is being applied. */
   readonly #events: (readonly [channel: string, payload: string])[] = [];
@@ -77,7 +80,10 @@ export class Notifier {
     this.#flags = null;
   }
 
-  /** Ends an entry. @param isNew is false if this node has applied the entry before, which drops its events. */
+  /**
+   * Publishes the events of the log entry that was just applied. @param isNew is false if this node has applied the entry before. Its
+   * events are then dropped.
+   */
   flush(isNew: boolean): void {
     if (this.#events.length === 0) return;
     const events = this.#events.splice(0);
@@ -124,7 +130,7 @@ function idOf(db: number, key: string): string {
   return `${db} ${key}`;
 }
 
-/** Returns the keys whose earlier state the rule of a step may need. */
+/** Returns the keys whose state must be recorded before a step runs, because the step's event rule may need it. */
 function writableKeys(operation: AnyOperation, step: KvStep): string[] {
   const touches = operation.touches(step);
   if (touches === 'all') return 'to' in step && typeof step.to === 'string' ? [step.to] : [];

@@ -12,7 +12,7 @@ const FULL_BYTES = 8 * 1024;
 /** A block with fewer entries is merged with the next one, unless the result would be nearly full. */
 const FEW = MAX_BLOCK_ENTRIES / 4;
 const JOINED = (MAX_BLOCK_ENTRIES * 3) / 4;
-/** A block's capacity may exceed twice its used bytes by this much. */
+/** A block's capacity may be at most twice its used bytes plus this amount. */
 const SPARE_BYTES = 512;
 const HEADS = 2 * MAX_BLOCK_ENTRIES + 1;
 const HEAD_BYTES = 4;
@@ -24,7 +24,10 @@ const LASTS_HEAD = 1;
 const EXPIRES_HEAD = 9;
 /** The heap overhead of one pending write. */
 const NEWER_BYTES = 80;
-/** Blocks stagger their copies: each has one of `TURNS` thresholds, which are `TURN_BYTES` apart. */
+/**
+ * Shared blocks are copied at staggered times. Each block has one of `TURNS` thresholds for its pending writes, and the thresholds are
+ * `TURN_BYTES` apart.
+ */
 const TURNS = 8;
 const TURN_BYTES = 128;
 
@@ -44,13 +47,16 @@ interface Newer {
  * hundred. Each entry has its snapshot encoding, key and then value, in the unsigned byte order of the keys.
  */
 export class Block {
-  /** The copy-on-write generation that may write this in place. The name appears in released type declarations. */
+  /**
+   * The copy-on-write generation that may write this block in place. The field keeps the name `era` because it appears in released type
+   * declarations.
+   */
   readonly era: Generation;
   #size = 0;
   #bytes: HostBuffer;
   /**
-   * The offsets of each entry's key and value, followed by the end offset. From index {@link HEADS} on, the array holds the four bytes of
-   * each key that follow the common prefix, which usually decide a comparison.
+   * The offsets of each entry's key and value, followed by the end offset. From index {@link HEADS} on, the array holds the head of each
+   * key: its four bytes after the common prefix. The heads usually decide a comparison.
    */
   #places: Uint32Array;
   /** The length of the prefix that all keys share. */
@@ -63,7 +69,7 @@ export class Block {
   #newer: Newer | null = null;
   /** The block copies its buffer once the pending writes reach this many bytes. */
   #copyAfterBytes = 0;
-  /** Null if the block was written since it was last asked for its span. */
+  /** The cached snapshot span. Null if the block was written since `span` was last called. */
   #span: (SnapshotSpan & { readonly section: number }) | null = null;
 
   /**
@@ -97,7 +103,7 @@ export class Block {
     return copy;
   }
 
-  /** Takes ownership of the buffer, which no other block may read any more. From now on it is written in place. */
+  /** Takes ownership of the buffer, which no other block may read any more. From now on the buffer is written in place. */
   own(): void {
     const newer = this.#newer;
     this.#isShared = false;
@@ -124,8 +130,8 @@ export class Block {
   }
 
   /**
-   * Returns the snapshot span of the entries in that section. The block itself cannot serve as one, because it is written in place once no
-   * snapshot shares it.
+   * Returns the snapshot span of the entries in that section. The block itself cannot serve as a span, because it is written in place
+   * once no snapshot shares it.
    */
   span(section: number): SnapshotSpan {
     if (this.#span?.section !== section) this.#span = { length: this.#size, section };
@@ -144,7 +150,7 @@ export class Block {
     }
     const places = this.#places;
     const head = headOf(key, shared);
-    // Keys inserted in order sort after all others, and a key that is not latin1 cannot exist.
+    // Two fast paths: a key that is inserted in ascending order sorts after all others, and a key that is not latin1 cannot exist.
     if (head > (places[HEADS + size - 1] as number) || head < 0) return -1 - size;
     let low = 0;
     let high = size;
@@ -186,7 +192,7 @@ export class Block {
     return this.#long?.[i]?.length ?? this.#from(i + 1) - this.#textFrom(i);
   }
 
-  /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. They are copies, unaffected by later writes. */
+  /** Appends the entries from `first` up to, but excluding, `last` as snapshot items. The items are copies, unaffected by later writes. */
   addItems(first: number, last: number, found: SnapshotItem[]): void {
     const [start, stop] = [this.#from(first), this.#from(last)];
     const bytes = passingBytes(stop - start);
@@ -324,7 +330,10 @@ export class Block {
     return undefined;
   }
 
-  /** Returns true if the write may stay pending. Long values are never deferred or shadowed, because dead ones would hold memory. */
+  /**
+   * Returns true if the write may stay pending. A write that stores or replaces a long value never stays pending, because the
+   * overwritten long values would stay in memory.
+   */
   #putsOff(item: KvItem): boolean {
     return (
       (this.#newer?.bytes ?? 0) < this.#copyAfterBytes &&
@@ -402,7 +411,7 @@ export class Block {
     return most;
   }
 
-  /** Updates the common prefix, which may have become shorter, after a key was inserted at `i`. */
+  /** Updates the common prefix after a key was inserted at `i`. The prefix may have become shorter. */
   #came(i: number): void {
     const alike = this.#alikeAt(i, i === 0 ? this.#size - 1 : 0);
     if (alike < this.#shared || this.#size === 1) this.#share(alike);

@@ -16,7 +16,7 @@ interface Stretch {
 
 /**
  * A map of latin1 strings (one character per byte), in the unsigned byte order of the keys. Entries are packed into blocks and decoded on
- * each read, so ten million take little more memory than their characters, and cost no garbage collection time.
+ * each read, so ten million entries take little more memory than their characters, and cost no garbage collection time.
  *
  * Clones take O(1), and share every block that neither side has written since. When all but one are released, the remaining map writes its
  * blocks in place again.
@@ -24,7 +24,7 @@ interface Stretch {
 export class PackedMap {
   /** The blocks, by the lower bound of their key range. The first bound is `''`, and that block always exists. */
   #tree: OrderedTree<string, Block> | null;
-  /** The number of unreleased maps that may share blocks: this one, and all that are related to it by cloning. */
+  /** The number of unreleased maps that may share blocks: this map, and all that are related to it by cloning. */
   #sharers = { count: 1 };
   #generation = new Generation();
   #size = 0;
@@ -60,7 +60,7 @@ export class PackedMap {
     return copy;
   }
 
-  /** Releases the map: it and its iterators throw afterwards. Until then, its copies write no shared block in place. */
+  /** Releases the map: it and its iterators throw afterwards. Until it is released, its clones never write a shared block in place. */
   release(): void {
     if (this.#tree === null) return;
     this.#tree = null;
@@ -198,7 +198,7 @@ export class PackedMap {
       this.#near = { block: leaf.items[at - 1] as Block, from: leaf.keys[at - 1] as string, to };
       return this.#near;
     }
-    // A leaf may have lost its first keys. The block for this key is then the last one in the previous leaf.
+    // A tree leaf's first keys may have been deleted. The block for this key is then the last one in the previous leaf.
     const [from, block] = this.#blocks.entries(key, true).next().value as [string, Block];
     this.#near = { block, from, to };
     return this.#near;

@@ -13,17 +13,17 @@ interface ListingOf<Kind extends KvResult['kind'], Item> {
   readonly length: number | null;
   /** Returns the steps from the beginning. Every call produces the same items. */
   steps(): Steps<Item>;
-  /** Produces as many items as `steps` does, where that is cheaper without their order. */
+  /** Produces as many items as `steps` does, but in any order. Defined only if it is cheaper than `steps`. */
   unordered?(): Steps<Item>;
   /** The working memory of the steps in bytes, where it is significant. */
   readonly memory?: number;
-  /** Releases a capture that the steps read. */
+  /** Releases the state snapshot that the steps read. */
   release?(): void;
 }
 
 /**
- * The result of a query, before its items are computed. A listing opens its collections when it is created, and its steps read only those:
- * once they are copy-on-write, the steps can run at any later time.
+ * The result of a query, before its items are computed. A listing opens its collections when it is created, and its steps read only
+ * those collections. Once the collections are copy-on-write, the steps can run at any later time.
  */
 export type Listing = ListingOf<'values', string | null> | ListingOf<'scored', KvScored | null>;
 

@@ -9,11 +9,11 @@ import { type Listing, type Steps, valueListing } from './listing.ts';
 export type Token = string | null;
 
 export const Tag = Object.freeze({
-  /** The number of elements that follow. */
+  /** Starts an array. The token holds the number of elements that follow. */
   array: '*',
-  /** The number of names that follow, each with its value. */
+  /** Starts a map. The token holds the number of names that follow, each with its value. */
   map: '%',
-  /** The number of `key` tokens that follow, each with its value. */
+  /** Starts a map from keys to values. The token holds the number of `key` tokens that follow, each with its value. */
   byKey: 'K',
   key: 'k',
   integer: ':',
@@ -21,7 +21,7 @@ export const Tag = Object.freeze({
   /** An entry of a stream: see `entryIn`. */
   entry: 'e',
   noArray: 'N',
-  /** An error that only computing the result could reveal. It is the only token. */
+  /** An error that was found only while computing the result. The result then has no other token. */
   error: '-',
 });
 

@@ -5,11 +5,11 @@ import { itemBytes, type Listing, type Steps } from './listing.ts';
 export const MAX_DIRECT_STEPS = 4_096;
 const MAX_DIRECT_BYTES = 256 * 1024;
 
-/** A page of a stream ends after this many steps, or with the item that reaches this many bytes. */
+/** A page of a stream ends after this many steps, or once its items total this many bytes. */
 export const MAX_PAGE_STEPS = 1_024;
 const MAX_PAGE_BYTES = 64 * 1024;
 
-/** A query that costs nothing. Its answer marks the position at which the machine may be read directly. */
+/** A query that costs nothing. It serves as a read barrier: once it is answered, the machine may be read directly. */
 export const READ_BARRIER = Object.freeze({ op: 'exists', keys: [] } as const);
 
 /** Consecutive items of a query's result. */
@@ -19,7 +19,8 @@ type Item = string | KvScored | null;
 
 /**
  * A large result, computed page by page from the state as it was when the stream was opened. The caller decides when to compute the next
- * page, so it can wait for a socket or let other work run. Writes copy what a stream still reads, so release a stream promptly.
+ * page, so it can wait for a socket or let other work run. Writes have to copy any data that a stream still reads, so release a stream
+ * promptly.
  */
 export class KvStream {
   readonly kind = 'stream';
@@ -30,12 +31,12 @@ export class KvStream {
     this.#listing = listing;
   }
 
-  /** The working memory that computing the pages takes, in bytes, besides the current page. */
+  /** The working memory needed to compute the pages, in bytes, excluding the current page. */
   get memory(): number {
     return this.#listing.memory ?? 0;
   }
 
-  /** Returns the number of items in all pages. If they have to be counted, it yields after each page's worth of work. */
+  /** Returns the number of items in all pages. If they have to be counted, the generator yields after each page's worth of work. */
   *count(): Generator<undefined, number> {
     const listing = this.#listing;
     if (listing.length !== null) return listing.length;

@@ -8,8 +8,8 @@ const MAX_SCAN_INDEXES = 8;
 const KEPT_MS = 600_000;
 
 /**
- * An index of a collection's members by hash, built when a scan began or later. A scan can continue on any index built since it began,
- * because such an index contains every member that has existed throughout.
+ * An index of a collection's members by hash. A scan can continue on any index that was built after the scan began, because such an
+ * index contains every member that has existed throughout the scan.
  */
 export class MemberScan {
   readonly #machine: KvMachine;
@@ -32,7 +32,7 @@ export class MemberScan {
   /** Indexes up to `most` more members. Returns true once the index is complete. */
   grow(most: number): boolean {
     if (this.#order.whole) return true;
-    // One more member shows whether there are others.
+    // Fetch one extra member, to detect whether any remain.
     const { members, more } = this.#membersAfter(this.#order.last, most + 1);
     this.#order.grow(() => members, more ? members.length - 1 : members.length);
     return this.#order.whole;
@@ -65,7 +65,7 @@ export class MemberScan {
   }
 }
 
-/** The scan indexes of a database's collections. They are not part of its state, and a scan can continue on any other node. */
+/** The scan indexes of a database's collections. They are not part of the replicated state, and a scan can continue on any other node. */
 export class MemberScans {
   readonly #machine: KvMachine;
   readonly #db: number;

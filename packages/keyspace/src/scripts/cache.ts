@@ -4,30 +4,36 @@ import { textOf } from '../machine/item.ts';
 import { OK } from '../machine/result.ts';
 
 /*
- * The script cache is one hash in the system database, so it is replicated, and FLUSHALL leaves it alone. Its limits are part of machine
- * version 4. A script that SCRIPT LOAD added is never evicted, because a client cannot recover from NOSCRIPT inside MULTI.
+ * The script cache is one hash in the system database, so it is replicated, and FLUSHALL leaves it alone. The cache's limits are part of
+ * machine version 4. A script that SCRIPT LOAD added is never evicted, because a client cannot recover from NOSCRIPT inside MULTI.
  */
 
 const CACHE_KEY = '#scripts';
-/** This field holds the bytes that all scripts count for. */
+/** This field holds the total bytes that all scripts count against the cache's size limit. */
 const BYTES_FIELD = 'bytes';
-/** This prefix and a hash name the field with a script's place and source. */
+/**
+ * A script's field is named by this prefix followed by the script's SHA-1 hash. The field holds the script's eviction position and its
+ * source.
+ */
 const SOURCE = 's';
-/** This prefix, a place and a hash name a field for each script that may be evicted. They sort oldest first, before all other fields. */
+/**
+ * Each script that may be evicted has another field, named by this prefix, its eviction position and its SHA-1 hash. These fields sort
+ * oldest first, and before all other fields.
+ */
 const EVICTABLE = '!';
-/** A place is the index of the entry that added the script, or this for a script that is never evicted. */
+/** A script's eviction position is the index of the log entry that added it. A script that is never evicted has this value instead. */
 const PINNED = '-'.repeat(16);
 
 export const MAX_CACHE_BYTES = 32 * 1024 * 1024;
 /** The number of scripts that are kept for EVAL, as in Redis 7.4. */
 export const MAX_EVICTABLE_SCRIPTS = 500;
-/** Each script counts for this much besides its source. */
+/** Each script counts this many bytes against the cache's size limit, in addition to its source. */
 const SCRIPT_OVERHEAD_BYTES = 256;
 
 /** A script in the cache. */
 export interface CachedScript {
   readonly source: string;
-  /** True if SCRIPT LOAD added it. */
+  /** True if SCRIPT LOAD added the script, which is then never evicted. */
   readonly pinned: boolean;
 }
 
@@ -38,12 +44,15 @@ export function cachedScript({ system }: Database, sha: string): CachedScript | 
   return { source: textOf(item).slice(PINNED.length), pinned: textOf(item).startsWith(PINNED) };
 }
 
-/** Returns the bytes that a script counts for. */
+/** Returns the bytes that a script counts against the cache's size limit. */
 export function scriptBytes(source: string): number {
   return source.length + SCRIPT_OVERHEAD_BYTES;
 }
 
-/** Adds a script, or pins one that is there. Returns false if it does not fit even after evicting all that may be evicted. */
+/**
+ * Adds a script, or pins a script that is already cached. Returns false if the script does not fit even after all evictable scripts are
+ * evicted.
+ */
 export function cacheScript(
   { system, index }: Database,
   sha: string,
@@ -68,7 +77,7 @@ export function cacheScript(
   return fits;
 }
 
-/** Returns the number of scripts, and the bytes that they count for. */
+/** Returns the number of scripts, and the bytes that they count against the cache's size limit. */
 export function cacheSize({ system }: Database): { readonly count: number; readonly bytes: number } {
   const cache = contentAt(system, CACHE_KEY, 'hash');
   if (cache === null) return { count: 0, bytes: 0 };

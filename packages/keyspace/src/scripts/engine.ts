@@ -2,7 +2,7 @@ import type { KvMachine } from '../machine/machine.ts';
 import type { KvResult } from '../machine/result.ts';
 import type { KvStep } from '../machine/types.ts';
 
-/** Thrown when a script exceeds a limit. Its command has no effect, and `message` is the error that the client receives. */
+/** Thrown when a script exceeds a limit. The whole command then has no effect, and `message` is the error that the client receives. */
 export class ScriptAborted extends Error {}
 
 /** A script with the arguments of one call. */
@@ -26,7 +26,7 @@ export interface ScriptMessage {
 
 /** The state on which a script runs. Its methods throw {@link ScriptAborted}, which the engine must not let the script catch. */
 export interface ScriptHost {
-  /** The leader's fork, for reads that are not steps. */
+  /** The leader's fork (its copy of the machine), for reads that do not go through `run`. */
   readonly machine: KvMachine;
   /** True if the group has no memory left for growth. */
   readonly isFull: boolean;
@@ -40,7 +40,7 @@ export interface ScriptHost {
   checkTime(): void;
 }
 
-/** Runs scripts on the leader. It need not be deterministic. Replies are latin1 strings in RESP3. */
+/** Runs scripts on the leader. An engine need not be deterministic. Replies are latin1 strings in RESP3. */
 export interface ScriptEngine {
   /** Returns an error reply if the script does not compile, and otherwise null. */
   compile(script: Script, host: ScriptHost): string | null;

@@ -10,12 +10,18 @@ const NOT_RUN = error(
 );
 const CACHE_FULL = error('ERR the script cache is full: remove unused scripts with SCRIPT FLUSH');
 
-/** The result of effects that were logged at another index or time than they were computed for. They change nothing. */
+/**
+ * The error that is returned if a script's effects were computed for one log index and time, but logged at another. Such effects change
+ * nothing.
+ */
 export const MISPLACED = error(
   'ERR the effects of the script were computed for another log entry, and were discarded',
 );
 
-/** Asks the leader to run or load a script. The leader logs `effects` instead, so this is applied only if it could not. */
+/**
+ * Asks the leader to run or load a script. The leader normally logs an `effects` command in its place, so this command is applied only
+ * if the leader could not run the script.
+ */
 const evaluate = operation({
   op: 'eval',
   number: 201,
@@ -30,12 +36,12 @@ const evaluate = operation({
     keys: list(text),
     args: list(text),
   },
-  // With a cost, the command gets limits from the gateway.
+  // Declaring a cost, even a zero cost, makes the gateway add limits to the command.
   cost: () => FREE,
   run: () => NOT_RUN,
 });
 
-/** Returns the row of `effects`. @param step encodes a command of the operation table. */
+/** Returns the operation table's row for `effects`. @param step encodes a command of the operation table. */
 function effectsRow(step: Field<{ readonly op: string }>) {
   /** The effects of a script that ran on the leader. The machine replays `steps` before it calls `run`. */
   return operation({
@@ -44,19 +50,22 @@ function effectsRow(step: Field<{ readonly op: string }>) {
     since: 4,
     touches: () => 'all',
     fields: {
-      /** The entry for which the script ran. */
+      /** The index of the log entry for which the script ran. */
       index: position,
       time: position,
       /** The writes that succeeded. */
       steps: list(step),
-      /** The bytes that are drawn from the allowance. */
+      /** The bytes by which the script grew the state. They are charged to the command's memory allowance. */
       grownBytes: position,
       /** The hash and source of a script to add to the cache, and whether to pin it. */
       cache: optional(tuple(text, text, boolean)),
       /** If true, `reply` is the message of an error that ends the whole command. Otherwise it is a reply in RESP3. */
       aborted: boolean,
       reply: text,
-      /** The kind, channel and payload of each published message. They follow `reply` in the result, and only its receiver sends them. */
+      /**
+       * The kind, channel and payload of each published message. The messages follow `reply` in the result. Only the node that receives
+       * the result publishes them.
+       */
       messages: list(tuple(oneOf(['channel', 'shard']), text, text)),
     },
     run(database, { grownBytes, cache, aborted, reply, messages }) {

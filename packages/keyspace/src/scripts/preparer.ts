@@ -8,13 +8,16 @@ import { ScriptAborted, type ScriptEngine, type ScriptMessage } from './engine.t
 import type { ScriptEffects } from './operations.ts';
 import { type ScriptLimits, ScriptRun } from './script-run.ts';
 
-/** The limits of a script that did not pass a gateway. */
+/** The limits of a script that did not come through a gateway. */
 const DEFAULT_LIMITS: KvLimits = { work: 400_000, allowance: 2 ** 48, spent: 0, spare: 0 };
 
 /** The dependencies of a {@link ScriptPreparer}. */
 export interface ScriptPreparerDeps {
   readonly machine: Pick<KvMachine, 'fork'>;
-  /** Called for the first script while this node leads. If it fails, the waiting scripts get its error, and a later script tries again. */
+  /**
+   * Called for the first script while this node leads. If loading fails, the waiting scripts get that error, and a later script tries
+   * again.
+   */
   loadEngine(): Promise<ScriptEngine>;
   /** Returns the monotonic time, in milliseconds. */
   now(): number;
@@ -22,11 +25,11 @@ export interface ScriptPreparerDeps {
   receiversOf?(message: ScriptMessage): number;
 }
 
-/** The `preparer` of a key-value group: it runs scripts on the leader, and has their effects logged in their place. */
+/** The `preparer` of a key-value group: it runs scripts on the leader, so that the log holds each script's effects instead of the script. */
 export class ScriptPreparer {
   readonly #deps: ScriptPreparerDeps;
   #engine: ScriptEngine | null = null;
-  /** Stands in for the engine for one round after loading has failed. */
+  /** Replaces the script engine for one round of commands after loading the engine has failed. */
   #failure: ScriptEngine | null = null;
   #loading = false;
 
@@ -129,7 +132,8 @@ export class ScriptFork {
       };
     }
     if (command.op !== 'transaction') return { command: replaced.get(command) ?? command, diverged: false };
-    // A script that a failed condition has kept from running stays as it is: replicas will not reach it either.
+    // If a failed condition kept a script from running, the script stays in the command unchanged, because replicas will not reach it
+    // either.
     return {
       command: { ...command, steps: command.steps.map((step) => replaced.get(step) ?? step) },
       diverged: false,
@@ -149,7 +153,7 @@ export class ScriptFork {
         ? sizeOf({ ...command, steps: command.steps.filter(({ op }) => op !== 'eval') })
         : 0;
     return {
-      // The leader does each write twice.
+      // The leader does each write twice: once on the fork, and again when it applies the log entry.
       work: work / 2,
       allowance,
       spent,

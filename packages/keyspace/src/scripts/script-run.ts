@@ -18,12 +18,12 @@ import {
 import type { ScriptEffects, ScriptRequest } from './operations.ts';
 
 const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
-/** An upper bound on the bytes of effects besides their steps, source and reply. */
+/** An upper bound on the encoded size of an `effects` command, excluding its steps, source and reply. */
 const EFFECTS_BYTES = 128;
-/** The most bytes that the length of a step or a string takes. */
+/** The maximum size of the length prefix of a step or a string, in bytes. */
 const LENGTH_BYTES = 5;
 
-/** The access to a fork that the machine grants while it prepares a script. */
+/** Gives a script access to the fork (the leader's copy of the machine) while the leader runs that script. */
 export interface ScriptTarget {
   readonly machine: KvMachine;
   readonly database: Database;
@@ -38,7 +38,7 @@ export interface ScriptLimits extends KvLimits {
   readonly maxCommandBytes: number;
   /** Returns true once `maxMs` have passed. */
   isLate(): boolean;
-  /** The work and the bytes of the log entry that are left. */
+  /** The remaining work budget, and the remaining bytes of the log entry. */
   work: number;
   entryBytes: number;
 }
@@ -52,7 +52,7 @@ export class ScriptRun implements ScriptHost {
   readonly #messages: ScriptEffects['messages'][number][] = [];
   readonly #receiversOf: (message: ScriptMessage) => number;
   readonly #memoryBefore: number;
-  /** The bytes by which the state may have grown when the script ends. */
+  /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
 
   constructor(target: ScriptTarget, limits: ScriptLimits, receiversOf: (message: ScriptMessage) => number) {
@@ -102,14 +102,14 @@ export class ScriptRun implements ScriptHost {
   run(step: KvStep): KvResult {
     const isWrite = !isQueryNumber(operationOf(step.op).number);
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
-    // As in Redis, only a script that has not written yet gets an error that it can handle.
+    // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
     if (bytes > 0 && this.isFull && this.#steps.length === 0) return OUT_OF_MEMORY;
     const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
     if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
     this.#limits.work -= elements;
     if (dependsOnState) this.#charge(step, room);
     if (this.#limits.work < 0) throw new ScriptAborted(TOO_MUCH_WORK.message);
-    // Measuring validates the step first, so that the fork never holds a write that cannot be logged.
+    // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
     const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
     const result = this.#target.run(step);
     if (isWrite && result.kind !== 'error') {

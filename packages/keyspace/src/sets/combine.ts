@@ -12,14 +12,18 @@ export type Combination = 'inter' | 'union' | 'diff';
 /** The inputs of a combination; null for a key that is absent. */
 export type Inputs = readonly (Content | null)[];
 
-/** A member of a combination, and the item of each input that has it, in the order of the inputs. */
+/**
+ * A member of a combination (a union, intersection or difference). It comes with its item from each input that contains it, in the order
+ * of the inputs.
+ */
 export interface Match {
   readonly member: string;
   readonly items: readonly (readonly [input: number, item: KvItem])[];
 }
 
 /**
- * Opens the sets. It checks the type of every key, even if the earlier ones decide the result. A repeated key matters only in a difference.
+ * Opens the sets. It checks the type of every key, even if earlier keys already determine the result. A repeated key matters only in a
+ * difference.
  */
 export function openSets(database: Database, how: Combination, keys: readonly string[]): Inputs | KvError {
   const sets: (Content | null)[] = [];
@@ -38,7 +42,10 @@ export function totalSize(inputs: Inputs): number {
   return inputs.reduce((sum, each) => sum + (each?.size ?? 0), 0);
 }
 
-/** Returns the cost of visiting the inputs of a combination plus, if that is within `maxWork`, the cost of its result. */
+/**
+ * Returns the cost of a union, intersection or difference. It starts with the cost of visiting the inputs. If that cost is within
+ * `maxWork`, the cost of the result is added.
+ */
 export function combinationCost(
   how: Combination,
   inputs: Inputs,
@@ -47,14 +54,14 @@ export function combinationCost(
 ): Cost {
   const sizes = inputs.map((each) => each?.size ?? 0);
   const candidates = how === 'diff' ? (sizes[0] ?? 0) : sizes.reduce((a, b) => Math.min(a, b), sizes[0] ?? 0);
-  // A union merges its inputs through a heap, whose depth grows with their number.
+  // A union merges its inputs through a heap, whose depth grows with the number of inputs.
   const visits =
     how === 'union' ? totalSize(inputs) * (32 - Math.clz32(inputs.length)) : candidates * inputs.length;
   const work = visits * VISIT_WORK;
   return work > maxWork ? { work } : plusWork(resultCost(maxWork - work), work);
 }
 
-/** Yields the members of the combination in byte order. Its memory depends only on the number of inputs. */
+/** Yields the members of the combination in byte order. Memory use depends only on the number of inputs. */
 export function combine(how: Combination, inputs: Inputs): Steps<Match> {
   if (how === 'union') return union(inputs);
   return how === 'inter' ? intersection(inputs) : difference(inputs[0]?.walk() ?? [], inputs.slice(1));

@@ -1,4 +1,4 @@
-/** A deterministic random number generator. Its 32-bit seed comes from the command, so every replica draws the same numbers. */
+/** A deterministic random number generator. Its 32-bit seed comes from the command, so every replica generates the same numbers. */
 export class Draw {
   readonly #seed: number;
   #drawn = 0;

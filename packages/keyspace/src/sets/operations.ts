@@ -91,7 +91,7 @@ const smove = operation({
   },
 });
 
-/** Stores the intersection, union or difference of sets at `to`, replacing any value there. The result is its size. */
+/** Stores the intersection, union or difference of sets at `to`, replacing any value there. The result is the size of the stored set. */
 const sstore = operation({
   op: 'sstore',
   number: 94,
@@ -114,7 +114,10 @@ const sstore = operation({
   },
 });
 
-/** Returns up to `limit` members (0 for all) of a combination of sets, in byte order. The union of one set lists that set. */
+/**
+ * Returns up to `limit` members (0 for all) of a union, intersection or difference of sets, in byte order. The union of one set lists
+ * that set.
+ */
 const scombine = listQuery({
   op: 'scombine',
   number: 40,

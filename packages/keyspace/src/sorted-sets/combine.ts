@@ -15,8 +15,8 @@ import {
 import { kept, scored } from './member.ts';
 
 /**
- * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A batch has `MIN_BATCH_MEMBERS`, or
- * more if that would take over `MAX_SORT_PASSES`: a fixed size would make the time quadratic.
+ * A streamed union or intersection is sorted in batches, with one pass over the inputs for each batch. A batch has `MIN_BATCH_MEMBERS`
+ * members, or as many more as it takes to stay within `MAX_SORT_PASSES` passes. A fixed batch size would make the time quadratic.
  */
 const MIN_BATCH_MEMBERS = 16_384;
 const MAX_SORT_PASSES = 8;
@@ -26,11 +26,11 @@ const BATCH_MEMBER_BYTES = 80;
 /** How a member's scores in several sets are combined. */
 export type Aggregate = 'sum' | 'min' | 'max';
 
-/** A combination of sorted sets and sets. The members of a set have the score 1. */
+/** A union, intersection or difference of sorted sets and sets. The members of a set have the score 1. */
 export interface Combined {
   readonly how: Combination;
   readonly keys: readonly string[];
-  /** The factor for the scores of each key; 1 where it is missing. */
+  /** The multiplier for each key's scores. A missing weight counts as 1. */
   readonly weights: readonly number[];
   readonly aggregate: Aggregate;
 }

@@ -165,7 +165,7 @@ const zpop = operation({
   },
 });
 
-/** The fields that describe a combination of sorted sets: see `Combined`. */
+/** The fields that describe a union, intersection or difference of sorted sets: see `Combined`. */
 const combined = {
   how: oneOf(['inter', 'union', 'diff']),
   keys: list(text),
@@ -173,7 +173,10 @@ const combined = {
   aggregate: oneOf(['sum', 'min', 'max']),
 };
 
-/** Stores a combination of sorted sets at `to`, replacing any value there. The result is its size. */
+/**
+ * Stores a union, intersection or difference of sorted sets at `to`, replacing any value there. The result is the number of members
+ * stored.
+ */
 const zstore = operation({
   op: 'zstore',
   number: 105,
@@ -196,7 +199,7 @@ const zstore = operation({
   },
 });
 
-/** Stores the members that `zrange` would return at `to`, replacing any value there. The result is their number. */
+/** Selects members as `zrange` does, and stores them at `to`, replacing any value there. The result is the number of members stored. */
 const zstorerange = operation({
   op: 'zstorerange',
   number: 106,
@@ -240,8 +243,8 @@ const zget = listQuery({
 });
 
 /**
- * Returns the members of a range in ascending or descending order. It skips `offset` members, and returns at most `count`, or all if that
- * is null.
+ * Returns the members of a range in ascending or descending order. It skips `offset` members, and returns at most `count`, or all if
+ * `count` is null.
  */
 const zrange = listQuery({
   op: 'zrange',
@@ -260,7 +263,7 @@ const zrange = listQuery({
   },
 });
 
-/** Returns up to `limit` members (0 for all) of a combination of sorted sets, lowest score first. */
+/** Returns up to `limit` members (0 for all) of a union, intersection or difference of sorted sets, lowest score first. */
 const zcombine = operation({
   op: 'zcombine',
   number: 54,

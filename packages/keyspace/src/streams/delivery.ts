@@ -21,8 +21,8 @@ import {
 } from './stream.ts';
 
 /*
- * None of these operations is refused while memory is full, because consumers must be able to drain a stream. The memory of a new pending entry
- * counts against the answer instead, which the limits of the command bound.
+ * None of these operations is refused while memory is full, because consumers must be able to drain a stream. The memory of a new
+ * pending entry is instead counted as part of the result's size, and the command's limits bound that size.
  */
 
 /** One command delivers at most this many entries. */
@@ -30,7 +30,7 @@ export const MAX_DELIVERED = 20_000;
 /** The work of delivering one entry, and of examining a pending one. */
 const DELIVERY_WORK = 12;
 const EXAMINE_WORK = 2;
-/** The memory of a pending entry besides the names. */
+/** The memory of a pending entry besides the names of its group and consumer. */
 const PENDING_BYTES = 256;
 /** `xautoclaim` examines this many pending entries for each one that it may claim, as Redis does. */
 const EXAMINED_PER_CLAIM = 10;
@@ -44,8 +44,9 @@ interface Consumer {
 const consumerFields = { group: text, consumer: text };
 
 /**
- * Delivers up to `count` entries of each stream, where 0 means no limit. With a null ID they are new to the group, and become pending unless
- * `noAck` is set. Otherwise they are the consumer's pending entries after that ID. The result is nested, or null if no stream had anything.
+ * Delivers up to `count` entries of each stream, where 0 means no limit. A null ID selects entries that are new to the consumer group,
+ * which become pending unless `noAck` is set. Any other ID selects the consumer's pending entries after that ID. The result is nested, or
+ * null if no stream had anything.
  */
 const xreadgroup = operation({
   op: 'xreadgroup',
@@ -88,7 +89,8 @@ const xreadgroup = operation({
         const ranks = { start: all.start, end: Math.min(all.end, all.start + left) };
         const entries = (after === null ? deliverNew : deliverAgain)(database, stream, command, ranks);
         isShortened ||= entries.length < lengthOf(all);
-        // A history that is empty says that nothing is pending, so it must not stand for one that did not fit.
+        // An empty list of pending entries tells the client that nothing is pending. So it must not be returned when entries exist but
+        // did not fit in the answer.
         if (entries.length === 0 && (after === null || lengthOf(all) > 0)) return NONE;
         stream.seeConsumer(group, consumer, database.time);
         tokens.push(Tag.key + key, arrayToken(entries.length));
@@ -120,8 +122,8 @@ const xack = operation({
 const claimFields = { key: text, ...consumerFields, minIdleMs: integer, idsOnly: boolean };
 
 /**
- * Transfers the pending entries that have been idle for `minIdleMs` to the consumer, and with `force` also entries that are not pending. Pending
- * entries that were deleted from the stream are dropped. The result is nested.
+ * Assigns to the consumer the pending entries that have been idle for `minIdleMs`. With `force`, it also claims entries that are not
+ * pending. Pending entries that were deleted from the stream are dropped. The result is nested.
  */
 const xclaim = operation({
   op: 'xclaim',
@@ -134,9 +136,9 @@ const xclaim = operation({
     force: boolean,
     /** The time of the delivery, as an idle time or as a group time. */
     delivered: tuple(oneOf(['idle', 'time']), integer),
-    /** Null counts this delivery, unless `idsOnly` is set. */
+    /** The new delivery count. If it is null, the count is incremented, unless `idsOnly` is set. */
     deliveries: optional(atLeast(0, integer)),
-    /** The group's last delivered ID rises to this. */
+    /** The consumer group's last delivered ID is raised to this ID if it is lower. */
     lastId: idField,
   },
   cost: (database, command) =>
@@ -169,8 +171,8 @@ const xclaim = operation({
 });
 
 /**
- * Like `xclaim`, for up to `count` pending entries from the ID `from` on. The result is nested: the ID at which to continue, or 0, the claimed
- * entries, and the IDs of those that were dropped.
+ * Like `xclaim`, for up to `count` pending entries from the ID `from` on. The result is nested, and has three parts: the ID at which to
+ * continue (0 at the end), the claimed entries, and the IDs of the dropped entries.
  */
 const xautoclaim = operation({
   op: 'xautoclaim',
@@ -231,7 +233,7 @@ const xautoclaim = operation({
   },
 });
 
-/** Locates what `xreadgroup` delivers from one stream: entries if `after` is null, and otherwise pending entries. */
+/** Locates what `xreadgroup` delivers from one stream: new entries if `after` is null, and otherwise the consumer's pending entries. */
 function due(
   stream: Stream,
   { group, consumer, count }: Consumer & { readonly count: number },
@@ -242,7 +244,7 @@ function due(
   return cursor === null ? { start: 0, end: 0 } : firstOf(stream.entryRanks(cursor.lastId + 1n), count);
 }
 
-/** The group's cursor passes only the entries that fit into the answer. */
+/** The group's cursor advances only past the entries that fit into the answer. */
 function deliverNew(
   database: Database,
   stream: StreamDraft,
@@ -292,7 +294,7 @@ function claimIn(
   });
 }
 
-/** Returns an upper bound on the memory of what `xclaim` returns and stores. */
+/** Returns an upper bound on the memory of the entries that `xclaim` returns and stores. */
 function claimedBytes(
   stream: Stream,
   command: Consumer & { readonly ids: readonly StreamId[]; readonly idsOnly: boolean },

@@ -7,7 +7,7 @@ import { writesKey } from '../machine/touches.ts';
 import { idField } from './id.ts';
 import { changeStream, lengthOf, NEW_STREAM, type StreamDraft, streamCost } from './stream.ts';
 
-/** The maximum length of the name of a group or a consumer, which every pending entry repeats. */
+/** The maximum length of a group name or consumer name. It is limited because every pending entry repeats both names. */
 export const MAX_NAME_BYTES = 1024;
 export const NAME_TOO_LONG = error(
   `ERR the name of a consumer group or a consumer has at most ${MAX_NAME_BYTES} bytes`,
@@ -91,7 +91,7 @@ const xconsumeradd = operation({
     }),
 });
 
-/** Deletes a consumer and its pending entries. The result is their number. */
+/** Deletes a consumer and its pending entries. The result is the number of pending entries deleted. */
 const xconsumerdel = operation({
   op: 'xconsumerdel',
   number: 174,

@@ -21,14 +21,14 @@ import { Progress } from './progress.ts';
 import { lengthOf, type Pending, readStream, type Stream, streamCost } from './stream.ts';
 
 /*
- * These queries return nested results. The time of the state is that of the last entry, which is old in an idle group, so the queries that
- * compute idle times take the caller's estimate of group time as `now`.
+ * These queries return nested results. The state's time is that of the last log entry, which is stale in an idle Raft group. So the
+ * queries that compute idle times take the caller's estimate of group time as `now`.
  */
 
-/** Redis stores this many entries in a node of its radix tree. Clients expect the fields that count those nodes. */
+/** Redis stores this many entries in a node of its radix tree. Clients expect XINFO to report counts of those nodes. */
 const ENTRIES_PER_NODE = 100;
 
-/** Summarizes the pending entries of a group: their number, their first and last ID, and their number for each consumer. */
+/** Summarizes the pending entries of a group: the total count, the first and last ID, and the count per consumer. */
 const xpending = listQuery({
   op: 'xpending',
   number: 188,

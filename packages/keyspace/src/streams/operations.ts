@@ -21,30 +21,33 @@ import { entryToken, packFields } from './entry.ts';
 import { formatId, idField, MAX_STREAM_ID, type StreamId, streamId } from './id.ts';
 import { changeStream, lengthOf, type Ranks, readStream, type Stream, streamCost } from './stream.ts';
 
-/** An `xadd` removes at most this many entries, so that it needs no cost. */
+/** An `xadd` removes at most this many entries, so that it needs no `cost` function. */
 export const MAX_TRIMMED_BY_ADD = 10_000;
-/** Removing an entry counts as examining this many, which bounds the trimming of a whole batch of `xadd`. */
+/**
+ * Removing one entry uses as much of the `mayLook` budget as examining this many entries. That bounds the total trimming in a whole
+ * batch of `xadd` commands.
+ */
 const LOOKS_PER_REMOVAL = 8;
 
 const TOO_SMALL = error('ERR The ID specified in XADD is equal or smaller than the target stream top item');
 const EXHAUSTED = error('ERR The stream has exhausted the last possible ID, unable to add more items');
 
 /**
- * Which of the oldest entries to remove: those beyond the length `threshold`, or those before the ID `threshold`. At most `limit` are removed,
- * where 0 means no limit. Unless that is all entries, their number is rounded down to a multiple of `unit`.
+ * Which of the oldest entries to remove: those beyond the length `threshold`, or those before the ID `threshold`. At most `limit` are
+ * removed, where 0 means no limit. Unless all entries are removed, the number to remove is rounded down to a multiple of `unit`.
  */
 const trim = tuple(oneOf(['maxlen', 'minid']), idField, atLeast(1, natural), natural);
 export type StreamTrim = ValueOf<typeof trim>;
 
 const addFields = {
   key: text,
-  /** `auto` ignores `id`, and `sequence` ignores its sequence number. */
+  /** How the entry's ID is generated: `auto` ignores `id`, and `sequence` ignores only the sequence number of `id`. */
   generate: oneOf(['auto', 'sequence', 'no']),
   id: idField,
   /** If false, an absent key stays absent, and the result is null. */
   create: boolean,
   trim: optional(trim),
-  /** Names and values in turn. */
+  /** Alternating field names and values. */
   fields: list(text),
 };
 
@@ -75,7 +78,7 @@ const xaddtrim = operation({
   run: (database, command) => add(database, command, lengthOf),
 });
 
-/** Removes the oldest entries. The result is their number. */
+/** Removes the oldest entries. The result is the number removed. */
 const xtrim = operation({
   op: 'xtrim',
   number: 167,
@@ -91,7 +94,10 @@ const xtrim = operation({
     }),
 });
 
-/** Deletes entries, which stay pending where they are. The result counts those that existed. */
+/**
+ * Deletes entries from the stream. They stay pending in any consumer group that has not acknowledged them. The result counts those that
+ * existed.
+ */
 const xdel = operation({
   op: 'xdel',
   number: 168,
@@ -109,7 +115,7 @@ const xdel = operation({
     }),
 });
 
-/** Sets the last ID. A null `added`, and a `maxDeletedId` of 0, leave those as they are. */
+/** Sets the last ID. If `added` is null or `maxDeletedId` is 0, the corresponding stored value is left unchanged. */
 const xsetid = operation({
   op: 'xsetid',
   number: 169,
@@ -143,7 +149,10 @@ const xlen = operation({
     readStream<KvResult>(database, key, (stream) => ({ kind: 'integer', value: stream?.length ?? 0 })),
 });
 
-/** Returns the entries of an inclusive range as a nested result: all of them, or the first `count`. A `count` of 0 gives no array. */
+/**
+ * Returns the entries of an inclusive range as a nested result: all of them, or the first `count`. A `count` of 0 gives a null array, as
+ * in Redis.
+ */
 const xrange = listQuery({
   op: 'xrange',
   number: 186,
@@ -196,8 +205,8 @@ const xread = listQuery({
 });
 
 /**
- * Returns what a blocked reader needs, as decimal numbers: the stream's last ID, the ID of its newest entry, and the last ID that was delivered
- * to `group`, which is null if there is no such group. The result is null if the key is absent.
+ * Returns three IDs that a blocked reader needs, as decimal numbers: the stream's last ID, the ID of its newest entry, and the last ID
+ * delivered to `group`. The third is null if there is no such group. The result is null if the key is absent.
  */
 const xcursor = operation({
   op: 'xcursor',
@@ -215,7 +224,7 @@ const xcursor = operation({
 
 type Add = { readonly [Name in keyof typeof addFields]: ValueOf<(typeof addFields)[Name]> };
 
-/** @param allowed returns how many of the entries that `trim` selects are removed. */
+/** @param allowed receives the entries that `trim` selects, and returns how many of them to remove. */
 function add(database: Database, command: Add, allowed: (ranks: Ranks) => number): KvResult {
   return changeStream(database, command.key, (stream) => {
     if (!stream.exists && !command.create) return NONE;
@@ -242,7 +251,7 @@ function nextId({ generate, id }: Add, last: StreamId, time: number): StreamId |
   return generate === 'auto' || next >> 64n === milliseconds ? next : TOO_SMALL;
 }
 
-/** Depends only on the content, and not on the shape of the tree, which differs between replicas. */
+/** The choice of entries to trim depends only on the stream's content, and not on the shape of the tree, which differs between replicas. */
 function trimmed(stream: Stream, [by, threshold, unit, limit]: StreamTrim): Ranks {
   const all = stream.entryRanks();
   const excess =

@@ -16,7 +16,7 @@ export class Progress {
     [this.#firstId] = stream.edges;
   }
 
-  /** Returns the group after the entry `id` was delivered to it. */
+  /** Returns the state of the consumer group after the entry `id` was delivered to it. */
   after(group: Group, id: StreamId): Group {
     if (group.read !== null && !this.#hasGapFrom(id)) return { lastId: id, read: group.read + 1n };
     return { lastId: id, read: this.#meta.added === 0n ? group.read : this.#addedUpTo(id) };
@@ -29,7 +29,7 @@ export class Progress {
     return done === null ? null : this.#meta.added - done;
   }
 
-  /** Returns true if an entry between the first and the last was deleted, at `id` or later. */
+  /** Returns true if the stream has a gap at or after `id`: an entry was deleted between the first and the last entry. */
   #hasGapFrom(id: StreamId): boolean {
     const { maxDeletedId } = this.#meta;
     return this.#length > 0n && maxDeletedId > 0n && maxDeletedId >= this.#firstId && maxDeletedId >= id;

@@ -8,7 +8,8 @@ import { unpackFields } from './entry.ts';
 import { ID_BYTES, idIn, idText, MAX_STREAM_ID, type StreamId, u64In, u64Text } from './id.ts';
 
 /*
- * A stream is one collection, so each of these members is a checkpoint item. Names are escaped and terminated, so that the members of one group
+ * A stream is one collection with the members listed below, each of which is a checkpoint item. Names are escaped and terminated, so that
+ * the members of one group
  * or consumer are consecutive and can be counted by their ranks.
  *
  *   c group consumer      when the consumer was last seen
@@ -85,7 +86,7 @@ export class Stream {
     return this.edgesOf(this.#prefixed('e'));
   }
 
-  /** Returns the first and the last ID of some entries or pending entries; 0 if there are none. */
+  /** Returns the first and the last ID in a range of entries or pending entries; 0 if there are none. */
   edgesOf({ start, end }: Ranks): readonly [first: StreamId, last: StreamId] {
     const idAt = (rank: number): StreamId => idIn(this.#content.at(rank)?.[0] ?? '');
     return start === end ? [0n, 0n] : [idAt(start), idAt(end - 1)];
@@ -182,14 +183,14 @@ export class Stream {
   }
 }
 
-/** Writes a stream. It must not be written while one of its generators is in use. */
+/** Writes a stream. The stream must not be written while one of its generators is in use. */
 export class StreamDraft extends Stream {
   readonly #draft: Draft;
 
   constructor(draft: Draft) {
     super(draft);
     this.#draft = draft;
-    // The members are internal, so watchers learn only that the key changed.
+    // The members of a stream's collection are an internal encoding, so watchers learn only that the key changed.
     draft.changeWhole();
   }
 
@@ -223,7 +224,7 @@ export class StreamDraft extends Stream {
     this.#draft.delete(consumerMember(group, consumer));
   }
 
-  /** Makes an entry pending, and takes it from the consumer that had it. */
+  /** Makes an entry pending, and removes it from its previous consumer, if any. */
   setPending(group: string, { id, consumer, time, deliveries }: Pending): void {
     const before = this.pending(group, id)?.consumer;
     const text = idText(id);
@@ -260,7 +261,7 @@ export class StreamDraft extends Stream {
     this.#draft.refill(gaps.flatMap((each) => [...this.walk(each)]));
   }
 
-  /** `join` makes flat strings, where concatenation would keep a tree of their parts in memory. */
+  /** `join` makes flat strings, whereas with `+` V8 would keep a rope (a tree of the pieces) in memory. */
   #set(member: readonly string[], value: readonly string[]): void {
     this.#draft.set(member.join(''), value.join(''));
   }
@@ -283,7 +284,7 @@ export function changeStream(
   return database.change(key, 'stream', (draft) => work(new StreamDraft(draft)));
 }
 
-/** Returns the cost of an operation on the stream at `key`. It is free if there is none. */
+/** Returns the cost of an operation on the stream at `key`. The cost is zero if there is no such stream. */
 export function streamCost(database: Database, key: string, cost: (stream: Stream) => Cost): Cost {
   return costAt(database, key, 'stream', (found) => cost(new Stream(found)));
 }

@@ -68,7 +68,10 @@ const bitfield = operation({
     }),
 });
 
-/** Replaces `to` by a bitwise combination of strings, or removes it if they are all empty. `not` uses only the first. The result is the length. */
+/**
+ * Replaces `to` by a bitwise combination of strings, or removes it if they are all empty. `not` uses only the first string. The result
+ * is the length of the stored string.
+ */
 const bitop = operation({
   op: 'bitop',
   number: 182,
@@ -141,7 +144,10 @@ const bitcount = listQuery({
   },
 });
 
-/** Finds the first bit with the value `bit` in a range, or -1. Without `to`, the zeros after the string count. The result is nested. */
+/**
+ * Finds the first bit with the value `bit` in a range, or -1. Without `to`, the string is treated as if zero bits followed it. The
+ * result is nested.
+ */
 const bitpos = listQuery({
   op: 'bitpos',
   number: 194,
@@ -204,7 +210,7 @@ function combined(
   return latin1Of(result.subarray(0, length), 0);
 }
 
-/** Returns the first and the last bit of a range. It is empty if the first is greater. */
+/** Returns the first and the last bit of a range. The range is empty if the first is greater. */
 function bitsOf({ from, to, unit }: Range, length: number): [first: number, last: number] {
   const scale = unit === 'bit' ? 1 : 8;
   const total = (8 * length) / scale;

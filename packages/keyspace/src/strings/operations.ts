@@ -80,7 +80,7 @@ const append = operation({
   cost(database, { key }) {
     const length = textOrNull(database.item(key))?.length ?? 0;
     if (length < LONG_STRING_BYTES || isPaidFor(database, key)) return { work: 0, temporaryBytes: length };
-    // The first append copies a long string from outside the heap into it.
+    // The first append to a long off-heap string copies that string into the heap.
     return { work: length / BYTES_PER_WORK, retainedBytes: length, paysFor: key };
   },
   run(database, { key, value }) {
@@ -129,7 +129,8 @@ const mget = operation({
   }),
   list(database, { keys }) {
     if (keys.length <= MAX_DIRECT_STEPS) {
-      // Long values are shared with the state, so a few of them need no capture, which would slow down writes.
+      // Long values are shared with the state, so a few of them can be returned without taking a state snapshot, which would slow down
+      // writes.
       const values = keys.map((key) => textOrNull(database.item(key)));
       return valueListing(keys.length, () => values);
     }
@@ -202,7 +203,7 @@ const setrange = operation({
   },
 });
 
-/** Renames a key. With `nx`, it does so only if `to` is absent, and the result is 1 if it did and 0 otherwise. */
+/** Renames a key. With `nx`, the key is renamed only if `to` is absent, and the result is 1 if it was renamed and 0 otherwise. */
 const rename = operation({
   op: 'rename',
   number: 66,
@@ -285,7 +286,7 @@ const copy = operation({
   touches: storesAt,
   grows: true,
   fields: { key: text, to: text, when: oneOf(['always', 'nx']) },
-  // The copy shares its memory with the original, but not after a restart.
+  // The copy shares memory with the original at first, but needs its own memory after a restart.
   cost(database, { key, to, when }) {
     if (when === 'nx' && database.typeOf(to) !== null) return FREE;
     return { work: 0, retainedBytes: Math.max(0, bytesAt(database, key) - bytesAt(database, to)) };

@@ -18,7 +18,8 @@ const GET_BIT = 0x80;
 
 /**
  * Stores a string. With `get` the result is the previous value; otherwise it is `ok`, or null if the condition did not hold. This is the
- * most frequent command, so its options share one byte: the condition in the two low bits, then the kind of expiry, and `get` on top.
+ * most frequent command, so its options share one byte: the condition in the two low bits, then the kind of expiry, and `get` in the
+ * highest bit.
  */
 export const set = operation({
   op: 'set',

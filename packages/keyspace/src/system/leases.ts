@@ -13,8 +13,8 @@ const NAME_TOO_LONG = error(`ERR the name of a lock has at most ${MAX_LOCK_NAME_
 
 /**
  * Grants `holder` one of the lock's permits for `ttl` milliseconds. A current holder renews its lease and keeps its fencing token. The
- * result is the token; or, if all permits are taken, the time at which the first lease ends; or null if `when` is `held` and the holder has
- * lost its permit.
+ * result is the token. If all permits are taken, the result is the time at which the first lease ends. It is null if `when` is `held`
+ * and the holder has lost its permit.
  */
 export const acquire = operation({
   op: 'acquire',
@@ -22,7 +22,7 @@ export const acquire = operation({
   since: 3,
   touches: usesLock('write'),
   priority: ({ when }) => (when === 'held' ? 'renewal' : 'normal'),
-  // This is not marked `grows`, so it works while memory is full: a holder that could not renew its lock would lose its work.
+  // This operation is not marked `grows`, so it works while memory is full: a holder that could not renew its lock would lose its work.
   step: false,
   fields: {
     name: text,
@@ -82,7 +82,7 @@ const holders = operation({
   },
 });
 
-/** Moves the end of every lease by `ms`. Holders renew through the log, so its throughput bounds their number. */
+/** Extends every lock lease by `ms`. Holders renew their leases through the log, so the log's throughput bounds the number of leases. */
 export function extendLeases(system: Database, ms: number): void {
   for (const key of keysWithPrefix(system, leaseKey(''))) {
     system.change(key, 'hash', (held) => {

@@ -19,7 +19,7 @@ export interface LockView {
   readonly holderCount: number;
   /** Up to ten holders, with truncated notes. */
   readonly holders: readonly { readonly token: number; readonly note: string; readonly until: number }[];
-  /** The number of processes that wait. Each registers only its first waiter. */
+  /** The number of processes that wait. Each process registers only its first waiter. */
   readonly waiterCount: number;
   /** The group time at which the first waiter arrived; null if none waits. */
   readonly waitingSince: number | null;

@@ -15,7 +15,7 @@ const MAX_KEY_BYTES = 1_024;
 const NAME_TOO_LONG = error(`ERR the name of a rate limiter has at most ${MAX_NAME_BYTES} bytes`);
 const KEY_TOO_LONG = error(`ERR a key of a rate limiter has at most ${MAX_KEY_BYTES} bytes`);
 
-/** The open window of one key. A key without one has `used` 0 and ends now. */
+/** The open window of one key. For a key without an open window, `used` is 0 and `end` is the current time. */
 interface Window {
   readonly end: number;
   readonly used: number;
@@ -28,7 +28,7 @@ function limiterKey(name: string): string {
 
 function windowOf(windows: Content | null, key: string, time: number): Window {
   const item = windows?.get(key);
-  // The field's own expiry is rounded up, so the stored end decides.
+  // The hash field's own expiry is rounded up, so use the exact end of the window, which is stored in the field's value.
   const end = item === undefined ? time : Number(expiryIn(textOf(item), 0));
   if (item === undefined || end <= time) return { end: time, used: 0 };
   return { end, used: Number(expiryIn(textOf(item), 8)) };

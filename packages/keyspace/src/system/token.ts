@@ -6,7 +6,10 @@ import { OK } from '../machine/result.ts';
 const LAST_KEY = 't';
 const LAST_FIELD = '';
 
-/** Caps the tokens derived from group time, which reaches this in 2112. After that, tokens increment by one and stay exact. */
+/**
+ * The upper limit for tokens that are derived from group time. It will be reached in the year 2112. After that, each token is the
+ * previous one plus one, so tokens remain exact integers.
+ */
 const HIGHEST_OF_TIME = 2 ** 52;
 
 /** The record of a lease or job starts with its token, which takes this many characters. */
@@ -28,9 +31,9 @@ export function tokenIn(text: string): number {
 }
 
 /**
- * Returns a fencing token greater than all earlier ones: the group time in microseconds, or the last token plus one. It is not a log index,
- * because a group restored from an older backup reuses indexes, and a resource that has seen greater tokens would reject the new ones. Time
- * keeps advancing across a restore.
+ * Returns a fencing token greater than all earlier ones: the group time in microseconds, or the last token plus one if that is greater.
+ * A token is not a log index, because a group restored from an older backup reuses indexes, and a resource that has seen greater tokens
+ * would reject the new ones. Time keeps advancing across a restore.
  */
 export function newToken(system: Database): number {
   let token = 0;

@@ -10,18 +10,23 @@ import { acquire, release } from './leases.ts';
 import { leaseKey, waiterRefreshMs, waitersKey } from './lock-keys.ts';
 
 /*
- * Fair locks. Each process queues its own waiters, and registers only the one that has waited longest: a hash of the system database has one
- * expiring field for each waiting process, which holds that waiter's arrival time. A free permit goes to the earliest arrival. A process
- * that loses its field registers again with the same time, so it keeps its rank. Mutual exclusion does not depend on any of this.
+ * Fair locks. Each process queues its own waiters, and registers only the one that has waited longest. A hash in the system database has
+ * one expiring field for each waiting process. The field holds that waiter's arrival time. A free permit goes to the earliest arrival. A
+ * process that loses its field registers again with the same time, so it keeps its rank. Mutual exclusion does not depend on any of
+ * this.
  */
 
-/** A waiter whose turn has come loses its field after this time, so a dead process delays the others no longer. */
+/**
+ * When it is a waiter's turn, it must claim the lock within this time or lose its place in the queue. A dead process therefore delays
+ * the others by at most this long.
+ */
 const MAX_CLAIM_MS = 1_000;
 
 /**
  * Like `acquire`, but grants a permit only if no other process has waited longer; otherwise it registers `process` as waiting. `process`
- * is null for a caller that does not wait. `since` is the group time at which the caller began to wait, or null for now, and `next` is that of
- * the next waiter in the same process. The result is the fencing token, or the time at which the first holder's lease ends.
+ * is null for a caller that does not wait. `since` is the group time at which the caller began to wait, or null for now, and `next` is
+ * the group time at which the next waiter in the same process began to wait. The result is the fencing token, or the time at which the
+ * first holder's lease ends.
  */
 const lock = operation({
   op: 'lock',
@@ -57,7 +62,7 @@ const lock = operation({
   },
 });
 
-/** Stops waiting: removes the field of `process`, and releases a permit that `holder` may have been granted meanwhile. */
+/** Stops waiting: removes `process` from the wait queue, and releases a permit that `holder` may have been granted meanwhile. */
 const abandon = operation({
   op: 'abandon',
   number: 117,
@@ -73,7 +78,10 @@ const abandon = operation({
   },
 });
 
-/** Returns what `lock` would find: `mine` if it would grant a permit, `other` if a free permit is another process's, or `full`. */
+/**
+ * Returns what `lock` would find: `mine` if it would grant a permit, `other` if a free permit is reserved for another process, or
+ * `full`.
+ */
 const lockturn = operation({
   op: 'lockturn',
   number: 62,
@@ -112,7 +120,7 @@ function rankOf(system: Database, name: string, process: string, since: number):
     : expiryText(since) + expiryText(system.index);
 }
 
-/** Sets the field of a process, or removes it if `since` is null. */
+/** Registers a process as waiting for the lock, or unregisters it if `since` is null. */
 function register(
   system: Database,
   name: string,

@@ -18,10 +18,10 @@ export function* leavesOf<K, V>(tree: OrderedTree<K, V>): Generator<Place<K, V>[
 }
 
 /**
- * Yields one snapshot span per leaf of a tree that has one item per key. The tree must be a copy-on-write clone that is not written: its
- * leaves never change then, so a leaf that a later clone shares has the same span there.
+ * Yields one snapshot span per leaf of a tree that has one item per key. The tree must be a copy-on-write clone that is never written. Its
+ * leaves then never change, so a leaf that is shared with a later clone has the same span in both.
  *
- * @param scope stands for everything besides the keys and values on which the items depend. A leaf gets a new span in another scope.
+ * @param scope identifies everything that the items depend on, apart from the keys and values. A leaf gets a new span if the scope differs.
  */
 export function* leafSpans<K, V>(tree: OrderedTree<K, V>, scope = ''): Generator<SnapshotSpan, void> {
   for (const leaf of leavesOf(tree)) {

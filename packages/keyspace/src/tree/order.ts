@@ -1,4 +1,4 @@
-/** An ordering of keys. A lookup calls it once per node on the path, rather than once per comparison. */
+/** An ordering of keys. A lookup calls `upTo` once per node on the path, rather than once per comparison. */
 export interface Order<K> {
   /** Returns how many of the first `size` keys, which are sorted, are less than or equal to `key`. */
   upTo(keys: readonly K[], size: number, key: K): number;

@@ -3,7 +3,7 @@ import type { Order } from './order.ts';
 import { MAX_NODE_ITEMS, TreeNode } from './tree-node.ts';
 import { Walk } from './walk.ts';
 
-/** After a removal, a node with fewer items is merged with a sibling. */
+/** After a removal, a node with fewer than this many items is merged with a sibling. */
 const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 /** A merged node larger than this is split again, so that nodes do not alternate between merging and splitting. */
 const JOINED = (MAX_NODE_ITEMS * 3) / 4;
@@ -52,8 +52,8 @@ export class OrderedTree<K, V> {
   }
 
   /**
-   * Returns this tree if it belongs to `generation`, and otherwise an O(1) copy that does. Writes to either tree do not affect the other. With
-   * nested trees, clone only the outer one, and call this on an inner tree before writing to it.
+   * Returns this tree if it belongs to `generation`, and otherwise an O(1) copy that belongs to `generation`. Writes to either tree do
+   * not affect the other. With nested trees, clone only the outer one, and call this on an inner tree before writing to it.
    */
   of(generation: Generation): OrderedTree<K, V> {
     if (this.#generation === generation) return this;
@@ -297,7 +297,7 @@ export interface Place<K, V> {
   readonly leaf: TreeNode<K, V>;
   /** The number of keys in the leaf before this position. */
   readonly at: number;
-  /** The lower bound of the next leaf or, backwards, of this leaf; undefined at the end of the tree. */
+  /** The lower bound of the next leaf in a forward walk, or of this leaf in a backward walk. Undefined at the end of the tree. */
   readonly edge: K | undefined;
 }
 

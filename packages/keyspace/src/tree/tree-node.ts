@@ -6,11 +6,14 @@ export const MAX_NODE_ITEMS = 64;
 const STEP = 8;
 
 /**
- * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children, and each key is the lower bound
- * of its child. The first key is ignored there, because the first child holds everything before the second key.
+ * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children, and each key is the lower
+ * bound of its child. An inner node's first key is ignored, because the first child holds everything before the second key.
  */
 export class TreeNode<K, T> {
-  /** The copy-on-write generation that may write this in place. The name appears in released type declarations. */
+  /**
+   * The copy-on-write generation that may write this node in place. The field keeps the name `era` because it appears in released type
+   * declarations.
+   */
   readonly era: Generation;
   /** The number of keys in this subtree. */
   count: number;
@@ -62,7 +65,7 @@ export class TreeNode<K, T> {
   /** Moves the items starting at `from` into a new node. The caller must update the counts. */
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
-    // Splitting off only the last items means that keys arrive in order and will fill the new node.
+    // If only the last items are split off, keys are arriving in order. They will fill the new node, so it gets full capacity.
     const room = size - from <= 2 ? MAX_NODE_ITEMS : size - from + STEP;
     const keys = part(this.keys, from, size, room);
     const items = part(this.items, from, size, room);

@@ -42,7 +42,7 @@ export class Walk<K, V> implements IterableIterator<[key: K, value: V]> {
     if (place === null || this.#changes !== this.#tree.changes) place = this.#seek(this.#key, this.#isGiven);
     while (this.#at === (this.#back ? 0 : place.leaf.size)) {
       if (place.edge === undefined) return null;
-      // The leaf that starts at the edge holds no keys before it, so a backward walk must seek past the edge.
+      // `edge` is a leaf's lower bound, so that leaf holds no earlier keys. A backward walk must therefore seek past `edge`.
       place = this.#seek(place.edge, this.#back);
     }
     return place;

@@ -35,9 +35,9 @@ interface WatchedState {
 /**
  * The keys that one client watches, as with Redis's `WATCH`: any write counts as a change, even if it is undone.
  *
- * A collection has a revision, which a transaction can have as its condition. Strings and absent keys have none, so two mechanisms cover the
- * time between them. This node tracks their writes until it has applied the {@link guards} commands, and the replicated
- * guards cover the entries from there to the transaction.
+ * A collection has a revision, which a transaction can use as its condition. Strings and absent keys have no revision, so two mechanisms
+ * together detect writes to them. This node tracks their writes until it has applied the {@link guards} commands, and the replicated guards
+ * detect writes from then until the transaction.
  */
 export class KeyWatch {
   readonly #watchesAt: (db?: number) => KeyWatches;
@@ -58,12 +58,18 @@ export class KeyWatch {
     return this.#written || !this.conditions.every((each) => this.#state.holds(each));
   }
 
-  /** The conditions that the keys still hold what they held. Alone, they miss a string that was changed and changed back. */
+  /**
+   * Transaction conditions that require each key to have the same value as when it was first watched. Without guards, these conditions
+   * miss a string that was changed and changed back.
+   */
   get conditions(): readonly KvCondition[] {
     return [...this.#conditions.values()];
   }
 
-  /** The commands that guard the watched keys that held a string or nothing: one for each database that has such keys. */
+  /**
+   * The `guard` commands for the watched keys that held a string or were absent. There is one command for each database that has such
+   * keys.
+   */
   get guards(): readonly { readonly op: 'guard'; readonly keys: readonly string[]; readonly db: number }[] {
     const keysByDatabase = new Map<number, string[]>();
     for (const { key, db = 0 } of this.conditions.filter((each) => !hasRevision(each))) {
@@ -84,7 +90,7 @@ export class KeyWatch {
     return condition;
   }
 
-  /** Returns conditions that detect every later write. @param results are those of the {@link guards} commands. */
+  /** Returns conditions that detect every later write. @param results are the results of the {@link guards} commands. */
   guardedConditions(results: readonly KvResult[]): readonly KvCondition[] {
     const guarded = this.guards.flatMap(({ keys, db }, at) => guardConditions(keys, results[at] ?? NONE, db));
     return [...this.conditions.filter(hasRevision), ...guarded];

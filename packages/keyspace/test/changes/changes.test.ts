@@ -76,7 +76,7 @@ describe('changes', () => {
     machine.apply(set('s', 'v'), { time: 0, at: { index: 5 } });
     machine.installSnapshot(other.createSnapshot());
     expect([reported(changes, 's', place), reported(changes, 's', changes.place)]).toEqual(['lost', []]);
-    // The index of the new state is not known yet.
+    // The log index of the installed snapshot is not known yet.
     expect(changes.placeAfter(7)).toBe(null);
     machine.apply(set('s', 'w'), { time: 0, at: { index: 100 } });
     expect(changes.placeAfter(98)).toBe(null);

@@ -9,7 +9,7 @@ import { OK } from '../../src/machine/result.ts';
 import { KvSnapshot } from '../../src/machine/snapshot.ts';
 import { Turn } from '../../src/machine/turn.ts';
 
-/** Two databases, as a machine has them, without its commands. */
+/** A pair of databases as in a state machine, but accessed directly instead of through commands. */
 class DatabasePair {
   readonly databases = new Databases();
   readonly state = this.databases.main;
@@ -65,7 +65,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   system: fc.boolean(),
   key,
   other: fc.constantFrom(null, null, null, null, null, ...TYPES),
-  // Sometimes add enough members that the collection leaves its small representation.
+  // Sometimes add enough members that the collection outgrows its compact representation.
   sets: fc
     .tuple(
       fc.constantFrom(0, 1, 3, 30, 90),

@@ -187,7 +187,7 @@ describe('a job queue', () => {
       return result.kind === 'jobs' ? result.jobs.length : result;
     });
     const next = (at: number | null) => ({ kind: 'expiry', at, time: 2 });
-    // Jobs that were taken once are given up, in batches of the same size.
+    // Jobs that were already taken once move to the dead-letter queue, in batches of the same size.
     expect(sizes).toEqual([1_000, 1_000, 500, next(2), next(2), next(null), next(null)]);
     expect(stateOf(machine, 'x')).toMatchObject({ open: 0, dead: 2_500 });
   });
@@ -207,7 +207,7 @@ describe('a job queue', () => {
     expect(kvCommands.decode(Uint8Array.from(bytes))).toEqual(put);
     for (const wrong of [{ lease: 0 }, { attempts: 0 }])
       expect(() => kvCommands.encode({ ...take, ...wrong })).toThrow(RangeError);
-    // The command would stop every node that reaches it in the log.
+    // If it could be encoded, this command would stop every node that reaches it in the log.
     const within: KvCommand = { op: 'transaction', conditions: [], steps: [take] };
     expect(() => kvCommands.encode(within)).toThrow('take is not allowed in a transaction');
     expect(machine.apply({ ...put, name: 'n'.repeat(1_024) }, { time: 0 })).toMatchObject({

@@ -19,7 +19,10 @@ const add = {
 const take = { op: 'takejobs', name, terms: NO_TERMS, count: 9, suspect: false } as const;
 const idOf = (place: number): string => jobId(1_200_000, place);
 
-/** Leaves something in every collection that these operations write. The entry at index `i` has the time `1_000 + 200 * i`. */
+/**
+ * After this log is applied, every collection that the job operations write holds data. The entry at index `i` has the time `1_000 + 200
+ * * i`.
+ */
 const LOG: readonly KvCommand[] = [
   { op: 'configure', name, paused: false, events: true, keyConcurrency: 1, rate: [5, 60_000] },
   {

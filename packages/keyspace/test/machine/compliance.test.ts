@@ -56,7 +56,7 @@ function oldCommand(random: Random): KvPlainCommand {
   }
 }
 
-/** Returns fields, sometimes enough that the hash leaves its small representation. */
+/** Returns fields, sometimes enough that the hash outgrows its compact representation. */
 function fields(random: Random): [string, string][] {
   return Array.from({ length: random.below(random.chance(0.1) ? 90 : 4) }, () => {
     return [`${random.pick(KEYS)}${random.below(99)}`, value(random)];

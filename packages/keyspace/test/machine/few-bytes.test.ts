@@ -12,10 +12,10 @@ it('many steps that request much data get a small result, quickly', () => {
   });
   const result = machine.apply({ op: 'transaction', conditions: [], steps }, { time: 0 });
   const results = result.kind === 'results' ? result.results : [];
-  // Each value counts 16 extra bytes, so 64 MiB hold 66 times a thousand values.
+  // Each value counts 16 extra bytes, so 64 MiB hold 66 results of a thousand values each.
   expect(results.map((each) => each === TOO_MUCH).indexOf(true)).toBe(66);
   expect(results.slice(66).every((each) => each === TOO_MUCH)).toBe(true);
-  // Each query and each entry gets the full allowance again.
+  // The result size limit starts afresh for each query and each log entry.
   expect(machine.query({ op: 'hget', key: 'h', fields: ['1'] })).toHaveProperty('values');
 });
 

@@ -49,7 +49,7 @@ function cut(machine: KvMachine, base: CheckpointBase | null, meanwhile = (): vo
   return { root: cutter.result.name, base: cutter.base, done: cutter.done };
 }
 
-/** Returns a machine with several blocks of strings, several leaves of small collections, and large collections, in two databases. */
+/** Returns a machine with several blocks of strings, several tree leaves of small collections, and large collections, in two databases. */
 function filled(count: number): KvMachine {
   const machine = new KvMachine();
   for (const db of [0, 1]) {

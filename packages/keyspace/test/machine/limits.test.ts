@@ -62,7 +62,7 @@ function filled(): KvMachine {
   return machine;
 }
 
-/** Finds the smallest value of a limit with which the step is not refused. */
+/** Finds the smallest value of a limit that still lets the step run. */
 function smallest(step: KvStep, name: 'work' | 'allowance' | 'spare', others: Partial<KvLimits>): number {
   let [low, high] = [0, 2 ** 24];
   while (low < high) {
@@ -156,7 +156,7 @@ describe('a command with limits', () => {
     });
     expect(limited.memory).toBe(plain.memory);
     expect(apply(limited, command, {})).toEqual(apply(plain, command));
-    // The allowance covers what the state really grew by, apart from the new key and the arguments.
+    // The memory charged to the allowance covers the real growth of the state, apart from the new key and the arguments.
     expect(plain.memory - original.memory).toBeLessThanOrEqual(limited.spentBytes + 1_000);
   });
 

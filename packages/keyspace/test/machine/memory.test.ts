@@ -35,7 +35,7 @@ it('the memory of the state is the sum over its items, whatever its history', ()
       commands.forEach((each, i) => {
         machine.apply(each, { time: 1_000 + 3 * i });
       });
-      // A state restored from the items alone is independent of its history.
+      // A state restored from the snapshot items alone does not depend on the history of the original machine.
       const [snapshot, other] = [machine.createSnapshot(), new KvMachine()];
       const copy = other.emptySnapshot(1);
       copy.append(snapshot.items(0, snapshot.length));

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { KvMachine } from '../../src/index.ts';
 
-/** They have the same CRC-32. */
+/** These two keys have the same CRC-32. */
 const TWINS = ['plumless', 'buckeroo'] as const;
 
 function machineOf(keys: readonly string[]): KvMachine {

@@ -106,7 +106,7 @@ describe('a snapshot of the key-value machine', () => {
       const empty = machine.emptySnapshot(1);
       for (let at = 0, piece = 1; at < captured.length; at += piece, piece = 1 + ((piece * 7) % 500)) {
         empty.append(captured.items(at, Math.min(captured.length, at + piece)));
-        // Reading in between changes nothing.
+        // Reading the snapshot between appends must not affect it.
         if (piece % 5 === 0) expect(empty.length).toBe(Math.min(captured.length, at + piece));
       }
       const other = new KvMachine();

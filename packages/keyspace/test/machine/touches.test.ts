@@ -8,7 +8,7 @@ import type { AnyOperation } from '../../src/machine/operation.ts';
 import { PortableBuffer } from '../../src/machine/portable-buffer.ts';
 import { OK } from '../../src/machine/result.ts';
 
-/** Draws the fields of a row by decoding them from a reader that invents its input. Every string is different. */
+/** Generates random fields for an operation by decoding them from a reader that invents its input. Every string is different. */
 function draw(row: AnyOperation, next: () => number): Record<string, unknown> | null {
   let texts = 0;
   const text = (): string => `t${texts++}`;
@@ -43,7 +43,8 @@ function recording(database: Database, used: Set<string>, isSystem = false): Dat
       if (typeof value !== 'function') return value;
       return (...given: string[]) => {
         const [key = '', to] = given;
-        // A key of the system database is one letter and a name. The keys without a name hold the token counter and the guards.
+        // A key of the system database is a one-letter prefix followed by a name. The keys without a name hold the token counter and the
+        // guards.
         if (isKeyed && isSystem && key.length > 1) used.add(`system ${key.slice(1)}`);
         if (isKeyed && !isSystem) used.add(`${WRITES.includes(name) ? 'write' : 'read'} ${key}`);
         if (name === 'rename' || name === 'copy') used.add(`write ${to}`);
@@ -73,7 +74,7 @@ const FILLS: readonly ((key: string) => KvCommand | null)[] = [
   (key) => ({ op: 'hset', key, when: 'always', expiry: 'never', items: [['t1', '1']] }),
 ];
 
-/** Runs a row on a real machine, with a database that records what the row uses. */
+/** Runs an operation on a real machine, with a database that records which keys the operation uses. */
 function usedBy(row: AnyOperation, operation: Record<string, unknown>, fill: number): Set<string> {
   const machine = new KvMachine();
   for (const key of ['t0', 't1', 't2']) {
@@ -97,7 +98,7 @@ function usedBy(row: AnyOperation, operation: Record<string, unknown>, fill: num
 }
 
 describe('the names that an operation touches', () => {
-  // The steps of `effects` cannot be drawn from their field. It touches all keys, and no gateway admits it.
+  // The test cannot generate random `steps` for the `effects` operation. That operation touches all keys, and no gateway admits it.
   const drawable = operations.filter(({ op }) => op !== 'effects');
   it.each(drawable.map((row) => [row.op, row] as const))('include every key that %s uses', (_, row) => {
     const numbers = fc.sample(fc.nat(), { seed: row.number, numRuns: 4_096 });

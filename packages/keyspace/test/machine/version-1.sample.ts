@@ -1,6 +1,6 @@
 /**
- * A log of version 1 of the machine, as the code of that version wrote it, and what it came to: logs, checkpoints and
- * backups with such bytes are kept for years. In hex.
+ * A log in hex, as the code of machine version 1 wrote it, with the results and the state that the log produced. Logs, checkpoints and
+ * backups with such bytes are kept for years.
  */
 export const VERSION_1 = {
   /** Group time, a command, and its result. */
@@ -34,7 +34,7 @@ export const VERSION_1 = {
     [1700000000070, '01081e0000000000000001656c617465', '01'],
     [1700000000200, '0108ffffffffffffff7f01666c617374', '0545525220696e76616c6964206578706972652074696d65'],
   ],
-  /** Of a snapshot of the state after them: key and value. */
+  /** The key and value of each item in a snapshot of the state after these steps. */
   items: [
     ['00', 'c868e5cf8b010000'],
     ['0100ff0d0a', '00627974657320e9'],

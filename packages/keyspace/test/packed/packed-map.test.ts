@@ -43,7 +43,7 @@ class Pair {
     expect([...packed.entries()]).toEqual(sorted);
     expect([...packed.keys(from)]).toEqual(sorted.map(([key]) => key).filter((key) => key >= from));
     expect(packed.size).toBe(sorted.length);
-    // A map restored from the items alone is equal.
+    // A map restored from the snapshot items alone equals the original.
     const copy = new PackedMap();
     const items = itemsFrom(packed, 0);
     for (const item of items) expect(copy.append(item)).toBe(true);
@@ -71,7 +71,7 @@ function shown(items: readonly SnapshotItem[]): string {
   return items.map(({ key, value }) => `${key.join()} ${value.join()}`).join('\n');
 }
 
-/** Returns keys with long or no common prefixes, with zero and high bytes, and that are prefixes of each other. */
+/** Returns a random key. Keys have long common prefixes or none, contain zero bytes and high bytes, and can be prefixes of each other. */
 function keyOf(random: SimRandom, most: number): string {
   const number = random.below(most);
   const kinds = [
@@ -169,7 +169,7 @@ it('yields the original items of a copy if a block is copied in the middle of a 
   const keys = Array.from({ length: 84 }, (_, i) => `key ${String(i).padStart(3, '0')}`);
   const pair = new Pair();
   for (const key of keys) pair.set(key, 'first');
-  // Strings are added beside the bytes of the second block, which the copy shares.
+  // The clone shares the second block's buffer, so the following writes are held as pending writes and not applied to that buffer.
   pair.clone();
   for (const key of keys.slice(64).filter((_, i) => i % 5 === 1)) pair.set(key, 'a longer one', 1e6);
   const { packed } = pair.clone();

@@ -44,7 +44,7 @@ export const SAMPLE = {
   ],
 };
 
-/** The same for streams, bits, sorting and databases. An item is its key, a space and its value. */
+/** Log entries and checkpoint items for streams, bits, sorting and databases. An item is its key, a space and its value. */
 export const DATA_SAMPLE = {
   log: [
     'a1',
@@ -96,7 +96,7 @@ export const DATA_SAMPLE = {
   ],
 };
 
-/** The same for the keys, limits, results and events of queues, for schedules and for rate limiters. */
+/** Log entries and checkpoint items for job queues (keys, limits, results and events), schedules and rate limiters. */
 export const JOBS_SAMPLE = {
   log: [
     'd80171010001010101010560ea000000000000',

@@ -16,7 +16,10 @@ const worker = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
 const lock = { op: 'lock', name: 'l', ttl: 5_000, permits: 1, note: 'n', since: null, next: null } as const;
 const take = { op: 'takejobs', name: 'q', terms: worker, count: 2, suspect: false } as const;
 
-/** Leaves a holder, a waiter, and a dead, a suspect and a waiting job. The entry at index `i` has the time `1_000 + 200 * i`. */
+/**
+ * This log leaves a lock holder, a lock waiter, and three jobs: one dead-lettered, one suspected of crashing its workers, and one
+ * waiting. The entry at index `i` has the time `1_000 + 200 * i`.
+ */
 const LOG: readonly KvCommand[] = [
   { op: 'putjobs', name: 'q', delay: 0, terms, payloads: ['dead', 'suspect'] },
   take,
@@ -75,7 +78,7 @@ it('a checkpoint of version 4 opens with its waiters, suspects, options and erro
   expect(takenIn(apply({ ...take, suspect: true })).jobs).toMatchObject([
     { value: 'suspect', attempt: 3, lostLeases: 2, terms },
   ]);
-  // The operation of version 3 sees the payload without the header.
+  // The version 3 `take` operation returns the job's payload without its header.
   expect(apply({ op: 'take', name: 'q', lease: 100, attempts: 5, count: 9 })).toMatchObject({
     jobs: [{ value: 'waiting' }],
   });

@@ -43,7 +43,7 @@ class Pair {
     expect([...this.tree.entries()]).toEqual(this.sorted);
   }
 
-  /** Checks every query for a key and an index. */
+  /** Compares all read methods with the model, for the given key and index. */
   ask(key: string, index: number): void {
     const { tree, sorted } = this;
     const rank = sorted.filter(([each]) => each < key).length;
@@ -149,7 +149,7 @@ describe('an ordered tree', () => {
     tree.set(1, 2);
     copy.set(1, 3);
     expect([tree.get(1), copy.get(1)]).toEqual([2, 3]);
-    // No caller has this generation, so the next call of `of` returns a copy.
+    // The earlier `of(next)` moved `tree` to a private generation, so `of` now returns a copy.
     expect(tree.of(generation)).not.toBe(tree);
   });
 });

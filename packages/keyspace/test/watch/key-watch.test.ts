@@ -82,7 +82,7 @@ describe('a watch', () => {
     const { machine, guard } = watching();
     const conditions = guard();
     run(machine, commands);
-    // Another client's guard on the same keys must not revive the first one.
+    // Another client's guard on the same keys must not revive the first client's guard.
     guard();
     expect(commits(machine, conditions)).toBe(false);
   });

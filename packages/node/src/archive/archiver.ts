@@ -3,14 +3,17 @@ import type { Manifest, Timer } from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
 
-/** How often a leader looks for work. No event reports that its own copy of an agreed checkpoint is complete. */
+/**
+ * How often a leader checks for a checkpoint to upload. It has to poll, because no event is emitted when the leader's own copy of an
+ * agreed checkpoint is complete.
+ */
 const CHECK_EVERY_MS = 1_000;
-/** The wait after a failure doubles between these bounds. */
+/** The retry delay after a failure starts at the minimum, and doubles up to the maximum. */
 const MIN_RETRY_MS = 2_000;
 const MAX_RETRY_MS = 60_000;
 /** A scheduled checkpoint fails after this long without progress. */
 const CHECKPOINT_TIMEOUT_MS = 60_000;
-/** An upload keeps its checkpoint on disk for this long without progress. */
+/** An upload that makes no progress keeps its checkpoint on disk for this long. */
 const LEASE_MS = 600_000;
 /** An upload yields to other work after this long, and pauses if the pacer requires it. */
 const SLICE_MS = 2;
@@ -24,7 +27,7 @@ export interface ArchiverDeps {
   readonly platform: Platform;
 }
 
-/** What a node knows for as long as it leads. Times are on the monotonic clock. */
+/** The archiver's state during one period of leadership. Times are on the monotonic clock. */
 interface Leadership {
   readonly ended: AbortController;
   /** The index of the last checkpoint that this leader has uploaded. */
@@ -47,7 +50,7 @@ export class Archiver {
   readonly #deps: ArchiverDeps;
   readonly #uploads = { done: 0, failed: 0 };
   #leadership: Leadership | null = null;
-  /** The previous backup. After an abort it may still be unwinding. */
+  /** The promise of the previous backup, which may still be cleaning up after an abort. */
   #running = Promise.resolve();
   #timer: Timer | null = null;
   #isClosed = false;
@@ -109,7 +112,7 @@ export class Archiver {
     const newest = this.#newest();
     const isNew = newest !== undefined && newest.anchor.index !== leadership.uploaded;
     if (!isNew && leadership.completeAt !== null && now - leadership.completeAt < everyMs) return;
-    // A checkpoint with a corrupt local part can never be uploaded, so failures do not suspend the schedule.
+    // A checkpoint with a corrupt local chunk can never be uploaded, so new checkpoints are still taken on schedule while uploads fail.
     const isScheduled = !isNew || (leadership.error !== null && now - leadership.takenAt >= everyMs);
     if (isScheduled) leadership.takenAt = now;
     leadership.isBusy = true;
@@ -159,7 +162,7 @@ export class Archiver {
     const pace = async (): Promise<void> => {
       if (clock.now() - yieldedAt < SLICE_MS) return;
       lease.renew(clock.now() + LEASE_MS);
-      // Any time beyond two slices was spent waiting for the disk or the archive.
+      // Any time beyond two time slices was spent waiting for the disk or the archive.
       scheduler.pacer?.worked(Math.min(clock.now() - yieldedAt, 2 * SLICE_MS));
       const waitMs = scheduler.pacer?.waitMs() ?? 0;
       await new Promise<void>((resolve) => {

@@ -15,7 +15,7 @@ import { Archiver } from './archiver.ts';
 import { openArchive } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
-/** A node that catches up has peers to fall back on, so it gives up on a request sooner than an upload does. */
+/** A lagging node can fall back on its peers, so it gives up on an archive request sooner than an upload does. */
 const CATCH_UP_ATTEMPTS = 3;
 
 /** The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its backups while it leads. */
@@ -84,7 +84,10 @@ export class NodeArchive {
     };
   }
 
-  /** Starts the backups of a group. The caller passes the group's events to the result, and closes it before the group. */
+  /**
+   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and closes the archiver before the
+   * group.
+   */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
     this.#archiver = new Archiver({
       group,

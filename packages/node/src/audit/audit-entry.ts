@@ -13,7 +13,7 @@ export interface AuditEntry {
   readonly outcome: string;
 }
 
-/** The part of an entry that the operation itself provides. */
+/** The fields of an audit entry that the admin operation supplies. */
 export type AuditOrder = Omit<AuditEntry, 'time' | 'node'>;
 
 const ORDERS: readonly unknown[] = [
@@ -25,7 +25,7 @@ const ORDERS: readonly unknown[] = [
   'jobs',
 ] satisfies AuditEntry['order'][];
 
-/** Texts are truncated to this length, which fits the reason of a skip (at most 1,024 bytes). */
+/** Texts are truncated to this length, which fits the reason given for skipping a log entry (at most 1,024 bytes). */
 const MAX_CHARACTERS = 1_200;
 
 /** Returns the entry with its texts truncated. */

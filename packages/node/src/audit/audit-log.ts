@@ -10,7 +10,7 @@ export const AUDIT_FILE = 'audit.jsonl';
 
 /** The maximum number of entries. Beyond it, the oldest are dropped. */
 const MAX_AUDIT_ENTRIES = 500;
-/** A file with that many entries cannot exceed this size, in bytes. */
+/** A file with `MAX_AUDIT_ENTRIES` entries cannot exceed this size, in bytes. */
 const LARGEST_FILE = 16 * 1024 * 1024;
 /** The delay before a failed write is retried, and the longest that `close` waits for a write. */
 const RETRY_MS = 60_000;
@@ -23,8 +23,8 @@ export interface AuditDeps {
 }
 
 /**
- * The admin operations of a node, kept in memory and in a file. The file is written in the background, so no caller waits for it. A full
- * disk loses entries only if the node stops before space is freed.
+ * A record of a node's admin operations, kept in memory and in a file. The file is written in the background, so no caller waits for it.
+ * A full disk loses entries only if the node stops before space is freed.
  */
 export class AuditLog {
   readonly #file: string;
@@ -82,7 +82,7 @@ export class AuditLog {
     });
   }
 
-  /** Entries that arrive during a write are batched into the next one. */
+  /** Entries that arrive during a write are batched into the next write. */
   #save(): void {
     this.#saving ??= this.#write();
   }

@@ -15,7 +15,7 @@ const OF_GROUPS = allMetrics.filter((metric) => metric.isOfGroup);
 const OF_NODE = allMetrics.filter((metric) => !metric.isOfGroup);
 
 /**
- * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. It receives the same metrics as with `openSmalti`,
+ * Adapts an OpenTelemetry meter for a node that a program creates with `createNode`. The meter receives the same metrics as with `openSmalti`,
  * except those of the servers and their state machine. The metrics of a group carry its id in the attribute `group`.
  *
  * @param meter a `Meter` of `@opentelemetry/api`.

@@ -6,19 +6,20 @@ import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings
 import { SettingsSource } from '../settings/settings-source.ts';
 import type { MemberOptions, ServerOptions } from './generated/options.ts';
 
-/** The options that make sense only with a port for peers. */
+/** The options that make sense only with a peer port. */
 const NEED_PORT = ['listen', 'advertise', 'peers', 'join', 'cluster', 'discover', 'ephemeral'] as const;
 
 /**
- * Returns the settings of a member in the process of a program.
- * @param storedId the id of a directory that was created without a port.
+ * Returns the settings of a member that is embedded in a program.
+ * @param storedId the node id stored in a directory that was created without a peer port.
  * @throws SmaltiError `BAD_OPTION` that names the option.
  */
 export function memberSettings(options: Partial<MemberOptions>, storedId?: string): MemberSettings {
   const source = SettingsSource.ofOptions(options);
   const common = { ...optionSettings(source, options), keyFile: 'the key option' };
   const { logStore, checkpointStore, transport } = common.plugins ?? {};
-  // An option that is present but undefined is usually an unset environment variable. It must not silently turn off the port or the disk.
+  // An option that is present but undefined is usually an unset environment variable. It must not silently disable the peer port or
+  // persistence.
   const hasPort =
     NEED_PORT.some((name) => name in options) || transport !== undefined || usesDiscovery(common);
   const hasData = 'data' in options || hasPort || logStore !== undefined || checkpointStore !== undefined;
@@ -46,7 +47,7 @@ export function memberSettings(options: Partial<MemberOptions>, storedId?: strin
 
 /** Returns the part of the settings that `openMember` and `openServers` share. @throws SmaltiError `BAD_OPTION`. */
 export function optionSettings(source: SettingsSource, options: ServerOptions) {
-  // An environment variable that is not set must not open the ports to everyone.
+  // A `password` taken from an unset environment variable must not silently disable authentication.
   if ('password' in options && (!options.password || options.password.length === 0)) {
     const rule = 'is empty or undefined: set a password, or omit the option to allow access without one';
     throw source.error('password', undefined, rule);
@@ -58,7 +59,10 @@ export function optionSettings(source: SettingsSource, options: ServerOptions) {
   return { ...commonSettings(source), origin: source.origin };
 }
 
-/** Returns the group keys of the `key` option, which only a process without `listen` may omit. @throws SmaltiError `BAD_OPTION`. */
+/**
+ * Returns the group keys from the `key` option. That option may be omitted only if `listen` is not set. @throws SmaltiError
+ * `BAD_OPTION`.
+ */
 export function keysOf(options: Partial<MemberOptions>): GroupKeys {
   const key = SettingsSource.ofOptions(options).get('key');
   if (key !== undefined && key.length > 0) return keysIn(key);
@@ -69,7 +73,10 @@ export function keysOf(options: Partial<MemberOptions>): GroupKeys {
   throw new UsageError('key', undefined, `is missing: ${advice}`);
 }
 
-/** Returns the id of this process, and all processes by id. `named` may include this one, so that all can share one list. */
+/**
+ * Returns the id of this process, and all processes by id. `named` may include this process, so that all processes can be configured
+ * with the same list.
+ */
 function namesOf(
   given: string | undefined,
   stored: string | undefined,

@@ -17,8 +17,8 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
 };
 
 /**
- * Makes this process a member of a group, opens the requested servers, and waits until the group can be read and written. A new group needs
- * a majority of its processes for that.
+ * Makes this process a member of a group, opens the requested servers, and waits until the group can be read and written. For a new group,
+ * a majority of its processes must be running.
  * @throws SmaltiError `BAD_OPTION`, `ADDRESS_IN_USE`, `STORAGE_*`, `ABORTED`. Nothing is left open after a failure.
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
@@ -46,9 +46,9 @@ async function startMember<Machine extends AnyStateMachine>(
   const quiet = new StartLogger();
   const logger = toLogger(options.logger, quiet);
   if (doubt !== null) logger.warn(doubt);
-  // Each of these may also be null or false, which means absent.
+  // Each of these options may also be null or false, which means absent.
   const [abort, telemetry] = [signal || undefined, { meter: meter || null, tracer: tracer || null }];
-  // The log that is replayed at the start fills the change feed, so a watch can resume after a restart.
+  // Replaying the log at startup fills the change feed, so a watch can resume after a restart.
   const events = {
     online: () => {},
     starting({ machine }: KvNode<Machine>) {
@@ -72,7 +72,10 @@ async function startMember<Machine extends AnyStateMachine>(
   return member;
 }
 
-/** Refuses to run a member of a larger group without a port, because it would wait for its peers forever or write without them. */
+/**
+ * Throws if this node has no peer port but belongs to a group with other members. The node would otherwise wait for its peers forever or
+ * write without them.
+ */
 async function checkAlone(
   group: Pick<AnyGroup, 'status' | 'events'>,
   self: string,

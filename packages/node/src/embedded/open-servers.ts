@@ -31,7 +31,7 @@ export interface OpenServers {
 }
 
 /**
- * Opens the Redis and HTTP servers of a standalone node in this process, for a group that the program has joined itself. Backup requests
+ * Serves a group that the program has joined itself, with the same Redis and HTTP servers that a standalone node has. Backup requests
  * are refused, because they need the checkpoints of a standalone node.
  * @throws SmaltiError `ADDRESS_IN_USE`, `BAD_OPTION`. Nothing is left open after a failure.
  */

@@ -40,7 +40,10 @@ interface Awaited {
   readonly waitsFor: string;
 }
 
-/** Resolves when the group can be read and written on this node, and it is safe to stop another one. Until then, it periodically logs what it is waiting for. */
+/**
+ * Resolves when the group can be read and written on this node, and it is safe to stop another node. Until then, it periodically logs
+ * what it is waiting for.
+ */
 export async function waitForGroup(
   member: Awaited,
   logger: Logger,

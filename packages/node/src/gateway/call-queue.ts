@@ -10,11 +10,17 @@ import {
 } from '@smalti/raft';
 import type { Gateway, Refusal } from './gateway.ts';
 
-/** A call without `timeoutMs` fails when no call of its queue has succeeded for this long. It waits for a machine version no longer. */
+/**
+ * A call without `timeoutMs` fails when no call in its queue has succeeded for this long. This is also the longest that a call waits for
+ * a newer machine version.
+ */
 const DEFAULT_TIMEOUT_MS = 10_000;
 /** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
 const POLL_MS = 10;
-/** Bounds the commands that were sent and have not settled. A lease renewal enters the log behind no more than these. */
+/**
+ * Bounds the total size of the commands that were sent and have not settled. So at most this many bytes enter the log ahead of a lease
+ * renewal.
+ */
 const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
 /**
  * The number of commands in flight is bounded by a window, which grows while commands commit within this time and shrinks while they do not.
@@ -24,10 +30,10 @@ const TARGET_LATENCY_MS = 1_000;
 const MIN_WINDOW = 128;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
 const CALL_BYTES = 512;
-/** Completions may exceed the queue's bound by this share of it. */
+/** Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit. */
 const RESERVED_SHARE = 1 / 8;
 
-/** Called while the machine is at the position of the answer. */
+/** Called while the state machine is still at the log position at which the query was answered. */
 type OnAnswer<Result> = (answer: Answer<Result>) => void;
 
 type Request =
@@ -39,7 +45,7 @@ type Request =
       readonly onAnswer: OnAnswer<never> | undefined;
     };
 
-/** A call from when it is made until it has settled. Waiting calls form a doubly linked list, so that any of them can leave at once. */
+/** A call that has not settled yet. Waiting calls form a doubly linked list, so that any of them can be removed in O(1). */
 interface Call {
   readonly request: Request;
   readonly options: CallOptions;
@@ -51,7 +57,7 @@ interface Call {
   next: Call | null;
 }
 
-/** The calls that wait with one signal. They share a listener, because Node.js takes linear time to add one. */
+/** The waiting calls that have the same abort signal. They share a listener, because Node.js takes linear time to add a listener. */
 interface Listening {
   readonly calls: Set<Call>;
   readonly onAbort: () => void;
@@ -61,7 +67,7 @@ export interface CallQueueDeps<Command, Query, Result> {
   readonly gateway: Gateway<Command>;
   readonly handle: GroupHandle<Command, Query, Result>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
-  /** Bounds the memory of the waiting calls. A call beyond it fails with `OVERLOADED`. */
+  /** Bounds the memory of the waiting calls. A call that would exceed this limit fails with `OVERLOADED`. */
   readonly maxWaitingBytes: number;
 }
 
@@ -138,12 +144,13 @@ export class CallQueue<Command, Query, Result> {
     throw new Overloaded('the queue of waiting calls', facts, outcomeOf(call));
   }
 
-  /** Sends the call, or rejects it for good. Returns false if it has to wait. */
+  /** Sends the call, or rejects it permanently. Returns false if it has to wait. */
   #trySend(call: Call, now: number): boolean {
     const { gateway, handle } = this.#deps;
     const { request, bytes } = call;
     const timeoutMs = Math.max(0, this.#deadlineOf(call) - now);
-    // The group shares one deadline among the calls of a turn that name none.
+    // Pass the options unchanged if possible: calls without a timeout that are made in the same event loop turn share one deadline in
+    // the group.
     const options = now === call.calledAt ? call.options : { ...call.options, timeoutMs };
     if (request.kind === 'query') {
       if (handle.hasRoom?.(null) === false) return false;
@@ -184,12 +191,15 @@ export class CallQueue<Command, Query, Result> {
     } else if (this.#deps.clock.now() - sentAt > TARGET_LATENCY_MS) {
       this.#window = Math.max(MIN_WINDOW, this.#window - 1);
     } else {
-      // If another bound keeps the window from being used, it must not grow without limit.
+      // If another limit keeps the in-flight window from filling up, the window must not keep growing.
       this.#window = Math.min(this.#window + 1, Math.max(this.#window, 2 * this.#inFlight + 2));
     }
   }
 
-  /** A new group reaches the newest version within moments. Writes in flight may need less memory than is reserved for them. */
+  /**
+   * Returns true if a refused call is worth retrying. A new group reaches the newest machine version within moments, and writes in
+   * flight may need less memory than is reserved for them.
+   */
   #mayPassLater(call: Call, { refused }: Refusal, now: number): boolean {
     if (refused !== 'version') return refused === 'memory' && this.#inFlightBytes > 0;
     return now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
@@ -242,7 +252,7 @@ export class CallQueue<Command, Query, Result> {
     const verdict = request.kind === 'query' ? null : gateway.admitOrDowngrade(request.command as Command);
     if (verdict?.refused === null) gateway.release(verdict);
     if (verdict?.refused === 'version') {
-      // The calls behind this one were held up by it, not by the group.
+      // The calls behind this one were delayed by this call and not by the group, so restart their no-progress timeout.
       this.#progressAt = now;
       this.#fail(call, gateway.errorOf(verdict));
       return;
@@ -325,7 +335,7 @@ function endError({ code, message, cause }: SmaltiError, call: Call): SmaltiErro
   return new GroupError(code, message, { outcome: outcomeOf(call), cause });
 }
 
-/** The group checks the same, but only when a call is sent. */
+/** The group validates the timeout too, but only once the call is sent. */
 function checkTimeout(call: Call): void {
   const { timeoutMs } = call.options;
   if (timeoutMs === undefined || (Number.isFinite(timeoutMs) && timeoutMs >= 0)) return;

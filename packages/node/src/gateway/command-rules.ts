@@ -2,7 +2,7 @@ import type { AnyStateMachine, Codec } from '@smalti/core';
 import { type Demands, demandsOf, type KvCommand, needsVersion, priorityOf, sizeOf } from '@smalti/keyspace';
 import { isKeyspace, type NodeMachine } from '../service/index.ts';
 
-/** A command of a custom machine is assumed to add twice its encoded size to the state, and this many bytes. */
+/** A command of a custom machine is assumed to add twice its encoded size to the state, plus this many bytes. */
 const ENTRY_BYTES = 160;
 
 /** The properties of a machine's commands and queries that the gateway and its queues use. */

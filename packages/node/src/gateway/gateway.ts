@@ -13,20 +13,32 @@ import { GroupError } from '@smalti/raft';
 import { isKeyspace, memoryAdvice, memoryTrouble, type NodeService } from '../service/index.ts';
 import { type CommandRules, rulesOf } from './command-rules.ts';
 
-/** A write may exceed the free memory by this much. Small writes then fill a voter completely, so its status reports that it is full. */
+/**
+ * A write may exceed the free memory by this much. Small writes can then fill a voter's memory completely, so its status reports that it
+ * is full.
+ */
 const MAX_OVERSHOOT_BYTES = 1024 * 1024;
-/** One command may do this much work, about half a second, for each second of the election timeout. */
+/**
+ * The work limit of one command if the election timeout is at most one second. The limit grows in proportion to a longer timeout. The
+ * base amount of work takes about half a second.
+ */
 const MAX_WORK = 400_000;
 const DEFAULT_ELECTION_MS = 1_000;
 /** The work of decoding and applying one key or member that a command names. */
 const ELEMENT_WORK = 4;
 /** The memory of one key or member of a decoded command. */
 const DECODED_ELEMENT_BYTES = 64;
-/** A command may exceed the limit by this share of it while it runs. So deletes work when a voter is full. */
+/**
+ * While a command runs, it may exceed the memory limit by this fraction of the limit. This lets deletes work when a voter is out of
+ * memory.
+ */
 const SPARE_SHARE = 1 / 16;
-/** Commands whose growth depends on the state may take this share of the free memory. While one is in flight, others get the rest. */
+/**
+ * Commands whose growth depends on the state may take this share of the free memory. While such a command is in flight, other commands
+ * get the rest.
+ */
 const ALLOWANCE_SHARE = 3 / 4;
-/** The allowance while no voter has reported its memory. */
+/** The memory allowance while no voter has reported its memory. */
 const UNLIMITED_BYTES = 2 ** 48;
 /** The machine version that introduced limits in log entries. */
 const LIMITS_SINCE = 4;
@@ -36,7 +48,10 @@ const FALLBACK_VERSION = 3;
 /** The parts of a node that the gateway reads. */
 export type GatewayDeps = Pick<NodeService, 'group' | 'machine' | 'memory' | 'metrics' | 'electionMinMs'>;
 
-/** Whether the memory of a command is known in advance, is drawn from an allowance, or is an answer that is shortened to fit. */
+/**
+ * How a command's memory is accounted for. `fixed`: it is known in advance. `allowance`: it is charged to an allowance when the command
+ * is applied. `answer`: the command shortens its answer to fit.
+ */
 type Kind = 'fixed' | 'allowance' | 'answer';
 
 /** A command that may be sent. Its sender must pass this to {@link Gateway.release} when the command has settled. */
@@ -69,7 +84,7 @@ export class Gateway<Command = KvCommand> {
     this.rules = rulesOf(deps.machine);
   }
 
-  /** The machine version in force on this node. It never falls, so the group is not asked again once it is the newest. */
+  /** The active machine version on this node. It never decreases, so the value is cached once it reaches the newest version. */
   get version(): number {
     const { group, machine } = this.#deps;
     if (this.#version < (machine.version ?? 1)) this.#version = group?.status().machineVersion.inForce ?? 1;
@@ -102,7 +117,8 @@ export class Gateway<Command = KvCommand> {
     }
     const { machine } = this.#deps;
     if (!dependsOnState || !isKeyspace(machine)) return this.#reserve(command, bytes, 'fixed');
-    // Answers in flight all wait in this node's memory. With these shares, their sum stays below twice the first.
+    // The results of all commands in flight are held in this node's memory. Each further result gets a smaller share of that memory, so
+    // that the shares add up to less than twice the first share.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, share);
     const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
@@ -113,7 +129,10 @@ export class Gateway<Command = KvCommand> {
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
-  /** Like {@link admit}, but falls back to older operations while the group lacks the version, or if they need no memory and it has none. */
+  /**
+   * Like {@link admit}, but falls back to older operations in two cases: if the group has not reached the required machine version, or
+   * if the group is out of memory and the older operations need no memory.
+   */
   admitOrDowngrade(command: Command): Admitted<Command> | Refusal {
     const verdict = this.admit(command);
     if (verdict.refused === null || !isKeyspace(this.#deps.machine)) return verdict;
@@ -124,7 +143,7 @@ export class Gateway<Command = KvCommand> {
     return needsMemory(older) ? verdict : this.admit(older as Command);
   }
 
-  /** Returns true if answering a query of the keyspace in one piece would take more work than a command may do. */
+  /** Returns true if answering a keyspace query without streaming would exceed the work limit of a command. */
   exceedsWork(query: Command): boolean {
     const { machine } = this.#deps;
     if (!isKeyspace(machine) || !this.rules.demandsOf(query).dependsOnState) return false;
@@ -188,7 +207,7 @@ export class Gateway<Command = KvCommand> {
     );
   }
 
-  /** A program that joined a group by itself has no `memory`, but its group still receives the reports of other voters. */
+  /** A program that joined a group by itself has no `memory` monitor, but its group still receives the memory reports of other voters. */
   get #memory(): Pick<NonNullable<NodeService['memory']>, 'full' | 'tightest' | 'backlogAdvice'> | undefined {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }

@@ -4,13 +4,16 @@ import type { Admitted, Gateway } from './gateway.ts';
 
 type Writes<C, Q, R> = Pick<GroupHandle<C, Q, R>, 'execute' | 'executeMany' | 'feed' | 'feedMany' | 'submit'>;
 
-/** Returns a view of a group whose commands, and those of its handles, pass the gateway. They are not queued: `OVERLOADED` still applies. */
+/**
+ * Returns a view of a group whose commands, and those of its handles, go through the gateway's admission checks. They are not queued:
+ * `OVERLOADED` still applies.
+ */
 export function guardedGroup<C, Q, R>(group: Group<C, Q, R>, gateway: Gateway<C>): Group<C, Q, R> {
   const handle = (): GroupHandle<C, Q, R> => guardedHandle(group.handle(), gateway);
   return overlay(group, { ...guardedWrites(group, gateway), handle });
 }
 
-/** Returns a view of a handle whose commands pass the gateway. */
+/** Returns a view of a handle whose commands go through the gateway's admission checks. */
 export function guardedHandle<C, Q, R>(
   handle: GroupHandle<C, Q, R>,
   gateway: Gateway<C>,
@@ -42,7 +45,7 @@ function guardedWrites<C, Q, R>(handle: GroupHandle<C, Q, R>, gateway: Gateway<C
       const verdict = gateway.admit(command);
       if (verdict.refused !== null) {
         const error: SmaltiError = gateway.errorOf(verdict);
-        // A loop that submits again from `done` must not starve the event loop.
+        // Call `done` asynchronously, so that a caller that resubmits from `done` cannot starve the event loop.
         setImmediate(done, error, null);
         return;
       }

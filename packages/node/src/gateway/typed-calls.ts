@@ -22,16 +22,19 @@ export type CallsTo<Machine> =
     ? TypedCalls<Command, Query, Result>
     : never;
 
-/** Routes the typed API's calls to a group: through one queue in call order, and a second one in which lease renewals overtake it. */
+/**
+ * Routes the typed API's calls to a group. Calls go through one queue in call order. Lease renewals use a second queue, so that they can
+ * overtake other calls.
+ */
 export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult> {
   readonly #gateway: Gateway<Command>;
   readonly #group: Group<Command, Query, Result>;
   readonly #clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly #ordered: CallQueue<Command, Query, Result>;
-  /** Renewals have their own handle, and so their own client session and credit. */
+  /** Renewals have their own handle, and so their own client session and flow-control credit. */
   readonly #renewals: CallQueue<Command, Query, Result>;
   readonly #end = new AbortController();
-  /** The published messages that wait for earlier writes. */
+  /** The pub/sub messages that are held back until earlier writes have settled. */
   readonly #messages = new Set<Promise<unknown>>();
   /** The writes of the ordered queue that have not settled. */
   readonly #writes = new Set<Promise<unknown>>();
@@ -49,7 +52,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     this.#clock = clock;
     this.#ordered = queueOn(group);
     this.#renewals = queueOn(group.handle());
-    // This index is never reached, so the wait ends with the group.
+    // This index is never reached, so the wait ends only when the group ends.
     group.when.reaches('applied', Number.MAX_SAFE_INTEGER).catch((reason: SmaltiError) => {
       this.#ordered.end(reason);
       this.#renewals.end(reason);
@@ -84,7 +87,7 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     return this.#ordered.query(query, consistency, options);
   }
 
-  /** Calls `look` at the position at which {@link query} would answer, before later writes of this process are applied. */
+  /** Calls `look` at the log position at which {@link query} would answer, before later writes of this process are applied. */
   read<Value>(
     this: TypedCalls,
     look: () => Value,
@@ -112,7 +115,10 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     sending.then(forget, forget);
   }
 
-  /** Waits for the writes and messages that were called before now, as long as they make progress and for {@link MAX_FLUSH_MS} at most. */
+  /**
+   * Waits for the writes and messages that were submitted before this call. It waits only while they make progress, and for at most
+   * {@link MAX_FLUSH_MS}.
+   */
   flush(): Promise<void> {
     const pending = [...this.#writes, ...this.#messages];
     let left = pending.length;

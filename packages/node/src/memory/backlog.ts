@@ -1,14 +1,14 @@
 import type { KvMachine } from '@smalti/keyspace';
 import { percentEncoded, scanQueues } from '../service/index.ts';
 
-/** The queues count as a cause of a memory shortage from this share of the state on. */
+/** The job queues count as a cause of a memory shortage if they hold at least this fraction of the state. */
 const MIN_BACKLOG_SHARE = 1 / 4;
 const MAX_QUEUES_NAMED = 3;
 const MIB = 1024 * 1024;
 
 /** Job queues that hold a large share of the state. */
 export interface Backlog {
-  /** What to do. It names no queue, because clients whose tickets do not grant the queue receive it too. */
+  /** Advice for the error message. It names no queue, because it also reaches clients whose tickets do not allow access to that queue. */
   readonly advice: string;
   /** The largest queues, for the log. */
   readonly largest: string;

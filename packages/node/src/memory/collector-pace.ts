@@ -6,14 +6,15 @@ import type { Heap } from './heap.ts';
 const GROWTH_PERCENT = 300;
 /** Leaves the decision to V8. */
 const NONE = 0;
-/** A heap counts as small up to the lower of this share of its limit and this many bytes. */
+/** A heap counts as small while it is within both of these limits: a fraction of the heap limit, and a fixed number of bytes. */
 const SMALL_SHARE = 1 / 32;
 const SMALL_BYTES = 128 * 1024 * 1024;
 const OPTION = /^--heap[-_]growing[-_]percent/;
 
 /**
  * Lets a small heap grow further between full collections. V8 derives that headroom from the growth of the heap itself, but charges buffers
- * against it too. Most of a node's state is in buffers, so it would get only 8 MiB, and run a full collection twice a second while it
+ * against it too. Most of a node's state is in buffers, so by default the node would get only 8 MiB of headroom, and run a full collection twice a
+ * second while it
  * writes or serves a checkpoint. Use this only in a process that runs nothing but a node.
  * @param options the Node.js options of the process. If they set a growth percentage, it is left unchanged.
  */

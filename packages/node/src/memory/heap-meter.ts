@@ -1,8 +1,8 @@
 import type { Heap } from './heap.ts';
 
 /**
- * Estimates the live heap. V8 knows it only after a full collection, which is rare, so the meter adds the change in the state's own size
- * estimate since then.
+ * Estimates the live heap. V8 knows the live size only after a full collection, which is rare. So the meter takes that last measurement,
+ * and adds the amount by which the state machine's memory estimate has changed since then.
  */
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;

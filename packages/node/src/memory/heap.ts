@@ -29,7 +29,10 @@ export interface Heap {
 const COMMON = /^(read_only|shared)/;
 
 const MIB = 1024 * 1024;
-/** V8 starts marking when external memory has grown by 64 MiB since it last did. This allocation exceeds that. */
+/**
+ * V8 starts a full collection when external memory has grown by 64 MiB since the last one. An allocation of this size exceeds that
+ * threshold.
+ */
 const PRESSING_BYTES = 72 * MIB;
 
 const MACHINE_BYTES = machineMemory(totalmem(), process.constrainedMemory?.() ?? 0);

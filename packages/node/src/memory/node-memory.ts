@@ -8,29 +8,29 @@ import { HeapMeter } from './heap-meter.ts';
 import { ProcessMeter } from './process-meter.ts';
 
 /**
- * The share of the heap, or of the machine, that may be used. From 80 % of its heap on, V8 ends a process that collects more than it works,
- * and commands that were admitted earlier still need room.
+ * The share of the heap, or of the host's memory, that may be used. Once the heap is 80% full, V8 kills a process that spends more time
+ * on garbage collection than on work. Also, commands that were admitted earlier still need room.
  */
 const SHARE = 3 / 4;
-/** The share of the machine or container that the whole process may use. */
+/** The share of the host's or container's memory that the whole process may use. */
 const PROCESS_SHARE = 0.85;
 const REPORT_EVERY_MS = 200;
-/** The node also reports at once when its state has changed by this share of the limit. */
+/** The node also reports its free memory at once when the size of its state has changed by this share of the limit. */
 const REPORT_SHARE = 1 / 128;
-/** While the node is full, it asks V8 to collect at intervals that double between these bounds. */
+/** While the node is out of memory, it asks V8 for a garbage collection at intervals that double between these bounds. */
 const MIN_COLLECT_MS = 5_000;
 const MAX_COLLECT_MS = 60_000;
 const WARN_EVERY_MS = 60_000;
-/** Every refused write needs the backlog for its error, so a scan of the queues is reused for this long. */
+/** Every refused write mentions any job backlog in its error, so the result of scanning the job queues is reused for this long. */
 const BACKLOG_CACHE_MS = 2_000;
 const MIB = 1024 * 1024;
-/** The state may use this share of the heap, up to this many bytes, to be written faster during checkpoints. */
+/** To speed up writes during checkpoints, the state may use this fraction of the heap, up to a fixed number of bytes. */
 const SPARE_SHARE = 1 / 16;
 const MAX_SPARE_BYTES = 40 * MIB;
 
 export interface NodeMemoryDeps {
   readonly heap: Heap;
-  /** Its `memory` counts bytes both in the heap and outside. */
+  /** The state machine. Its `memory` counts both heap and off-heap bytes. */
   readonly state: Pick<KvMachine, 'memory' | 'allowHeap'>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
@@ -62,7 +62,7 @@ export class NodeMemory implements KvMemory {
   /** The node reports again as soon as the size of its state leaves this range. */
   #reportBelow = 0;
   #reportAbove = 0;
-  /** The group's last figure, and a size of the state that it is known to include. */
+  /** The free memory that the group last reported, and the state size that this report is known to include. */
   #reported: FreeMemory | null = null;
   #reportedState = 0;
   #stateAtLastTick = 0;
@@ -88,7 +88,10 @@ export class NodeMemory implements KvMemory {
     void this.#followState(group);
   }
 
-  /** The use that is closest to its limit. The whole process is shown only when it is what would stop writes first. */
+  /**
+   * The memory use that is closest to its limit. The use of the whole process is returned only if the process limit would be the first
+   * to stop writes.
+   */
   get use(): MemoryUse {
     const uses = this.#uses();
     const [heap, state, whole] = uses;
@@ -101,7 +104,10 @@ export class NodeMemory implements KvMemory {
     return this.#group?.memory.full ?? [];
   }
 
-  /** A report takes time to arrive. All replicas grow alike, so the growth of this one since the report is deducted. */
+  /**
+   * The voter with the least free memory. Its report takes time to arrive, and all replicas grow alike. So the growth of this replica
+   * since the report is deducted from the free memory.
+   */
   get tightest(): FreeMemory | null {
     const reported = this.#group?.memory.tightest ?? null;
     const { memory } = this.#deps.state;
@@ -154,7 +160,7 @@ export class NodeMemory implements KvMemory {
     ];
   }
 
-  /** Writes that enter at other nodes can fill this one between two ticks. */
+  /** Writes that enter at other nodes can fill this node's memory between two periodic checks. */
   async #followState(group: KvGroup): Promise<void> {
     for await (const _ of group.when.advances('applied', { signal: this.#closed.signal }))
       this.#reportIfChanged();
@@ -162,7 +168,7 @@ export class NodeMemory implements KvMemory {
 
   #scheduleTick(): Timer {
     return this.#deps.clock.setTimer(REPORT_EVERY_MS, () => {
-      // A voter that has not reported for a whole interval had no news.
+      // A voter that has not reported for a whole interval had no change to report.
       this.#reportedState = Math.max(this.#reportedState, this.#stateAtLastTick);
       this.#stateAtLastTick = this.#deps.state.memory;
       this.#heapMeter.look();
@@ -172,7 +178,7 @@ export class NodeMemory implements KvMemory {
     });
   }
 
-  /** Garbage may be what fills the node, and V8 has little reason to collect it while writes are refused. */
+  /** The node may be out of memory only because of uncollected garbage, and V8 rarely collects while writes are refused. */
   #collectIfFull(): void {
     const { clock, heap } = this.#deps;
     const now = clock.now();
@@ -205,7 +211,7 @@ export class NodeMemory implements KvMemory {
     this.#group?.memory.report(use);
     if (free > 0) return;
     this.#warn(use);
-    // Deleted data stays in the process until it is collected, so deletes bring the next collection forward.
+    // Deleted data stays in the process until it is collected, so deletes trigger the next garbage collection early.
     if (memory <= this.#stateAtCollect - step) this.#collectAt = 0;
   }
 

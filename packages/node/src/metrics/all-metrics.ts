@@ -545,7 +545,10 @@ function seconds(ms: number | null | undefined): number | null {
   return ms == null ? null : ms / 1_000;
 }
 
-/** Returns a sample for each other member that has a value. Two incarnations of one id share a label, and the later one wins. */
+/**
+ * Returns a sample for each member, other than this node, that has a value. Two incarnations of one id share a label, and the later one
+ * wins.
+ */
 function others({ id, members }: Status, of: (member: Status['members'][number]) => number | null): Sample[] {
   const found = new Map<string, number>();
   for (const member of members) {

@@ -10,7 +10,7 @@ interface Described {
   readonly name: string;
   readonly unit: Unit;
   readonly help: string;
-  /** A description of each label. Label values come from a fixed list, or are members of the group, or are a capped number of queues. */
+  /** A description of each label. Label values come from a fixed list, or are member ids, or are queue names (whose number is capped). */
   readonly labels?: Readonly<Record<string, string>>;
   /** True if a node reports the metric once per group, and false if once for the whole node. */
   readonly isOfGroup: boolean;

@@ -2,7 +2,7 @@ import type { GroupStatus } from '@smalti/raft';
 import type { KvGroup, KvService } from '../service/index.ts';
 import type { Recorder } from './recorder.ts';
 
-/** The measurable parts of a node. Those that it lacks are null or absent. */
+/** The measurable parts of a node. Parts that the node lacks are null or absent. */
 export interface MeasuredNode
   extends Pick<KvService, 'online' | 'memory' | 'disk' | 'times' | 'traffic' | 'tls' | 'archive'> {
   readonly node: Pick<KvService['node'], 'id' | 'version'>;
@@ -10,7 +10,7 @@ export interface MeasuredNode
   readonly machine?: { readonly size: number; readonly signature?: string };
 }
 
-/** The sources of a node's metrics, read once per collection. */
+/** The sources of a node's metrics, read once each time that metrics are collected. */
 export interface Sources {
   readonly service: MeasuredNode;
   /** Null while there is no group. */

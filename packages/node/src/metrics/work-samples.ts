@@ -13,9 +13,12 @@ import {
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
 
-/** The cap on the values of the label `queue`. The first queues in the order of their names get their own series. */
+/** The maximum number of distinct values of the label `queue`. The queues whose names sort first get their own series. */
 export const MAX_LABELLED_QUEUES = 100;
-/** The label under which gauges report the other queues. A real name with parentheses is percent-encoded, so it cannot collide. */
+/**
+ * The label under which gauges report the queues beyond `MAX_LABELLED_QUEUES`. A real name with parentheses is percent-encoded, so it
+ * cannot collide.
+ */
 export const OTHER_QUEUES = '(other)';
 export const MAX_LOCKS_SCANNED = 1_000;
 
@@ -28,7 +31,7 @@ interface Work {
 
 const scans = new WeakMap<Sources, Work>();
 
-/** Scans the state once for each collection. Returns null for a custom machine, and while there is no group. */
+/** Scans the state once each time that metrics are collected. Returns null for a custom machine, and while there is no group. */
 export function workOf(from: Sources): Work | null {
   const { machine, group } = from.service;
   if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
@@ -55,7 +58,8 @@ function scanLocks(machine: KvMachine): readonly LockView[] {
 /**
  * Returns a sample for each labelled queue that has a value.
  *
- * @param combine merges the values of the other queues into one sample. Without it they are omitted, as for counters: a sum over a changing
+ * @param combine merges the values of the other queues into one sample. Without `combine` those queues are omitted, as for counters: a sum
+ * over a changing
  * set of queues would not be monotonic.
  */
 export function perQueue(

@@ -1,7 +1,7 @@
 import type { Refusal } from '@smalti/core';
 import type { GroupStatus } from '@smalti/raft';
 
-/** How long a node waits for silent peers before it reports ready so that they can be started. */
+/** How long a node waits for silent peers before it reports ready anyway. Those peers may be started only once this node is ready. */
 const PEER_WAIT_MS = 5_000;
 /** The refusal codes that only a member of a group produces, as opposed to an unrelated server or a dead address. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
@@ -13,7 +13,7 @@ const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set<Refusal['code']>([
   'ALREADY_BONDED',
 ]);
 
-/** Returns the last refusal whose code `matters`. Refusals of peers that have connected since are ignored. */
+/** Returns the last refusal whose code the `matters` predicate accepts. Refusals of peers that have connected since are ignored. */
 export function refusalIn(
   { refusals, bonds }: Pick<GroupStatus, 'refusals' | 'bonds'>,
   matters: (code: Refusal['code']) => boolean = () => true,
@@ -26,9 +26,9 @@ export function refusalIn(
 }
 
 /**
- * Returns why an uninitialized node counts as ready: it is waiting to bootstrap with peers that have never answered, and those may be
+ * Returns why an uninitialized node counts as ready: it is waiting to bootstrap with peers that have never answered. Those peers may be
  * started, or become resolvable by name, only once this node is ready. Returns null in every other state: a node that belongs to a group,
- * has reached one or was refused by one is ready only when it is online.
+ * has contacted a group, or was refused by a group is ready only when it is online.
  * @param waitedMs the time since the node started.
  */
 export function awaitedPeers(status: GroupStatus, waitedMs: number): string | null {

@@ -18,7 +18,7 @@ import { NODE_LOCK } from './locked-directory.ts';
 import { CHECKPOINTS } from './restored-directory.ts';
 import { readStoreRecord, type StoreRecord, writeStoreRecord } from './store-record.ts';
 
-/** For each kind of store: the built-in one, the start of its `identity` file, and the name of `StoreContext.file`. */
+/** For each kind of store: the built-in store, the start of its `identity` file, and the name of `StoreContext.file`. */
 const STORES = {
   logStore: { builtIn: '@smalti/storage-wal', identity: 'smalti wal ', file: 'log.db' },
   checkpointStore: { builtIn: '@smalti/storage-chunks', identity: 'smalti chunks ', file: 'checkpoints.db' },
@@ -51,14 +51,15 @@ export class OtherStore extends SmaltiError {
 }
 
 /**
- * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and offline commands alike.
- * A store sees another store's directory as empty, so this class records which store wrote a directory, and refuses every other.
+ * Opens the log store and the checkpoint store of a data directory with the configured plugins, for nodes and offline commands alike. To
+ * one store, a directory written by another store looks empty, so this class records which store wrote a directory, and refuses to open
+ * it with any other store.
  */
 export class DirectoryStores {
   readonly #data: string;
   readonly #plugins: NodePlugins;
   readonly #access: ReadOnlyAccess | undefined;
-  /** True once the lock is held. A log is opened again if the disk was full. */
+  /** True once the directory's lock is held. `openLog` can run more than once, because it is retried if the disk was full. */
   #isLocked = false;
   readonly #releases: (() => Promise<void>)[] = [];
 
@@ -145,7 +146,10 @@ export class DirectoryStores {
     return { ...platform, directory, disk, file: join(copy, file) };
   }
 
-  /** A plugin's name is known only once it is open, so the wrong one is closed again, and the file that it created is removed. */
+  /**
+   * A plugin's name is known only after the plugin has been opened. If it turns out to be the wrong plugin, it is closed again and the
+   * file that it created is removed.
+   */
   async #open<Context extends StoreContext, Opened extends Store>(
     kind: StoreKind,
     factory: PluginFactory<Context, Opened>,
@@ -170,7 +174,7 @@ export class DirectoryStores {
     throw new OtherStore(kind, directory, writtenBy, store.descriptor.name);
   }
 
-  /** Other commands recognize a running node by this lock. If it is taken now, the store has taken it. */
+  /** Other commands recognize a running node by this lock. If the lock is already held at this point, the log store has taken it. */
   #holdLock(disk: Disk): Promise<void> {
     return new Promise((resolve) => {
       disk.lock(NODE_LOCK, (error, lock) => {
@@ -205,7 +209,7 @@ async function record(
   if (name !== STORES[kind].builtIn) await writeStoreRecord(directory, { name, durable, ...owner });
 }
 
-/** Lists `StoreContext.file` and the files beside it with suffixes. */
+/** Lists `StoreContext.file` and the files whose names add a suffix to it. */
 async function filesOf(kind: StoreKind, directory: string): Promise<string[]> {
   const names = await readdir(directory).catch(() => []);
   return names.filter((name) => name.startsWith(STORES[kind].file));

@@ -6,7 +6,7 @@ import { syncFolder } from '../service/index.ts';
 /** No node starts in a directory that contains this file. */
 export const GIVEN_UP = 'given-up';
 
-/** The cluster that was recovered from an abandoned directory. */
+/** The cluster that was recovered from an abandoned data directory, and replaces the old cluster. */
 export interface Successor {
   /** The new cluster. */
   readonly cluster: string;

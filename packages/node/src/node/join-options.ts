@@ -15,9 +15,9 @@ import { NO_ADDRESS } from './portless.ts';
 import { BUILT_IN_SIGNATURE, strategies } from './strategies.ts';
 
 /**
- * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Writing, fetching, storing and reading a chunk has a fixed
- * cost equal to a few KiB of data, and with smaller chunks a state of small values would have millions of them. Changing a value rewrites
- * its chunk.
+ * Chunks average 16 KiB, and values of up to 32 KiB share a chunk with others. Each chunk has a fixed cost to write, fetch, store and
+ * read, equal to that of a few KiB of data. With smaller chunks, a state of small values would have millions of chunks. Changing a value
+ * rewrites its chunk.
  */
 const FORMAT: CheckpointFormat = {
   version: CHECKPOINT_VERSION,
@@ -65,7 +65,7 @@ export function joinOptions(
   };
 }
 
-/** Returns the options with which a node presents its own ticket, and checks those of joining processes. */
+/** Returns the options with which a node presents its own ticket, and checks the tickets of joining processes. */
 export function joinTicketOptions(
   { joinTicket, requireJoinTicket }: AllSettings,
   validator: TicketValidator | null,

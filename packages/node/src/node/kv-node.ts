@@ -58,14 +58,14 @@ import { whyWaiting } from './why-waiting.ts';
 
 /** How long a stopping leader waits for another node to take over. */
 const HAND_OVER_MS = 2_000;
-/** How long requests in flight then have to complete. */
+/** How long a stopping node waits for the requests in flight, after the leadership transfer. */
 const DRAIN_MS = 1_000;
 /** The requester that is recorded when a stopping node transfers leadership. */
 const ITSELF = 'this node, which is shutting down';
 /** How long a command waits for the log to open, which is as long as it would wait for a leader. */
 const OPENING_MS = 10_000;
 
-/** Stands for the metrics of a node whose metrics nothing can read. */
+/** A no-op replacement for the metrics, used if nothing can read them. */
 const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
   all: [],
   node: '',
@@ -169,7 +169,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   get awaitedPeers(): string | null {
-    // A cut-off replacement must not report ready, or a rollout would go on to stop the nodes that hold the data.
+    // An ephemeral node that replaces another one but cannot reach its peers must not report ready, or a rollout would go on to stop the
+    // nodes that hold the data.
     return this.group === null || this.#isEphemeral
       ? null
       : awaitedPeers(this.group.status(), this.#aliveMs());
@@ -230,8 +231,9 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /**
-   * Leaves the group for good, and closes this node. If its vote cannot be handed over, it rejects and the node keeps running.
-   * @param options its `drain` runs once the vote is handed over, while the node still serves.
+   * Leaves the group for good, and closes this node. If the node's voter role cannot be handed over to another member, the promise rejects
+   * and the node keeps running.
+   * @param options its `drain` runs after that handover, while the node still serves clients.
    */
   async leave(options: LeaveOptions = {}): Promise<void> {
     const { group } = this;
@@ -284,7 +286,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return this.#servers?.hasLiveFiles ?? false;
   }
 
-  /** Reloads those files now. The node also does so a few seconds after they change. Never rejects. */
+  /** Reloads the node's reloadable files now. The node also reloads them a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
     await this.#servers?.readFilesAgain();
   }
@@ -311,7 +313,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#transport?.cutOff?.(isCutOff);
   }
 
-  /** This runs while clients are still served, so their requests are forwarded to the next leader. */
+  /** The leadership transfer runs while clients are still served, so their requests are forwarded to the next leader. */
   async #handOver(): Promise<void> {
     if (this.group?.status().role !== 'leader') return;
     // If no other node can lead, the transfer fails without waiting.
@@ -353,7 +355,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       group: groupId,
     } = await this.#open(settings, keys, transport, platform, room, events, stores);
     const checkpoints = store === null ? null : new WatchedLeases(store, platform.clock);
-    // The node closes the transport that it was given.
+    // From now on the node owns the transport and closes it, so drop the cleanup function.
     this.#closers.pop();
     if (settings.data !== '') this.audit = await AuditLog.open(settings.data, settings.id, platform);
     // The audit log closes after the node, whose shutdown settles the admin operations in flight.
@@ -391,7 +393,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     }
   }
 
-  /** Moves the data of a removed member aside, and arranges the same for the next start. Returns the cluster to rejoin, or null. */
+  /**
+   * Moves the data of a removed member aside. If this node is removed while it runs, the directory is marked on close, so that the next
+   * start does the same. Returns the cluster to rejoin, or null.
+   */
   async #renewDirectory(data: string): Promise<string | null> {
     this.#closers.push(async () => {
       const status = this.group?.status();
@@ -428,7 +433,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     return await openNode(settings, keys, transport, platform, room, progress, stores);
   }
 
-  /** Runs once the directory is locked against other processes. Returns true if the node may lead at once in case it is the only member. */
+  /**
+   * Runs once the directory is locked against other processes. Returns true if the node may become leader without waiting, provided that
+   * it is the only member.
+   */
   async #claimDirectory(settings: MemberSettings): Promise<boolean> {
     const { data, id, listen, peers, join } = settings;
     await refuseGivenUp(data, settingName(settings, 'data'));
@@ -441,7 +449,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         !usesDiscovery({ ...settings, plugins: this.plugins.given }) &&
         Object.keys(peers).every((peer) => peer === id),
     );
-    // No peer can reach a node without a port, so waiting for one would protect nothing.
+    // No peer can reach a node without a peer port, so waiting for peers would protect nothing.
     return isOriginal || listen === '';
   }
 
@@ -516,7 +524,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
       this.#lastOpen?.update(online, group.status());
       events.online(this, online);
     });
-    // Leaving is not a failure, so it leaves `removed` pending.
+    // Leaving is not a failure, so `removed` stays pending after `leave`.
     this.removed = this.#online.removed.then((why) => (this.#isLeaving ? new Promise(() => {}) : why));
   }
 }

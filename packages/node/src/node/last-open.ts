@@ -5,18 +5,18 @@ import type { GroupStatus } from '@smalti/raft';
 const FILE = 'last-open';
 
 /**
- * Tells the directory that a group of one last ran in from a copy of it. A copy may predate members that joined later, so its node must
- * wait an election timeout for them before it leads.
+ * Distinguishes the original directory of a single-node group from a copy of that directory. A copy may predate members that joined later,
+ * so a node that starts from a copy must wait an election timeout for those members before it leads.
  *
  * The directory holds a file that records its own inode and birth time, which no file-level copy preserves. The file is replaced at each
- * start, and removed when the group gains a member, so that restoring files in place does not pass either. A block-level snapshot does.
- * Every failure counts as a copy, which only costs the wait.
+ * start, and removed when the group gains a member, so that files restored in place also count as a copy. A block-level snapshot is not
+ * detected. If the check fails with an error, the directory counts as a copy, which only costs the wait.
  */
 export class LastOpen {
   readonly #file: string;
-  /** True while this start is to be recorded once the node is online. */
+  /** True if this start still has to be recorded, which happens once the node is online. */
   #isPending = false;
-  /** The file operations, which run in order. It never rejects. */
+  /** The chain of file operations, which run in order. This promise never rejects. */
   #work: Promise<void> = Promise.resolve();
 
   constructor(data: string) {
@@ -30,7 +30,8 @@ export class LastOpen {
   async renew(isAlone: boolean): Promise<boolean> {
     const isOriginal = await this.#isOriginal().catch(() => false);
     this.#forget();
-    // A copy counts as the original only after it has waited.
+    // Record this start only when the node is online, so that a copy counts as the original only after its node has waited for other
+    // members.
     this.#isPending = isAlone;
     await this.#work;
     return isOriginal;
@@ -58,7 +59,7 @@ export class LastOpen {
 
   async #isOriginal(): Promise<boolean> {
     const stats = await stat(this.#file, { bigint: true });
-    // Without birth times, a reused inode would pass.
+    // If the file system has no birth times, a copy with a reused inode number could pass as the original.
     return stats.birthtimeNs > 0n && (await readFile(this.#file, 'utf8')) === identityOf(stats);
   }
 

@@ -23,7 +23,7 @@ interface Watched {
   isMissing: boolean;
 }
 
-/** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in force. */
+/** Reloads files when they change, without a restart. If the new contents are invalid, the previous ones stay in use. */
 export class LiveFiles {
   readonly #logger: Logger;
   readonly #watched: Watched[] = [];

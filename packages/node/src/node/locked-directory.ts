@@ -28,7 +28,7 @@ export async function lockDirectory(directory: string, name: string, user: strin
 }
 
 /**
- * Lists a directory, except for the locked files, which are always empty. A missing directory gives an empty list.
+ * Lists a directory, except for the lock files, which are always empty. A missing directory gives an empty list.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
 export async function contentOf(directory: string, setting = '--data'): Promise<readonly string[]> {

@@ -5,10 +5,13 @@ import { SmaltiError } from '@smalti/core';
 import { retryFileCall } from '@smalti/platform-node';
 import { KEYSPACE_SIGNATURE, syncFolder } from '../service/index.ts';
 
-/** The file with the signature of a custom machine. The log does not name its machine, and a directory of the keyspace has no such file. */
+/**
+ * The file that holds the signature of a custom state machine, because the log does not record which state machine wrote it. A node that
+ * runs the keyspace has no such file.
+ */
 const MACHINE_RECORD = 'machine';
 
-/** Returns the signature of the machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
+/** Returns the signature of the state machine that wrote a data directory. @throws SmaltiError `STORAGE_ACCESS`. */
 export function recordedMachine(data: string): string {
   const path = join(data, MACHINE_RECORD);
   try {
@@ -20,7 +23,10 @@ export function recordedMachine(data: string): string {
   }
 }
 
-/** Records the machine of a directory durably, before its log is created. @throws SmaltiError `STORAGE_FULL`, `STORAGE_ACCESS`. */
+/**
+ * Durably records which state machine a directory belongs to, before the directory's log is created. @throws SmaltiError `STORAGE_FULL`,
+ * `STORAGE_ACCESS`.
+ */
 export async function recordMachine(data: string, signature: string): Promise<void> {
   if (recordedMachine(data) === signature) return;
   const path = join(data, MACHINE_RECORD);
@@ -41,7 +47,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   await retryFileCall(() => rename(`${path}.new`, path));
 }
 
-/** Returns the error for a directory or backup that another machine wrote. */
+/** Returns the error for a directory or backup that a different state machine wrote. */
 export function otherMachine(where: string, written: string, configured: string): SmaltiError {
   const describe = (signature: string): string =>
     signature === KEYSPACE_SIGNATURE ? 'the built-in keyspace' : `the state machine ${signature}`;

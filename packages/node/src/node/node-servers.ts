@@ -27,7 +27,7 @@ export class NodeServers {
   /** The listening addresses, with their actual ports; null for a protocol that is not served. */
   resp: string | null = null;
   http: string | null = null;
-  /** The TLS configuration, which the port for peers uses too. */
+  /** The TLS configuration, which the peer port uses too. */
   tls: NodeTls | null = null;
   /** Verifies the tickets of clients and of joining processes; null if the node accepts none. */
   tickets: TicketValidator | null = null;
@@ -73,7 +73,7 @@ export class NodeServers {
     return !this.#files.isEmpty;
   }
 
-  /** Reloads those files now. This also happens automatically, a few seconds after they change. Never rejects. */
+  /** Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
     await this.#files.look(true);
   }
@@ -168,7 +168,10 @@ async function ticketValidatorOf(
   return checked(settingName(settings, 'ticketKey'), undefined, () => validator.accept(ticketKey));
 }
 
-/** Logs the first of a series of failures that are not denials. Clients retry, so logging each one would flood the log. */
+/**
+ * Wraps a ticket validator to log its failures, not counting denied tickets. Only the first failure of a series is logged. Clients
+ * retry, so logging each one would flood the log.
+ */
 function withFailureLog(validator: TicketValidator, logger: Logger): TicketValidator {
   let isFailing = false;
   return {

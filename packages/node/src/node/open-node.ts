@@ -24,14 +24,14 @@ import { noTransport, PORTLESS_KEY } from './portless.ts';
 import { BUILT_IN_SIGNATURE } from './strategies.ts';
 import type { InRoom } from './when-room.ts';
 
-/** The log of a node without a port starts small, because tests and development create many directories and write little. */
+/** The log of a node without a peer port starts small, because tests and development create many directories and write little. */
 const SMALL_WAL = { firstSegmentBytes: 64 * 1024 };
 
 /** A transport, with the methods that only some transports have. */
 export type NodeTransport = Transport & Partial<Pick<WsTransport, 'renewCertificate' | 'cutOff'>>;
 
 /**
- * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not name them, and an expired
+ * Opens the transport between nodes. Peers are authenticated by the group key, so certificates need not contain the peers' names, and an expired
  * certificate cannot stop a group. A node without a certificate can still reach peers that already have one.
  * @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, naming the flag.
  */
@@ -73,9 +73,9 @@ export async function openTransport(
 /** A node, and the checkpoints of its group. */
 export interface OpenNode {
   readonly node: SmaltiNode;
-  /** The group closes this store once it is joined. Null if the machine has no snapshots. */
+  /** The group closes this store once the group has been joined. Null if the state machine has no snapshots. */
   readonly checkpoints: SnapshotStore | null;
-  /** The group id to join with, if the log is stored under one that the keys do not give. */
+  /** The group id to join with, if the log is stored under an id that cannot be derived from the keys. */
   readonly group: GroupId | null;
 }
 
@@ -160,12 +160,15 @@ export interface GroupNaming extends SettingsOrigin {
   readonly group: GroupId | null;
 }
 
-/** The group ids under which a node looks for its log, and a check that the log store applies to the ids in a directory. */
+/** The group ids under which a node looks for its log. The log store calls `accept` to check the ids that it finds in the directory. */
 export interface GroupsNamed {
   readonly named: readonly GroupId[];
-  /** These ids in `named` find an existing log, and never name a new one. */
+  /**
+   * The ids in `named` that are derived from comments in the key file. They are used only to find an existing log, never to create a new
+   * one.
+   */
   readonly fromComments: readonly GroupId[];
-  /** The id of a group that began without a port and without a key. It is the last in `named`. */
+  /** The id of a group that began without a peer port and without a group key. This id is the last in `named`. */
   readonly portless: GroupId;
   /** @throws SmaltiError `STORAGE_FOREIGN` if the directory holds only the logs of other groups. */
   accept(groups: readonly GroupId[]): void;
@@ -191,7 +194,8 @@ export function groupsNamed(
   const portless = groupsOf(toNetworkId(network), [PORTLESS_KEY], hasher, signature)[0] as GroupId;
   const named = [...(group === null ? [] : [group]), ...derived, ...fromComments, portless];
   const accept = (groups: readonly GroupId[]): void => {
-    // A derived id proves the machine. An id that was given does not, so the directory's record decides then.
+    // An id derived from the keys includes the state machine's signature, so a match proves that the state machine is the same. An
+    // explicitly given id proves no such thing, so in that case check the directory's machine record.
     if (groups.length === 0 || [...derived, portless].some((id) => groups.includes(id))) return;
     const recorded = recordedMachine(data);
     if (recorded !== signature) throw otherMachine(where, recorded, signature);
@@ -207,7 +211,7 @@ export function groupsNamed(
   return { named, fromComments, portless, accept };
 }
 
-/** Returns the group id that each key derives, in the order of the keys. */
+/** Returns the group id derived from each key, in the order of the keys. */
 export function groupsOf(
   network: NetworkId,
   keys: readonly Uint8Array[],

@@ -5,13 +5,16 @@ import type { LoadProtocols } from './protocols.ts';
 
 /** The dependencies that a program supplies to every node that it starts. */
 export interface NodeParts {
-  /** The program's default plugins. The `plugins` setting overrides them, kind by kind. */
+  /** The program's default plugins. The `plugins` setting overrides them, separately for each kind of plugin. */
   readonly plugins?: Plugins;
   /** Required if the node opens a Redis or HTTP port. */
   readonly loadProtocols?: LoadProtocols;
-  /** Set this if nothing can read the node's metrics. Their code is then not loaded. */
+  /** Set this if nothing can read the node's metrics. The metrics code is then not loaded. */
   readonly withoutMetrics?: boolean;
-  /** Replaces the clock and the other ports of Node.js, for a node on virtual time. Such a node does not watch the process's memory. */
+  /**
+   * Replaces the clock and the other platform services of Node.js, for a node on virtual time. Such a node does not watch the process's
+   * memory.
+   */
   readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random'>;
   /** Creates the stores of a node without a data directory. By default they are new and empty. */
   readonly memoryStores?: (platform: Platform) => {

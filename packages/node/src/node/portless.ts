@@ -1,23 +1,23 @@
-/** A node without a port for peers: a group of one that lives in a single process. Its directory can later be opened with a port. */
+/** A node without a peer port: a group of one that lives in a single process. Its directory can later be opened with a port. */
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DEFAULT_BOND_LIMITS, SmaltiError, type Transport } from '@smalti/core';
 import { syncFolder } from '../service/index.ts';
 import { VERSION } from '../version.ts';
 
-/** The default id. */
+/** The default id of a node without a peer port. */
 export const PORTLESS_ID = 'local';
 
 /**
- * The key from which the group id is derived if the program gives none. It is public, so a node with a port uses it only to find its log,
- * and never accepts it from a peer.
+ * The key from which the group id is derived if the program supplies no key. This key is public, so a node with a peer port uses it only
+ * to find its log, and never accepts it from a peer.
  */
 export const PORTLESS_KEY = new TextEncoder().encode('smalti: a group without a port');
 
-/** Stands for the address in `peers`, which must not be empty. It is never recorded or dialled. */
+/** A placeholder for this node's address in `peers`, which must not be empty. It is never recorded or dialled. */
 export const NO_ADDRESS = 'none';
 
-/** Holds the node's id, which a later start with a port would otherwise derive from the address. */
+/** The file that holds the node's id. Without this file, a later start with a peer port would derive a different id from the address. */
 const ID_FILE = 'node-id';
 
 /** Returns a transport that neither listens nor dials. */
@@ -33,7 +33,7 @@ export function noTransport(): Transport {
   };
 }
 
-/** Returns the id under which the directory was opened without a port; undefined if it never was. */
+/** Returns the id under which the directory was opened without a peer port; undefined if it never was. */
 export async function storedId(data: string): Promise<string | undefined> {
   const text = await readFile(join(data, ID_FILE), 'utf8').catch(() => '');
   return text.trim() || undefined;

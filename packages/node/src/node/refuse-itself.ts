@@ -4,8 +4,8 @@ import { type MemberSettings, settingName, UsageError } from '../settings/index.
 import { contentOf } from './locked-directory.ts';
 
 /**
- * Refuses a new node that is configured to join only itself, because it would wait forever. A node that may already be a member continues
- * with a warning.
+ * Refuses a new node that is configured to join only itself, because it would wait forever. A node that may already be a member is not
+ * refused, and only logs a warning.
  * @throws UsageError saying what to do.
  */
 export async function refuseItself(settings: MemberSettings, logger: Logger): Promise<void> {

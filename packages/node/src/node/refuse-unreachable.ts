@@ -4,7 +4,7 @@ import { type MemberSettings, settingName, UsageError } from '../settings/index.
 import { contentOf } from './locked-directory.ts';
 
 /**
- * Refuses a new node that its peers could not dial, because the group would depend on the connections that it opens itself. A node that is
+ * Refuses a new node that its peers could not dial, because the group would depend on that node's outgoing connections alone. A node that is
  * already a member continues with a warning.
  * @throws UsageError saying what to do.
  */

@@ -10,7 +10,7 @@ import { contentOf, lockDirectory, NODE_LOCK } from './locked-directory.ts';
 
 /** The file that marks the directory of a removed member. It holds the cluster id. */
 const MARKER = 'removed';
-/** The folder that holds the contents from before the last removal, including the marker. */
+/** The folder that holds the contents from before the last removal, including the marker file. */
 const ASIDE = 'before-removal';
 const STAYS: ReadonlySet<string> = new Set([MARKER, ASIDE, NODE_LOCK, 'lost+found']);
 
@@ -20,7 +20,8 @@ export async function markRemoved(data: string, cluster: string): Promise<void> 
 }
 
 /**
- * Empties a marked directory. Returns the cluster that has removed a node of this directory, now or earlier, or null. The new node must
+ * Empties a directory that is marked as removed. If a node in this directory was ever removed from a cluster, returns that cluster's id,
+ * and otherwise null. The new node must
  * join that cluster, and never bootstrap another.
  * @throws SmaltiError `STORAGE_LOCKED` if the removed node is still running.
  */
@@ -32,13 +33,14 @@ export async function renewIfRemoved(data: string): Promise<string | null> {
     const names = (await contentOf(data)).filter((name) => !STAYS.has(name));
     await rm(aside, { recursive: true, force: true });
     await mkdir(aside, { mode: 0o700 });
-    // A log store accepts other files in a new directory only if its creation has already begun.
+    // A log store refuses to initialize a directory that holds other files, unless it finds an unfinished creation there. Writing this
+    // file makes the directory look like one.
     if (names.includes(IDENTITY_FILE)) await writeFile(join(data, UNFINISHED_IDENTITY_FILE), '');
     for (const name of names) {
       if (name !== UNFINISHED_IDENTITY_FILE) await rename(join(data, name), join(aside, name));
     }
     await syncFolder(data);
-    // The marker moves last, so that an interrupted start repeats all of this.
+    // The marker file moves last, so that an interrupted start repeats all the steps above.
     await rename(join(data, MARKER), join(aside, MARKER));
     await syncFolder(data);
   } finally {

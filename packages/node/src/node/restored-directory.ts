@@ -11,7 +11,7 @@ import { contentOf, lockDirectory, NODE_LOCK, type Release } from './locked-dire
 export const CHECKPOINTS = 'checkpoints';
 /** The restore is unfinished while this folder exists. The log is built inside it. */
 const UNFINISHED = 'restore-unfinished';
-/** The file that marks a directory as a node's. */
+/** The file that marks a directory as a node's data directory. */
 const IDENTITY = 'identity';
 /** Describes the possible users of a restore's target directory, for the error message. */
 const USER = 'a node or another restore';
@@ -76,11 +76,11 @@ export async function beginRestore(data: string): Promise<Unfinished> {
   }
 }
 
-/** Turns the directory into a node's. Its contents must be durable and closed, and its lock must still be held. */
+/** Turns the directory into a node's data directory. Its contents must be durable and closed, and its lock must still be held. */
 export async function finishRestore(data: string): Promise<void> {
   const log = join(data, UNFINISHED);
   const names = (await contentOf(log)).filter((name) => name !== NODE_LOCK);
-  // Move the identity last: without it, the other files do not count as a log.
+  // Move the `identity` file last: without it, the other files do not count as a log.
   for (const name of names.filter((each) => each !== IDENTITY))
     await retryFileCall(() => rename(join(log, name), join(data, name)));
   await syncFolder(data);

@@ -4,7 +4,10 @@ import { type GroupId, SmaltiError, type StoreIdentity } from '@smalti/core';
 import { retryFileCall } from '@smalti/platform-node';
 import { syncFolder } from '../service/index.ts';
 
-/** The file that names the store of a directory. The built-in stores have none, because their `identity` file identifies them. */
+/**
+ * The file that records which store plugin wrote a directory. The built-in stores do not use it, because their `identity` file
+ * identifies them.
+ */
 export const STORE_RECORD = 'store.json';
 const FORMAT = 1;
 

@@ -10,7 +10,7 @@ import type {
 } from '@smalti/core';
 import type { KvLease } from '../service/index.ts';
 
-/** A lease and its end, in milliseconds of the monotonic clock. */
+/** A checkpoint lease and its expiry time, in milliseconds of the monotonic clock. */
 interface Held {
   readonly root: PartName | null;
   until: number;

@@ -17,14 +17,14 @@ import { type ClusterView, type MemberView, type NodeReport, REPORT } from './vi
 
 /** How long a view is cached. All viewers share it. */
 const EVERY_MS = 950;
-/** How long peers may take to answer, so that a paused one cannot delay the view. */
+/** How long peers may take to answer, so that a paused peer cannot delay the view. */
 const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
 const NOTHING = new Uint8Array(0);
 
 type Status = ReturnType<KvGroup['status']>;
 
-/** The parts that exist once there is a group. */
+/** The components that exist only after the node has joined its group. */
 interface Served {
   readonly group: KvGroup;
   readonly events: RecentEvents;
@@ -32,7 +32,8 @@ interface Served {
 }
 
 /**
- * One node's view of the whole cluster. It requests a report from each member over the existing bonds, and only while there is a viewer.
+ * One node's view of the whole cluster. It requests a report from each member over the existing peer connections, and only while there
+ * is a viewer.
  */
 export class ClusterOverview implements KvOverview {
   readonly #service: NodeService;

@@ -68,7 +68,7 @@ function wordsOf(event: GroupEvent, self: string): Words | null {
   }
 }
 
-/** Ignores the refusals that repeat while a peer is down, because its loss has already been reported. */
+/** Ignores the refusals that repeat while a peer is down, because the peer's disconnection has already been reported. */
 function refused({ refusal }: EventOf<'refused'>, self: string): Words | null {
   const { code, claimed, address, detail } = refusal;
   if (code === 'LINK_LOST' || code === 'DEPARTED' || code === 'HANDSHAKE_TIMEOUT') return null;

@@ -8,7 +8,7 @@ const MAX_EVENTS = 40;
 const MAX_CHARACTERS = 300;
 /** How long a finished sync session stays visible. */
 const SHOWN_MS = 15_000;
-/** A node that is back online within this time saw a leadership transfer, and no outage. */
+/** If a node is back online within this time, the gap is treated as a leadership transfer rather than an outage. */
 const MAX_TRANSFER_MS = 500;
 
 type CatchUp = Extract<GroupEvent, { readonly type: 'catch-up' }>;
@@ -18,7 +18,7 @@ interface Session {
   readonly report: CatchUpReport;
   readonly since: number;
   readonly until: number | null;
-  /** The totals by source peer before the session began. */
+  /** The number of entries or chunks that had been received from each peer before this sync session began. */
   readonly before: Sources;
 }
 
@@ -64,7 +64,7 @@ export class RecentEvents {
     return this.#told;
   }
 
-  /** Returns how long this node has known `leader` as the leader; null if it is not the leader. */
+  /** Returns how long this node has known `leader` as the leader; null if `leader` is not the current leader. */
   ledMs(leader: string | null): number | null {
     const known = this.#leader;
     if (known === null || known.id === null || known.id !== leader) return null;
@@ -110,7 +110,8 @@ export class RecentEvents {
       ([peer, count]) => [peer, count - (before[peer] ?? 0)] as const,
     );
     const sources = Object.fromEntries(came.filter(([, count]) => count > 0));
-    // Unless the disk is full, a session ends because it is no longer needed: the log already has what it was fetching.
+    // Unless the disk is full, a sync session is stopped only when it is no longer needed: the log already has the entries that it was
+    // fetching.
     const outcome = event.stage === 'ended' && !this.#isDiskFull ? 'done' : event.stage;
     const bytesDone = outcome === 'done' ? (report.bytesTotal ?? report.bytesDone) : report.bytesDone;
     const over = { outcome, bytesDone, sources, peers: [], leftMs: null };

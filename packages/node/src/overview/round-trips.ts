@@ -8,7 +8,7 @@ const EVERY_MS = 900;
 const TIMEOUT_MS = 1_000;
 const QUESTION = Buffer.from(PING);
 
-/** The round-trip times to the other nodes. They are measured once a second, as long as they are being read. */
+/** The round-trip times to the other nodes. They are measured once a second, as long as a caller keeps reading the measurements. */
 export class RoundTrips {
   readonly #group: Pick<AnyGroup, 'questions' | 'status'>;
   readonly #now: () => number;

@@ -17,7 +17,7 @@ export interface ClusterView {
   readonly members: readonly MemberView[];
   /** The nodes that are connected to this one but are not members. */
   readonly strangers: readonly string[];
-  /** The custom machine that the cluster runs, and its version in force; absent for the keyspace. */
+  /** The custom state machine that the cluster runs, and its active version; absent for the keyspace. */
   readonly machine?: { readonly name: string; readonly version: number };
   /** Null unless `smalti start` runs this node. */
   readonly rehearsal: RehearsalView | null;
@@ -26,7 +26,7 @@ export interface ClusterView {
 export interface MemberView {
   readonly id: string;
   readonly incarnation: string;
-  /** `blank` marks the reporting node itself, while it belongs to no cluster. */
+  /** `blank` is used only for the reporting node itself, while it belongs to no cluster. */
   readonly role: 'voter' | 'learner' | 'outgoing' | 'blank';
   readonly preference: string;
   /** The address at which the group reaches the member. */
@@ -115,7 +115,10 @@ export interface CatchUpReport {
   readonly sources: Readonly<Record<string, number>>;
   readonly leftMs: number | null;
   readonly tookMs: number;
-  /** Null while the session runs. `done` includes the leader having sent the rest; `ended` means that a full disk stopped it. */
+  /**
+   * Null while the session runs. `done` also covers the case that the leader sent the remaining entries itself; `ended` means that a
+   * full disk stopped the session.
+   */
   readonly outcome: 'done' | 'failed' | 'ended' | null;
 }
 
@@ -174,7 +177,7 @@ export interface KeySummary {
 export interface KeyContent extends KeySummary {
   /** The value of a string. */
   readonly value: string | null;
-  /** The ETag of a string that `value` holds completely. */
+  /** The string's ETag. Present only if `value` holds the whole string. */
   readonly etag?: string;
   /** The entries of a collection. */
   readonly entries: readonly EntryView[];

@@ -7,7 +7,7 @@ export interface Listing {
   /** The node whose state was read. */
   readonly node: string;
   readonly time: number;
-  /** Sentences on why the listing may be stale or incomplete. */
+  /** Messages that explain why the listing may be stale or incomplete. */
   readonly notices: readonly string[];
   /** The `after` parameter of the next page, ready for a URL; null on the last page. */
   readonly next: string | null;
@@ -26,7 +26,7 @@ export interface QueueSummary extends Named {
   readonly running: number;
   readonly dead: number;
   readonly oldestWaitingAt: number | null;
-  /** Running totals of completed jobs, failed attempts and jobs that died. */
+  /** Running totals of completed jobs, failed attempts and dead-lettered jobs. */
   readonly totals: { readonly completed: number; readonly failed: number; readonly dead: number };
   /** The estimated memory of the queue. */
   readonly bytes: number;
@@ -65,7 +65,7 @@ export interface JobSummary {
   readonly data: Excerpt | null;
   readonly progress: Excerpt | null;
   readonly result: Excerpt | null;
-  /** Why a dead job failed. */
+  /** Why a dead-lettered job failed. */
   readonly reason: string | null;
   /** The stack of a dead job's last error, followed by those of its causes. */
   readonly stack: string | null;
@@ -79,7 +79,7 @@ export interface JobListing extends Listing {
 /** The response to a request that retries or deletes jobs. */
 export interface JobsChanged {
   readonly changed: number;
-  /** False if the timeout ended the request before it had reached all jobs of the state. */
+  /** False if the request timed out before it had processed all jobs in the requested state. */
   readonly done: boolean;
 }
 

@@ -17,12 +17,12 @@ import {
 import type { AnyStateSync, Platform } from '@smalti/raft';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 
-/** Where a store keeps its data. A store uses whichever of the three suits it. */
+/** Where a store keeps its data. A store uses whichever of `directory`, `disk` and `file` suits it. */
 export interface StoreContext extends Platform {
   readonly directory: string;
   /** The same directory, through the `Disk` port. */
   readonly disk: Disk;
-  /** A path in that directory, for a store that needs one file. It may add suffixes to the name. */
+  /** A path in that directory, for a store that needs one file. The store may also create files that add a suffix to this name. */
   readonly file: string;
 }
 
@@ -30,7 +30,10 @@ export interface StoreContext extends Platform {
 export interface LogStoreContext extends StoreContext {
   /** The node that owns the store. */
   readonly node: PeerId;
-  /** Throws if the store's groups are not this node's. The node checks this too, but a store can call it before it changes anything. */
+  /**
+   * Throws if the store's groups are not this node's. The node checks this too, but a store can call this function earlier, before it
+   * changes anything.
+   */
   readonly accept: (groups: readonly GroupId[]) => void;
   /** Reports the bytes of the log read so far, and the total. */
   readonly progress: (done: number, all: number) => void;
@@ -84,11 +87,11 @@ export const PLUGIN_KINDS = {
   ),
   /** The sync strategies that a lagging node tries, in this order, before the built-in `logReplay` and `snapshotSync`. */
   strategies: { contract: 'state-sync', check: checkStrategies },
-  /** Finds the other nodes, as the option `discover` does through DNS. Default: none. */
+  /** Finds the other nodes, like the DNS discovery of the `discover` option. Default: none. */
   discovery: { contract: 'discovery', check: checkDiscovery },
-  /** Verifies tickets, as the option `ticketKey` does for JSON Web Tokens. Default: none. */
+  /** Verifies tickets, like the JSON Web Token validator of the `ticketKey` option. Default: none. */
   ticketValidator: { contract: 'ticket-validator', check: checkTicketValidator },
-  /** Stores backups outside the cluster, as the option `archive` does in a directory or an S3 bucket. Default: none. */
+  /** Stores backups outside the cluster, like the directory or S3 archive of the `archive` option. Default: none. */
   archive: { contract: 'checkpoint-archive', check: checkArchive },
 } as const satisfies Record<string, PluginKind<unknown>>;
 
@@ -112,7 +115,10 @@ export function descriptorOf(value: unknown): PluginDescriptor | undefined {
   return Reflect.get(Object(value), 'descriptor');
 }
 
-/** Returns the row of a kind that is given as a factory, because the plugin needs the node's directory, address or ports. */
+/**
+ * Returns the `PLUGIN_KINDS` row for a kind of plugin that is configured as a factory. Such a plugin needs the node's directory, address
+ * or ports.
+ */
 function factoryKind<Given>(
   contract: ContractName,
   example: string,
@@ -123,7 +129,8 @@ function factoryKind<Given>(
     const rule = `must be a function that opens a ${contract} plugin, such as ${example}`;
     if (typeof value === 'string') throw new RangeError(`${rule}: import the package, and pass its export`);
     if (!(value instanceof Promise) && descriptorOf(value) === undefined) throw new RangeError(rule);
-    // A factory that was called with too few arguments rejects, and that must not hide this error.
+    // If the user called the factory by mistake, with too few arguments, the value is a rejected promise. Its unhandled rejection must
+    // not hide the error below.
     if (value instanceof Promise) value.catch(() => {});
     throw new RangeError(`${rule}: pass the function itself, without calling it`);
   };
@@ -133,7 +140,7 @@ function factoryKind<Given>(
 function strategyOf(create: () => unknown, position: number): unknown {
   try {
     const strategy = create();
-    // A promise is reported as invalid, and its rejection must not end the process first.
+    // A promise is not a valid strategy. Suppress its rejection, which could crash the process before that mistake is reported.
     if (strategy instanceof Promise) strategy.catch(() => {});
     return strategy;
   } catch (error) {

@@ -21,7 +21,7 @@ export class NodePlugins {
   readonly given: Plugins;
   readonly #inUse = new Map<string, readonly unknown[]>();
 
-  /** A later layer overrides an earlier one, kind by kind. */
+  /** For each kind of plugin, a later layer overrides an earlier one. */
   constructor(...layers: readonly (Plugins | undefined)[]) {
     const entries = layers.flatMap((layer) => Object.entries(layer ?? {}));
     this.given = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
@@ -54,7 +54,7 @@ export class NodePlugins {
     this.#inUse.set(kind, plugins);
   }
 
-  /** A configured value that has a descriptor is listed as it is. */
+  /** The plugins in use. For a kind that was not opened or passed to `use`, the configured value is listed if it has a plugin descriptor. */
   get status(): readonly PluginStatus[] {
     return (Object.keys(PLUGIN_KINDS) as PluginKindName[]).flatMap((kind) =>
       (this.#inUse.get(kind) ?? [this.given[kind]].flat())
@@ -65,7 +65,7 @@ export class NodePlugins {
   }
 }
 
-/** Names the option in an error that would not lead the user to it. */
+/** Adds the name of the `plugins` option to an error that would not otherwise point the user to that option. */
 function failureOf(kind: PluginKindName, factory: { name: string; length: number }, error: unknown): unknown {
   if (error instanceof SmaltiError && error.code !== 'PLUGIN_MISMATCH') return error;
   const reason = error instanceof Error ? error.message : String(error);

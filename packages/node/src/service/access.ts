@@ -12,7 +12,10 @@ export function isLoopback(address: string): boolean {
   return family !== 0 && LOOPBACK.check(address, family === 4 ? 'ipv4' : 'ipv6');
 }
 
-/** Decides which clients may use a node: those with a password or a ticket or, if no password is set, all of them (only local ones in protected mode). */
+/**
+ * Decides which clients may use a node. A client needs a password or a ticket. If no password is set, all clients are allowed, or only
+ * local clients in protected mode.
+ */
 export class Access {
   /** If set and there is no password, only clients on this machine are served. */
   readonly protectedMode: boolean;

@@ -1,11 +1,11 @@
 /** The state of a node's checkpoint archive. */
 export interface ArchiveStatus {
   readonly location: string;
-  /** The log index of the newest archived checkpoint. Null on a follower, and while it is unknown. So are `ageMs` and `bytes`. */
+  /** The log index of the newest archived checkpoint. This field, `ageMs` and `bytes` are null on a follower, and while they are unknown. */
   readonly index: number | null;
-  /** The age of the last good backup: the archive has every write that is older. */
+  /** The age of the last good backup: the archive has every write older than this. */
   readonly ageMs: number | null;
-  /** The size of this cluster's objects. */
+  /** The size of this cluster's objects in the archive. */
   readonly bytes: number | null;
   /** Why this leader's last backup failed, or null if it succeeded. */
   readonly error: string | null;

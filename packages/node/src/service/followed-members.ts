@@ -5,7 +5,7 @@ type Member = GroupStatus['members'][number];
 /** The fields of a member's status that only the leader knows. */
 type Followed = Pick<Member, 'id' | 'incarnation' | 'heard' | 'heardMs' | 'match' | 'lag'>;
 
-/** The request with which a node asks its leader for those fields. */
+/** The request with which a node asks its leader for the fields in `Followed`. */
 export const FOLLOWED = 'smalti followed members 1';
 const QUESTION = Buffer.from(FOLLOWED);
 /** How long the leader may take to answer, in milliseconds. */
@@ -27,7 +27,10 @@ export function followedMembers({ role, members }: GroupStatus): Uint8Array | nu
   return Buffer.from(JSON.stringify(followed));
 }
 
-/** Returns the members with the leader's data on them, on any node. If the leader does not answer, it returns this node's own data. */
+/**
+ * Returns the members, including the status fields that only the leader knows. It works on any node. If the leader does not answer, it
+ * returns this node's own data.
+ */
 export async function membersAsLed(
   group: Pick<AnyGroup, 'status' | 'questions'>,
 ): Promise<readonly Member[]> {

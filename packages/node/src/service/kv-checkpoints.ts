@@ -2,13 +2,13 @@ import type { Clock, Hasher, PartName, SnapshotStore } from '@smalti/core';
 
 /** A lease that retains checkpoint chunks: for a local or remote sync session, a backup being read, or a checkpoint being written. */
 export interface KvLease {
-  /** The chunks reachable from this root are retained. If it is null, the chunks stored during the lease are. */
+  /** The chunks reachable from this root are retained. If it is null, the chunks stored during the lease are retained. */
   readonly root: PartName | null;
   /** The time until the lease ends, unless it is renewed. */
   readonly leftMs: number;
 }
 
-/** The checkpoints of a node, as far as its servers need them. */
+/** The checkpoints of a node, limited to the operations that its servers need. */
 export interface KvCheckpoints {
   readonly store: SnapshotStore;
   readonly clock: Clock;

@@ -4,13 +4,13 @@ import type { MemoryUse } from '@smalti/raft';
 export interface KvMemory {
   /** The use and limit of this node. */
   readonly use: MemoryUse;
-  /** The voters that have reached their limit. While there is one, writes that need memory are refused. */
+  /** The voters that have reached their memory limit. While any voter is listed here, writes that need memory are refused. */
   readonly full: readonly string[];
   /** The voter with the least free memory, its free bytes and its limit; null or absent if that is unknown. */
   readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
-  /** Replaces `maxMemoryBytes` until the node restarts. Null leaves only the limits of the heap and the machine. */
+  /** Replaces `maxMemoryBytes` until the node restarts. With null, only the heap limit and the host's memory apply. */
   setLimit?(bytes: number | null): void;
-  /** What to do about the job queues, if they hold much of the state; otherwise null or absent. */
+  /** Advice for the operator if job queues hold much of the state; otherwise null or absent. */
   readonly backlogAdvice?: string | null;
 }
 

@@ -24,7 +24,7 @@ export function usesKeyspace(service: NodeService): service is KvService {
   return isKeyspace(service.machine);
 }
 
-/** The interface between a node and its servers, whichever machine the node runs. */
+/** The interface between a node and its servers, whichever state machine the node runs. */
 export interface NodeService<Machine = AnyStateMachine> {
   /** The node's id, version and addresses, for status replies. */
   readonly node: {
@@ -34,19 +34,22 @@ export interface NodeService<Machine = AnyStateMachine> {
     readonly resp: string;
     readonly http: string;
   };
-  /** The group's machine. Reading it directly returns this node's local state, which may be stale. */
+  /** The group's state machine. Reading it directly returns this node's local state, which may be stale. */
   readonly machine: Machine;
   /** Null while the log is being opened, and again when the node stops. */
   readonly group: GroupOf<Machine> | null;
   /** The group's scheduler, which the servers share; absent if they use their own. */
   readonly scheduler?: Scheduler;
-  /** Resolves when the group exists, or after the time that a client would wait for a leader. */
+  /** Resolves when the group exists, or at the latest after a client's usual timeout for finding a leader. */
   opened(): Promise<void>;
   /** Null while there is no group, and if the node keeps no checkpoints. */
   readonly checkpoints: KvCheckpoints | null;
-  /** True while this node leads or follows a leader, once it has applied what was committed before. */
+  /** True while this node is the leader or follows one, provided that it has applied the backlog of committed entries. */
   readonly online: boolean;
-  /** The reason why this node counts as ready while offline: it waits for peers that wait for its readiness. Otherwise null. */
+  /**
+   * The reason why this node counts as ready while offline: it is waiting for peers that may be started only once this node is ready.
+   * Otherwise null.
+   */
   readonly awaitedPeers: string | null;
   /** A warning, with advice, if other machines can use a port without a password; otherwise null or absent. */
   readonly exposed?: string | null;
@@ -56,7 +59,7 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly disk?: DiskUse | null;
   /** The shortest election timeout, if it is not the default. A longer one allows larger commands. */
   readonly electionMinMs?: number | undefined;
-  /** The flags of keyspace notifications, unless the group has stored others. Default: none. */
+  /** The keyspace notification flags, used unless the group has stored its own. Default: none. */
   readonly notifyKeyspaceEvents?: string | undefined;
   /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
@@ -104,7 +107,7 @@ export interface KvOverview {
 
 /** Injects faults into the nodes of `smalti start`, to demonstrate how the others react. */
 export interface KvRehearsal {
-  /** Null until it is known. */
+  /** The demo nodes and their injected faults; null until they are known. */
   readonly view: RehearsalView | null;
   /** Injects the fault. `view` shows when it has taken effect. */
   strike(node: string, misfortune: Misfortune): void;
@@ -126,7 +129,10 @@ export interface KvTracer {
   ): Promise<Answer>;
 }
 
-/** Returns the time that keys expire by, in milliseconds since 1970. It falls back to this node's clock while group time is unknown. */
+/**
+ * Returns the current time on the clock by which keys expire, in milliseconds since 1970. It falls back to this node's clock while group
+ * time is unknown.
+ */
 export function timeOf({ group, machine }: Pick<KvService, 'group' | 'machine'>): number {
   return group?.time ?? Math.max(machine.time, Date.now());
 }

@@ -2,11 +2,11 @@ import { type AnyStateMachine, checkDescriptor, type StateMachine } from '@smalt
 import { KvMachine } from '@smalti/keyspace';
 import type { Group } from '@smalti/raft';
 
-/** A state machine that a node runs in place of the keyspace. The node's gateway uses the optional members. */
+/** A state machine that a node runs in place of the keyspace. The node's gateway uses the optional properties below. */
 export interface NodeMachine<Command, Query, Result> extends StateMachine<Command, Query, Result> {
-  /** An estimate of the memory of the state, in bytes. Without it, the node measures only its heap and its process. */
+  /** An estimate of the state's memory use, in bytes. Without an estimate, the node measures only its heap and its process memory. */
   readonly memory?: number;
-  /** Returns the machine version that a command needs. The node holds the command back until that version is in force. */
+  /** Returns the machine version that a command needs. The node holds the command back until that version is active. */
   versionFor?(command: Command): number;
   /** Returns false if the command cannot enlarge the state. Only such commands are accepted while memory is full. */
   grows?(command: Command): boolean;
@@ -40,7 +40,7 @@ export function createMachine({
   return machine === undefined ? new KvMachine() : machine();
 }
 
-/** Validates the `machine` setting, before a node touches its directory. @throws RangeError with the rule. */
+/** Validates the `machine` setting, before a node touches its directory. @throws RangeError that states the violated rule. */
 export function checkMachineFactory(value: unknown): MachineFactory {
   const rule = 'must be the result of defineMachine, or a function that returns a new StateMachine';
   if (typeof value !== 'function' || /^class\b/.test(Function.prototype.toString.call(value)))
@@ -48,7 +48,7 @@ export function checkMachineFactory(value: unknown): MachineFactory {
   const machine: Partial<AnyStateMachine> | undefined = value();
   if (typeof machine?.signature !== 'string') throw new RangeError(`${rule}: its result has no signature`);
   checkDescriptor(machine.descriptor, 'state-machine');
-  // A node replays its log into the machine, so a machine that has run before would apply commands twice.
+  // A node replays its log into the state machine, so a reused instance would apply commands twice.
   if (machine === value()) throw new RangeError(`${rule}: it returns the same object each time`);
   return value as MachineFactory;
 }

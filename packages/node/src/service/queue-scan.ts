@@ -4,7 +4,10 @@ import type { QueueView } from '@smalti/keyspace/wire';
 /** The metrics and the out-of-memory advice examine at most this many queues, because the scan blocks the event loop. */
 export const MAX_QUEUES_SCANNED = 1_000;
 
-/** Runs a query whose result is JSON on the local state. That works at every machine version, because no other member has to decode the query. */
+/**
+ * Runs a query on the local state, and parses its JSON result. This works at every state machine version, because no other member has to
+ * decode the query.
+ */
 export function queryJson<Answer>(machine: KvMachine, query: KvQuery): Answer {
   const result = machine.query(query);
   if (result.kind === 'value' && result.value !== null) return JSON.parse(result.value) as Answer;

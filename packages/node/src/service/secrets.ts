@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** Docker and the Windows shell keep the quotes around a variable's value, so either the client or the server may have them. */
+/** Docker and the Windows shell keep the quotes around a variable's value, so a secret may be quoted on either the client or the server. */
 const QUOTED = /^(["'])(.*)\1$/s;
 
 /** Tokens and passwords are compared by their digests, so that the timing reveals nothing about them. */

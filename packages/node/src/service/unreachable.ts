@@ -4,7 +4,7 @@ import { isLoopback } from './access.ts';
 import { splitAddress } from './address.ts';
 
 /**
- * Returns why the nodes at `others` cannot dial `address`: it is a loopback address, and one of them is certainly on another machine.
+ * Returns why the nodes at `others` cannot dial `address`: `address` is a loopback address, and one of those nodes is certainly on another machine.
  * Returns null if no such problem is evident.
  * @param hosts the addresses of this machine.
  */

@@ -11,9 +11,9 @@ const MIN_LENGTH = 16;
 const MAX_LENGTH = 1_024;
 
 /**
- * Returns the admin token from the file, or else from the environment, or else null. It is not taken from the command line, which every
+ * Returns the admin token from the file, or else from the environment, or else null. The token is not taken from the command line, which every
  * user of the machine can read.
- * @throws UsageError. It never shows the token.
+ * @throws UsageError. The message never shows the token.
  */
 export function adminToken(
   flag: string,
@@ -25,7 +25,7 @@ export function adminToken(
   return value === undefined || value === '' ? null : checkToken(TOKEN_VARIABLE, undefined, value);
 }
 
-/** @throws UsageError. It never shows the token. */
+/** @throws UsageError. The message never shows the token. */
 export function readTokenFile(flag: string, file: string): string {
   return checkToken(flag, file, read(flag, file));
 }
@@ -42,7 +42,7 @@ function read(flag: string, file: string): string {
 }
 
 /**
- * Parses a token given on the command line. Only the nodes can decide whether it is correct.
+ * Parses a token given on the command line. Only the nodes can decide whether the token is correct.
  * @throws UsageError.
  */
 export function typedToken(flag: string, given: string): string {
@@ -58,7 +58,7 @@ const PRINTABLE = /^[!-~]+$/;
 /**
  * Returns the admin token in a text, without comments and surrounding whitespace.
  *
- * @param shown the file that it is from. @throws UsageError. It never shows the token.
+ * @param shown the file that the text came from, for the error message. @throws UsageError. The message never shows the token.
  */
 export function checkToken(where: string, shown: string | undefined, text: string): string {
   const token = withoutComments(text);

@@ -19,7 +19,7 @@ export interface ClientTls {
 
 /**
  * Returns the node's TLS files, or null without TLS.
- * @throws UsageError if one is missing.
+ * @throws UsageError if one of the files is missing.
  */
 export function tlsFiles(source: SettingsSource): TlsFiles | null {
   const [certFile, keyFile, optional] = [
@@ -35,7 +35,7 @@ export function tlsFiles(source: SettingsSource): TlsFiles | null {
 
 /**
  * Parses the contents of the node's TLS files.
- * @throws UsageError if they are invalid or do not match. It never shows the key.
+ * @throws UsageError if they are invalid or do not match. The message never shows the key.
  */
 export function certificateOf(
   { certFile, keyFile }: TlsFiles,

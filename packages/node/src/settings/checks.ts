@@ -32,7 +32,7 @@ export const text: Check<string> = (value) => {
 export const path: Check<string> = (value) => {
   const name = text(value);
   if (name.includes('\0')) throw new RangeError('must be a path');
-  // Accept an odd name if the path exists, so that data once created under it can still be found.
+  // Accept a name that looks mistyped if the path exists, so that existing data under that name stays reachable.
   const mistyped = mistypedIn(name) ?? unreplacedIn(name);
   if (mistyped !== null && !existsSync(name)) throw new RangeError(`does not exist, and ${mistyped}`);
   return name;
@@ -174,7 +174,7 @@ function withoutScheme(given: string, schemes: Schemes): string {
     throw new RangeError(`must be HOST:PORT, or a URL that starts with ${Object.keys(schemes)[0]}://`);
   }
   if (rest.includes('@')) throw new RangeError('must not contain a password; set the password separately');
-  // The URL of the dashboard may have a fragment, and that of Redis the only database.
+  // A dashboard URL may end in a fragment, and a Redis URL may end in `/0`, the default database.
   const host = rest.replace(/\/0?(#.*)?$/, '');
   if (host.includes('/')) throw new RangeError('must not have a path');
   return /:\d+$/.test(host) ? host : `${host}:${schemes[scheme]}`;
@@ -201,13 +201,13 @@ function listOf(check: Check<string>): Check<readonly string[]> {
 
 export const redisAddress = addressOf(REDIS_SCHEMES);
 export const httpAddress = addressOf(HTTP_SCHEMES);
-/** Accepts the address of a node's port for peers. */
+/** Accepts the address of a node's peer port. */
 export const dialAddress = dialable(addressOf(PEER_SCHEMES));
 export const addresses = listOf(dialAddress);
 export const redisAddresses = listOf(dialable(redisAddress));
 export const httpAddresses = listOf(dialable(httpAddress));
 
-/** Accepts an address that means the same node wherever it is dialled. */
+/** Accepts an address at which peers can dial this node. Wildcard addresses are rejected. */
 export const ownAddress: Check<string> = (value) => {
   const place = dialAddress(value);
   if (isWildcard(place)) throw new RangeError('is a wildcard address: give an address that peers can reach');
@@ -219,7 +219,7 @@ export function joinLists(earlier: string, later: string): string {
   return `${earlier},${later}`;
 }
 
-/** Combines the values of a repeated `--peers`. A later list that names a node again is a replacement. */
+/** Combines the values of a repeated `--peers`. If the later list repeats a node id, it replaces the earlier list. */
 export function joinPeers(earlier: string, later: string): string {
   const idsOf = (list: string) => list.split(',').map((peer) => peer.split('=')[0]?.trim());
   return idsOf(later).some((id) => idsOf(earlier).includes(id)) ? later : joinLists(earlier, later);

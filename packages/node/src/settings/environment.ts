@@ -7,9 +7,9 @@ const VARIABLES = SETTING_ROWS.flatMap(([, setting]) => variableOf(setting) ?? [
 const PASSWORD_VARIABLES = [SETTINGS.password, SETTINGS.passwordFile].flatMap((row) => variableOf(row) ?? []);
 /** Kubernetes and Docker set these for every service whose name starts with `smalti`. */
 const INJECTED = /_SERVICE_(HOST|PORT)|_PORT(_\d+_(TCP|UDP|SCTP).*)?$/;
-/** The names that other servers give their password. */
+/** Matches the variable names that other servers use for their password. */
 const PASSWORD_WORDS = /^SMALTI.*(PASS|PWD|_PW$|_AUTH$)/;
-/** A name that is this many typing errors away from a known one is reported as a misspelling. */
+/** A variable name within this edit distance of a known name is reported as a misspelling. */
 const MAX_TYPOS = 2;
 
 /**
@@ -21,11 +21,11 @@ const MAX_TYPOS = 2;
 export function checkEnvironment(environment: Environment, hasPassword: boolean): string[] {
   const warnings: string[] = [];
   for (const [name, value] of Object.entries(environment)) {
-    // Windows ignores the case of names, so `environment` may find this one under its upper-case name.
+    // Windows ignores the case of variable names, so `environment` may also return this variable under its upper-case name.
     const isKnown = VARIABLES.includes(name.toUpperCase()) && environment[name.toUpperCase()] === value;
     if (value === undefined || (isKnown && value !== '')) continue;
     const meant = isKnown ? name.toUpperCase() : intendedVariable(name.toUpperCase());
-    // An empty token closes the admin API, and requests to it explain that.
+    // An empty admin token needs no warning: it disables the admin API, whose error responses explain why.
     if (meant === undefined || (isKnown && meant === SETTINGS.adminToken.variable)) continue;
     const problem = isKnown ? 'is empty' : `is not a known variable (did you mean ${meant}?)`;
     if (!hasPassword && PASSWORD_VARIABLES.includes(meant)) {

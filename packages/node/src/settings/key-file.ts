@@ -12,19 +12,19 @@ const MAX_FILE_BYTES = 64 * 1024;
 export interface GroupKeys {
   readonly keys: readonly Uint8Array[];
   /**
-   * Comment lines never authenticate a peer. But releases up to 0.2.0 took them for keys, and a log is stored under an id derived from
-   * the first key, so they are still needed to find such a log.
+   * Comment lines never authenticate a peer. But releases up to 0.2.0 treated them as keys, and a log is stored under an id derived from
+   * the first key, so the comment lines are still needed to find such a log.
    */
   readonly comments?: readonly Uint8Array[];
   readonly exposed: boolean;
-  /** A warning about a suspect key, such as one that a look-alike file could encode differently; otherwise null. */
+  /** A warning about a suspect key, for example a key that could look identical in another file yet have different bytes; otherwise null. */
   readonly doubt: string | null;
 }
 
 /**
  * Reads the group keys: one per line, 16 to 1,024 bytes each, with the preferred key first. Surrounding whitespace is trimmed, and empty
  * lines and comments are skipped.
- * @throws UsageError. It never shows the file's content.
+ * @throws UsageError. The message never shows the file's content.
  */
 export function readKeyFile(file: string): GroupKeys {
   let content: string;
@@ -77,14 +77,14 @@ export function keysIn(key: string | Uint8Array): GroupKeys {
   }
   const text = Buffer.from(whole).toString('latin1');
   const { secrets, comments } = secretLines(linesOf(text));
-  // A key in PEM has lines that everyone knows.
+  // Never split a PEM key into lines: its header and footer lines are public, so they must not become keys.
   const isKeyFile =
     !text.includes('-----BEGIN') &&
     /^[\t\r\n -~]*$/.test(comments.length === 0 ? text : secrets.join('')) &&
     secrets.length <= MAX_KEYS &&
     secrets.every((line) => line.length >= MIN_KEY_BYTES);
   const lines = isKeyFile ? withUnescaped(secrets).map(bytesOf) : [];
-  // The whole value stays accepted, because groups were bootstrapped with it.
+  // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
   const doubt = isKeyFile ? commentAsKey(secrets) : null;
   return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(bytesOf), exposed: false, doubt };
@@ -104,7 +104,10 @@ function linesOf(text: string): readonly string[] {
   return text.split(/\r?\n/).map((line) => line.trim());
 }
 
-/** Group read access is allowed on another user's file, such as root's secret in a container, because this process needs it. */
+/**
+ * Returns true if other users can access the file. Group read permission is allowed if another user owns the file, because this process
+ * then needs it. An example is a root-owned secret in a container.
+ */
 function isExposed({ mode, uid }: Stats): boolean {
   // Windows controls access with ACLs, and reports every file as readable by all.
   if (process.platform === 'win32') return false;

@@ -37,10 +37,10 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
   return settings;
 }
 
-/** Returns the settings that the command and the library treat alike. A setting that needs no conversion passes through by its key. */
+/** Returns the settings that the CLI and the library share. A setting that needs no conversion is copied under the same key. */
 export function commonSettings(source: SettingsSource) {
   const {
-    // These are combined or read below.
+    // These settings are not copied directly: they are combined or converted below.
     maxVoters,
     promoteAfterMs,
     replaceAfterMs,
@@ -54,7 +54,7 @@ export function commonSettings(source: SettingsSource) {
     tlsCertFile,
     tlsKeyFile,
     tlsOptional,
-    // These are not part of the settings.
+    // These values are left out of the result.
     peerAddresses,
     key,
     logger,
@@ -98,7 +98,10 @@ export function usesDiscovery({ discover, plugins }: Pick<AllSettings, 'discover
   return discover !== undefined || plugins?.discovery !== undefined;
 }
 
-/** Returns an id for a node whose replicas all share one configuration: the host name, which differs between containers. */
+/**
+ * Returns the host name as the node id. This suits replicas that all share one configuration, because the host name differs between
+ * containers.
+ */
 export function hostId(): string {
   return hostname()
     .replaceAll(/[^A-Za-z0-9._-]+/g, '-')

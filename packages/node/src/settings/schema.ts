@@ -10,7 +10,10 @@ import * as checks from './checks.ts';
 /** The kind of value that a setting takes. */
 export interface ValueType<T = unknown> {
   readonly check: checks.Check<T>;
-  /** The TypeScript type of the option. `check` may accept more, but a released type is never widened: programs read options too. */
+  /**
+   * The TypeScript type of the option. `check` may accept more values, but a released type is never widened, because programs also read
+   * values of the option types.
+   */
   readonly ts: string;
   /** The name of the value in the help, as in `--data <dir>`. A switch has none. */
   readonly placeholder?: string;
@@ -493,7 +496,7 @@ export const SETTINGS = {
   },
   logger: {
     option: 'logger',
-    // `toLogger` validates it.
+    // `toLogger` validates the value.
     type: { check: (value) => value, ts: 'LoggerLike' },
     defaultText: 'warnings and errors on stderr',
     help: 'Receives the log: `console`, pino, winston, or any object with some of their methods.',
@@ -534,14 +537,14 @@ export type SettingKey = keyof typeof SETTINGS;
 type Row<Key extends SettingKey> = (typeof SETTINGS)[Key];
 type Parsed<Key extends SettingKey> = ReturnType<Row<Key>['type']['check']>;
 
-/** The checked value of each setting: its default, or undefined, if it was not given. */
+/** The validated value of each setting. A setting that was not given has its default, or else is undefined. */
 export type SettingValues = {
   readonly [Key in SettingKey]:
     | Parsed<Key>
     | (Row<Key> extends { default: infer Default } ? Extract<Default, null> : undefined);
 };
 
-/** A section as a program passes it. Sizes and durations may be strings with a unit. */
+/** A section of settings, such as `timing`, in the form that a program passes. Sizes and durations may be strings with a unit. */
 export type Section<Key extends SettingKey> = {
   readonly [Field in keyof Parsed<Key>]?: number | string | undefined;
 };
@@ -550,7 +553,7 @@ export const SETTING_ROWS = Object.entries(SETTINGS) as readonly (readonly [Sett
 
 /** Records how settings were given, so that messages can name them in the same way. */
 export interface SettingsOrigin {
-  /** `options` if a program passed them. Default `flags`. */
+  /** `options` if a program passed the settings. Default `flags`. */
   readonly origin?: 'flags' | 'options';
 }
 

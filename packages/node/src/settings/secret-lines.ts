@@ -1,6 +1,6 @@
 /*
- * Keys, passwords and tokens share one format: a secret on each line. A line that starts with `#` is a comment if there is another
- * secret; otherwise it is the secret, as generated passwords may start with any character.
+ * Keys, passwords and tokens share one format: one secret per line. A line that starts with `#` is a comment if another line holds a
+ * secret. Otherwise that line is the secret, because generated passwords may start with any character.
  */
 
 /** Key files are read as bytes, so a byte order mark and the zero bytes of UTF-16 may precede the `#`. */
@@ -19,7 +19,10 @@ export function secretLines(lines: readonly string[]): SecretLines {
   return { secrets, comments: all.filter((line) => COMMENT.test(line)) };
 }
 
-/** A line `\#abc` makes `#abc` a secret beside others. The line itself is accepted too, because a group may already use it. */
+/**
+ * Unescapes a leading `#`: the line `\#abc` gives the secret `#abc`, even beside other secrets. The escaped line is accepted too,
+ * because a group may already use it as a secret, backslash included.
+ */
 export function withUnescaped(secrets: readonly string[]): readonly string[] {
   return secrets.flatMap((secret) => (secret.startsWith('\\#') ? [secret, secret.slice(1)] : [secret]));
 }

@@ -8,8 +8,8 @@ import type { SettingsOrigin, SettingValues } from './schema.ts';
 /** When checkpoints are taken, and how fast they are written. */
 export type CheckpointSettings = Omit<CheckpointOptions, 'store' | 'format'> & {
   /**
-   * The percentage of a busy node's time that goes to checkpoints and to serving members that catch up. They also use whatever time is
-   * idle. From 1 to 100. Default 25.
+   * The percentage of a busy node's time that goes to checkpoints and to serving lagging members. This background work also uses any
+   * idle time. From 1 to 100. Default 25.
    */
   readonly backgroundPercent?: number;
 };
@@ -23,15 +23,18 @@ export interface TlsFiles {
   readonly optional: boolean;
 }
 
-/** How a node catches up: with the cheaper strategy, or with the named one whenever possible. */
+/** How a node catches up: with the cheaper strategy, or with the named strategy whenever possible. */
 export type SyncChoice = 'auto' | 'replay' | 'snapshot';
 
-/** The settings of a member, and every further row of the schema by its key. The consumer of a new row takes this type. */
+/** `MemberSettings` plus every other setting of the schema, under its schema key. Code that reads a newly added setting takes this type. */
 export type AllSettings = MemberSettings & Partial<Omit<SettingValues, keyof MemberSettings>>;
 
-/** The checked settings of a member, in its own process or in that of a program. */
+/** The validated settings of a member, whether it runs as a standalone process or is embedded in a program. */
 export interface MemberSettings extends SettingsOrigin {
-  /** The members of a new group; later, addresses to dial. Empty for a node that joins, or bootstraps a group of one. */
+  /**
+   * The initial members of a new group. After bootstrap, these are only addresses to dial. Empty for a node that joins, and for a node
+   * that bootstraps a single-node group.
+   */
   readonly peers: Readonly<Record<string, string>>;
   readonly bootstrap: boolean;
   /** Addresses of members of the group to join. */
@@ -47,7 +50,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly cluster: string | null;
   /** The group id, if the key that the group was bootstrapped with is no longer accepted; otherwise null. */
   readonly group: GroupId | null;
-  /** The address for peers; empty for a group of one without a port. */
+  /** The address on which the node listens for peers; empty for a single-node group without a peer port. */
   readonly listen: string;
   /** The address that peers dial; null to use this node's entry in `peers`, or else `listen`. */
   readonly advertise: string | null;
@@ -59,7 +62,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly data: string;
   /** Names the source of the group keys, for messages. */
   readonly keyFile: string;
-  /** The comment lines beside the keys: see `GroupKeys.comments`. */
+  /** The comment lines of the key file: see `GroupKeys.comments`. */
   readonly keyComments?: readonly Uint8Array[];
   /** The token for the admin API; null disables that API. */
   readonly adminToken: string | null;
@@ -69,7 +72,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly passwordFile?: string | null;
   /** If set and there is no password, only clients on this machine are served. Default false. */
   readonly protectedMode?: boolean;
-  /** The origins of the pages that may connect as clients. Default: none. */
+  /** The origins of the web pages that may connect as clients. Default: none. */
   readonly allowedOrigins?: readonly string[];
   /** Enables TLS on all ports; null for no TLS. */
   readonly tls?: TlsFiles | null;
@@ -83,7 +86,7 @@ export interface MemberSettings extends SettingsOrigin {
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;
-  /** Creates the node's state machine; absent for the keyspace. */
+  /** Creates the node's state machine; absent if the node runs the keyspace. */
   readonly machine?: MachineFactory | undefined;
   /** Applies only to a standalone process. An embedding program passes a logger instead. */
   readonly logLevel?: LogLevel;
@@ -109,15 +112,18 @@ export interface ServerLimits {
    */
   readonly maxOutstanding: number;
   /**
-   * The maximum size of those commands and their replies, in bytes. At the limit, the server stops reading from the connection. Default
-   * 8 MiB.
+   * The maximum size of one Redis connection's unanswered commands and their replies, in bytes. At the limit, the server stops reading
+   * from the connection. Default 8 MiB.
    */
   readonly maxOutstandingBytes: number;
-  /** The maximum number of HTTP connections, and separately of clients. Further ones receive 503 and are closed. Default 10,000. */
+  /**
+   * The maximum number of HTTP connections. The same limit applies separately to clients' WebSockets. Further connections receive 503
+   * and are closed. Default 10,000.
+   */
   readonly maxHttpConnections: number;
   /**
-   * The maximum memory of all Redis connections together, in bytes. Beyond it, the connection that uses the most is closed. Default: an
-   * eighth of the Node.js heap.
+   * The maximum memory of all Redis connections together, in bytes. Beyond this limit, the connection that uses the most memory is
+   * closed. Default: an eighth of the Node.js heap.
    */
   readonly maxClientBytes?: number;
 }
@@ -131,7 +137,7 @@ export interface StartSettings {
   readonly fresh: boolean;
   /** The nodes' config file or module, if there is one. */
   readonly config?: string;
-  /** The name of the custom machine that the config module sets. Nodes with one open no Redis port. */
+  /** The name of the custom machine that the config module sets. Nodes with a custom machine open no Redis port. */
   readonly machineName?: string;
   readonly logLevel: LogLevel;
   /** The nodes' password file; null to use the environment. */

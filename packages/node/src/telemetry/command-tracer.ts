@@ -17,7 +17,7 @@ export class CommandTracer implements KvTracer {
   readonly #api: OpenTelemetryApi | null;
   readonly #node: string;
 
-  /** @param api is needed to link spans to a remote parent. */
+  /** @param api the OpenTelemetry API, which is needed to link spans to a remote parent. */
   constructor(tracer: OpenTelemetryTracer, api: OpenTelemetryApi | null, node: string) {
     this.#tracer = tracer;
     this.#api = api;

@@ -1,7 +1,7 @@
 import { VERSION } from '../version.ts';
 import type { OpenTelemetryApi, OpenTelemetryMeter, OpenTelemetryTracer } from './open-telemetry.ts';
 
-/** The global in which all copies of version 1 of the package store the program's setup. */
+/** The key of the global variable in which every copy of `@opentelemetry/api` 1.x stores the program's setup. */
 const SET_UP = Symbol.for('opentelemetry.js.api.1');
 
 /** Returns the program's copy of `@opentelemetry/api`, or null if it is not installed. */
@@ -20,7 +20,7 @@ export function openTelemetryOfProcess(): {
   readonly meter: OpenTelemetryMeter;
   readonly tracer: OpenTelemetryTracer | null;
 } | null {
-  // Load the package only if it was set up, because that takes a twentieth of a node's startup time.
+  // Load the package only if the process has set up OpenTelemetry, because loading takes a twentieth of a node's startup time.
   const api = SET_UP in globalThis ? openTelemetryApi() : null;
   if (api === null) return null;
   const provider = api.trace.getTracerProvider();

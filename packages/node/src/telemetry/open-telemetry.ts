@@ -1,4 +1,7 @@
-/** The subset of `@opentelemetry/api` that Smalti uses. Programs pass that package's objects; others need neither it nor its types. */
+/**
+ * The subset of `@opentelemetry/api` that Smalti uses. Programs that use OpenTelemetry pass that package's objects. Other programs need
+ * neither the package nor its types.
+ */
 
 export type OpenTelemetryAttributes = Readonly<Record<string, string | number>>;
 
@@ -56,7 +59,7 @@ interface SpanContext {
   readonly isRemote: boolean;
 }
 
-/** The exports of the package. */
+/** The exports of `@opentelemetry/api`. */
 export interface OpenTelemetryApi {
   readonly context: { active(): object };
   readonly trace: {

@@ -5,8 +5,8 @@ import type { OpenTelemetryAttributes, OpenTelemetryMeter } from './open-telemet
 const MAX_OBSERVATIONS = 1_000;
 
 /**
- * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are too many, the same fraction
- * of each bucket is recorded, which preserves proportions and means.
+ * Forwards a distribution to an OpenTelemetry histogram, which accepts only single observations. If there are too many observations, the
+ * same fraction of each bucket is recorded, which preserves proportions and means.
  */
 export class SampledHistogram {
   readonly #histogram: ReturnType<OpenTelemetryMeter['createHistogram']>;

@@ -22,8 +22,8 @@ export type PatternGrant = {
 /**
  * Validates the grants of a ticket.
  *
- * @param unknown a node ignores grants that it does not know, because a newer release may have issued them.
- * @throws RangeError with the rule.
+ * @param unknown what to do with unknown grants. A node ignores them, because a newer release may have issued them.
+ * @throws RangeError that states the violated rule.
  */
 export function checkGrants(value: unknown, unknown: 'ignore' | 'refuse'): TicketGrants {
   if (typeof value !== 'object' || value === null || Array.isArray(value))

@@ -1,4 +1,4 @@
-/** Issues and validates tickets as JSON Web Tokens. `jose` is loaded for the first ticket. */
+/** Issues and validates tickets as JSON Web Tokens. `jose` is loaded lazily, when the first ticket is handled. */
 import type { OptionNames, TicketClaims, TicketGrants, TicketValidator } from '@smalti/core';
 import { decodeText } from '../service/text-encoding.ts';
 import * as checks from '../settings/checks.ts';
@@ -102,7 +102,7 @@ export class JwtValidator implements TicketValidator {
     this.#audience = audience;
   }
 
-  /** Replaces the verification keys. @throws RangeError with the rule. */
+  /** Replaces the verification keys. @throws RangeError that states the violated rule. */
   accept(texts: string | readonly string[]): this {
     this.#keys = verificationKeysIn(texts);
     return this;
@@ -127,7 +127,7 @@ export class JwtValidator implements TicketValidator {
   }
 }
 
-/** Returns null if another key may verify the ticket. @throws SmaltiError `DENIED` otherwise. */
+/** Handles a failed verification. Returns null if another key might still verify the ticket. @throws SmaltiError `DENIED` otherwise. */
 function refuseUnlessOtherKey({ code, message }: Error & { readonly code?: string }): null {
   if (code === 'ERR_JWS_SIGNATURE_VERIFICATION_FAILED' || code === 'ERR_JOSE_ALG_NOT_ALLOWED') return null;
   throw code === 'ERR_JWT_EXPIRED'

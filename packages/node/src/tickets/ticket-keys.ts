@@ -1,15 +1,15 @@
-/** Parses the keys of tickets: shared secrets on one line each, PEM blocks, or JSON with one JWK or a JWK set. */
+/** Parses ticket keys: shared secrets on one line each, PEM blocks, or JSON with one JWK or a JWK set. */
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { secretLines } from '../settings/secret-lines.ts';
 
-/** RFC 7518 requires a secret as long as the hash. */
+/** RFC 7518 requires a secret to be at least as long as the hash output. */
 const MIN_SECRET_BYTES = 32;
-/** A ticket is tried against each key of its algorithm. */
+/** The number of keys is limited, because a ticket is tried against each key that supports its algorithm. */
 const MAX_KEYS = 16;
 const MIN_RSA_BITS = 2_048;
 const PEM_BLOCK = /-----BEGIN [A-Z ]+-----[^-]*-----END [A-Z ]+-----/g;
 
-/** The algorithms of each type of key or elliptic curve. The first one signs. */
+/** The algorithms of each type of key or elliptic curve. The first algorithm in each list is used for signing. */
 const ALGORITHMS: Readonly<Record<string, readonly [string, ...string[]]>> = {
   secret: ['HS256', 'HS384', 'HS512'],
   ed25519: ['EdDSA', 'Ed25519'],
@@ -19,14 +19,17 @@ const ALGORITHMS: Readonly<Record<string, readonly [string, ...string[]]>> = {
   rsa: ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512'],
 };
 
-/** A key, with the only algorithms that may use it. A ticket can therefore never pass a public key off as a shared secret. */
+/**
+ * A key and the algorithms that are allowed with it. This prevents algorithm confusion: a ticket cannot have a public key used as a
+ * shared secret.
+ */
 export interface TicketKey {
-  /** A `KeyObject`. Its type is not named, because the published declarations must compile without the types of Node.js. */
+  /** A `KeyObject`. That type is not imported, because the published declarations must compile without the types of Node.js. */
   readonly key: { readonly type: string };
   readonly algorithms: readonly [string, ...string[]];
 }
 
-/** @throws RangeError with the rule. It never shows a key. */
+/** @throws RangeError that states the violated rule. The message never shows a key. */
 export function verificationKeysIn(texts: string | readonly string[]): readonly TicketKey[] {
   const keys = [texts].flat().flatMap((text) => keysIn(text, 'public'));
   if (keys.length === 0) throw new RangeError('contains no key');
@@ -34,7 +37,7 @@ export function verificationKeysIn(texts: string | readonly string[]): readonly 
   return keys;
 }
 
-/** Returns the first key of a text, which must be a secret or a private key. @throws RangeError with the rule. */
+/** Returns the first key in `text`. That key must be a shared secret or a private key. @throws RangeError that states the violated rule. */
 export function signingKeyIn(text: string): TicketKey {
   const [key] = keysIn(text, 'private');
   if (key === undefined) throw new RangeError('contains no key');
@@ -61,7 +64,7 @@ function keysIn(text: string, half: 'public' | 'private'): TicketKey[] {
 }
 
 function secretOf(line: string): TicketKey {
-  // A line with spaces is a comment or a public key in another format, and neither is secret.
+  // A line with spaces is a comment or a public key in another format, and must not be used as a shared secret.
   if (Buffer.byteLength(line) < MIN_SECRET_BYTES || /\s/.test(line)) {
     throw new RangeError(
       `must contain secrets of ${MIN_SECRET_BYTES} bytes or more without spaces, or keys in PEM or JWK format: generate a secret with openssl rand -hex 32`,

@@ -2,10 +2,10 @@ import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/co
 import { type KvCommand, type KvQuery, type Right, touchesOf } from '@smalti/keyspace';
 import { checkGrants, type PatternGrant, Patterns } from './grants.ts';
 
-/** A ticket fits in a client's hello, and in the headers of an HTTP request. */
+/** The maximum length of a ticket. It must fit in a client's hello message, and in the headers of an HTTP request. */
 export const MAX_TICKET_LENGTH = 8_192;
 
-/** The grants that include each right. A right without a row is denied. */
+/** Maps each right to the grants that include it. A right without a row is denied. */
 const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[] } = {
   read: ['read', 'write'],
   write: ['write'],
@@ -16,7 +16,7 @@ const GRANTED_BY: { readonly [Needed in Right | 'join']?: readonly PatternGrant[
   limit: ['limit'],
   join: ['join'],
 };
-/** The grants whose holder sends commands. */
+/** The grants that allow their holder to send commands. */
 const WRITING: readonly PatternGrant[] = ['write', 'lock', 'put', 'work', 'limit'];
 
 /** A validated ticket. Every entry point that accepts tickets authorizes its calls here. */
@@ -54,7 +54,7 @@ export class Ticket {
       claims = await validator.validate(text, now);
     } catch (cause) {
       if (cause instanceof SmaltiError && cause.code === 'DENIED') throw cause;
-      // The cause may name internal hosts, so the holder does not receive its message.
+      // The validator's error may name internal hosts, so its message is not sent to the ticket holder.
       throw new SmaltiError('OFFLINE', 'the ticket validator failed: see the log of the node', { cause });
     }
     if (typeof claims?.subject !== 'string' || claims.subject === '')

@@ -1,4 +1,4 @@
-/** The steps that matching may still take. It is negative once they are used up. */
+/** The remaining number of steps for glob matching. It is negative once the budget is used up. */
 export interface GlobBudget {
   steps: number;
 }
@@ -7,12 +7,12 @@ export interface GlobBudget {
  * Matches a Redis glob: `*` is any text, `?` one character, `[a-c]` one of a class and `[^a-c]` one outside it; `\` escapes the
  * next character. An unclosed class ends with the pattern. The worst-case time is proportional to the product of both lengths.
  *
- * @param budget is charged for the work. The result is false if it runs out.
+ * @param budget is charged for the work. The result is false if the budget runs out.
  */
 export function matchesGlob(pattern: string, text: string, budget?: GlobBudget): boolean {
   let p = 0;
   let t = 0;
-  /** The position of the last star in the pattern, and the end of the text that it matches. */
+  /** The position of the last star in the pattern, and the end of the text that this star matches. */
   let star = -1;
   let covered = 0;
   while (t < text.length) {

@@ -1,6 +1,6 @@
 import { type GlobBudget, matchesGlob } from './glob.ts';
 
-/** Sharded channels have names of their own, which no pattern matches. They behave like other channels otherwise. */
+/** Sharded channels have a separate namespace, and no pattern matches them. They behave like other channels otherwise. */
 export type ChannelKind = 'channel' | 'shard';
 export type SubscriptionKind = ChannelKind | 'pattern';
 
@@ -16,13 +16,13 @@ export interface TopicDelivery {
 /** Receives messages. Its methods may unsubscribe, and must not throw. */
 export interface Subscriber {
   message(delivery: TopicDelivery): void;
-  /** Called when a message for one of its subscriptions was dropped. */
+  /** Called when a message for one of this subscriber's subscriptions was dropped. */
   lost(): void;
 }
 
 /** Matching channels against patterns takes at most this many steps at a time, which is about a quarter of a second. */
 const MAX_MATCH_STEPS = 25_000_000;
-/** The memory of a name on every member, besides its characters. */
+/** The memory that a subscribed name takes on every member, in addition to its characters. */
 const NAME_BYTES = 128;
 
 const NO_SUBSCRIBERS: ReadonlySet<Subscriber> = new Set();
@@ -64,7 +64,10 @@ export class Subscribers {
     this.bytes -= NAME_BYTES + name.length;
   }
 
-  /** Delivers a message once for each subscription that matches, and returns their number. A null payload reports a loss instead. */
+  /**
+   * Delivers a message once for each subscription that matches, and returns the number of deliveries. A null payload instead notifies
+   * the subscribers that a message was lost.
+   */
   deliver(kind: ChannelKind, channel: string, payload: string | null): number {
     let count = 0;
     const deliverTo = (subscribers: ReadonlySet<Subscriber>, pattern: string | null) => {
@@ -82,13 +85,13 @@ export class Subscribers {
       if (budget.steps < 0) break;
       const matches = matchesChannel(pattern, channel, budget);
       if (matches === true) deliverTo(subscribers, pattern);
-      // No pattern is matched until the budget is renewed, so all of them may miss messages.
+      // No pattern is matched until the budget is renewed, so all pattern subscribers may miss messages.
       if (matches === null) this.lose((each) => each === 'pattern');
     }
     return count;
   }
 
-  /** Reports a loss to the subscribers of each name that `isAffected` accepts. */
+  /** Reports lost messages to the subscribers of each name that `isAffected` accepts. */
   lose(isAffected: (kind: SubscriptionKind, name: string) => boolean): void {
     for (const kind of ['channel', 'shard', 'pattern'] as const) {
       for (const [name, subscribers] of this.#tables[kind])
@@ -101,7 +104,10 @@ export function matchBudget(): GlobBudget {
   return { steps: MAX_MATCH_STEPS };
 }
 
-/** Returns the source of one budget for all messages that are handled without yielding, such as the notifications of a large write. */
+/**
+ * Returns a function that provides the matching budget. All messages that are handled without yielding, such as the notifications of a
+ * large write, share one budget.
+ */
 export function sharedMatchBudget(): () => GlobBudget {
   let budget: GlobBudget | null = null;
   const renew = (): void => {

@@ -14,11 +14,11 @@ import {
   sharedMatchBudget,
 } from './subscribers.ts';
 
-/** The machine version from which every member has publish and subscribe. */
+/** The machine version from which every member supports pub/sub. */
 const TOPICS_SINCE = 4;
 /** A new group reaches the newest machine version within moments. The first calls wait this long for it. */
 const VERSION_WAIT_MS = 2_000;
-/** How long a subscription waits for the other members. The transport ends the bond of a dead one sooner. */
+/** How long a subscription waits for the other members. The transport closes the connection to a dead member before this timeout. */
 const SUBSCRIBE_TIMEOUT_MS = 10_000;
 /** How long a publisher waits for a congested member. */
 const MAX_PUBLISH_DELAY_MS = 1_000;
@@ -26,10 +26,13 @@ const MAX_PUBLISH_DELAY_MS = 1_000;
 const MAX_NAME_BYTES = 64 * 1024;
 /** The largest payload, in bytes. */
 const MAX_PAYLOAD_BYTES = 16 * 1024 * 1024;
-/** The names that one node's subscribers use take at most this much memory, on each member. */
+/**
+ * Limits the channels and patterns that one node subscribes to. Every member stores their names, and this is the maximum memory that
+ * they may take there.
+ */
 const MAX_SUBSCRIBED_BYTES = 24 * 1024 * 1024;
 
-/** The group has one space of topics. This first character separates the two kinds of channel. */
+/** Normal and sharded channels share the group's single topic namespace. A one-character prefix keeps them apart. */
 const PREFIXES = { channel: 'c', shard: 's' } as const;
 
 /** The channels of keyspace notifications begin with this. */
@@ -46,7 +49,7 @@ export interface ChannelListener {
   failed(error: SmaltiError): void;
 }
 
-/** Publish and subscribe on one node, for Redis clients and the typed API alike. Names and payloads are latin1 strings. */
+/** Implements pub/sub on one node, for both Redis clients and the typed API. Names and payloads are latin1 strings. */
 export class TopicBroker {
   readonly #deps: BrokerDeps;
   readonly #subscribers = new Subscribers();
@@ -54,19 +57,22 @@ export class TopicBroker {
   #topics: GroupTopics | undefined;
   #isReady = false;
   #versionWait: Promise<void> | null = null;
-  /** The subscribed names that keyspace notifications can match. The machine derives none while there is no such name. */
+  /** The subscribed names that keyspace notifications can match. While this set is empty, the state machine generates no notifications. */
   readonly #keyspaceNames = new Set<string>();
 
   constructor(deps: BrokerDeps) {
     this.#deps = deps;
   }
 
-  /** True once this node has caught up after its start, and every member has publish and subscribe. Nothing may be subscribed before. */
+  /** True once this node has caught up after its start, and every member supports pub/sub. No subscription may be added before then. */
   get isReady(): boolean {
     return this.#isReady || (this.#deps.online === true && this.#begin());
   }
 
-  /** Resolves when {@link isReady} is true. A node that is replaying its log reports an old version, so this takes a read barrier. */
+  /**
+   * Resolves when {@link isReady} is true. A node that is replaying its log reports an old machine version, so this method waits for a
+   * read barrier.
+   */
   async ready(): Promise<void> {
     if (this.isReady) return;
     await this.#deps.group?.query(READ_BARRIER, 'strong');
@@ -76,7 +82,10 @@ export class TopicBroker {
     throw needsUpgrade();
   }
 
-  /** Adds a subscription, or returns the reason why not. It receives the messages of other nodes from {@link whenSubscribed} on. */
+  /**
+   * Adds a subscription, or returns the error that prevents it. The subscription receives other nodes' messages once {@link
+   * whenSubscribed} has called back.
+   */
   subscribe(kind: SubscriptionKind, name: string, subscriber: Subscriber): SmaltiError | null {
     const refusal = this.#refuseSize(name, '');
     if (refusal !== null) return refusal;
@@ -95,13 +104,16 @@ export class TopicBroker {
     this.#announce(kind, name);
   }
 
-  /** Calls `done` once every connected member knows the subscriptions so far, which may be at once. */
+  /** Calls `done` once every connected member has received all subscriptions made so far. That may be immediately. */
   whenSubscribed(done: (error: SmaltiError | null) => void): void {
     if (this.#topics === undefined) done(null);
     else this.#topics.whenAnnounced(SUBSCRIBE_TIMEOUT_MS, done);
   }
 
-  /** Subscribes to one channel once this node is ready, and returns the function that unsubscribes. The caller must call it after `failed` too. */
+  /**
+   * Subscribes to one channel once this node is ready, and returns the function that unsubscribes. The caller must call that function
+   * even after the listener's `failed` was called.
+   */
   follow(channel: string, listener: ChannelListener): () => void {
     const subscriber: Subscriber = {
       message: ({ payload }) => listener.message(payload),
@@ -126,8 +138,8 @@ export class TopicBroker {
   }
 
   /**
-   * Sends a message to the subscribers of all connected members. Returns their number, or the reason why nothing was sent. Call it once
-   * this node is ready, or on the result of a command, which also shows that the node has caught up.
+   * Sends a message to the subscribers of all connected members. Returns the number of receivers, or the reason why nothing was sent.
+   * Call it once this node is ready, or after a command has returned its result, which also proves that the node has caught up.
    */
   publish(kind: ChannelKind, channel: string, payload: string): number | SmaltiError {
     const refusal = this.#begin() ? this.#refuseSize(channel, payload) : needsUpgrade();
@@ -146,8 +158,8 @@ export class TopicBroker {
   }
 
   /**
-   * Sends the messages in the result of a script. Only the node that called the script gets that result, and only once, so neither the
-   * leader's run nor a replay of the log sends anything.
+   * Sends the messages in the result of a script. Only the node that called the script gets that result, and only once, so nothing is
+   * sent when the leader runs the script or when the log is replayed.
    */
   publishForScript([, ...messages]: readonly (string | null)[]): void {
     for (let at = 0; at < messages.length; at += 3)
@@ -174,7 +186,7 @@ export class TopicBroker {
     return this.#peers.reduce((sum, peer) => sum + receiversAt(peer, kind, channel, budget), count);
   }
 
-  /** Returns the number of a channel's subscribers on all connected members, without those of patterns. */
+  /** Returns the number of a channel's subscribers on all connected members, excluding pattern subscribers. */
   subscribersOf(kind: ChannelKind, channel: string): number {
     const own = this.#subscribers.of(kind, channel).size;
     return this.#peers.reduce((sum, { topics }) => sum + (topics.get(PREFIXES[kind] + channel) ?? 0), own);
@@ -250,7 +262,7 @@ export class TopicBroker {
     if (isSubscribed && this.#keyspaceNames.size === 0) {
       machine.notifyTo({
         defaultFlags,
-        // Every node applies the entry, so each notifies only its own subscribers.
+        // Every node applies the log entry that causes a keyspace notification, so each node notifies only its own subscribers.
         publish: (channel, payload) => this.publishLocally(channel, payload),
         lost: () => this.#subscribers.lose(mayMatchKeyspace),
       });

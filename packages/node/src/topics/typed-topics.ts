@@ -10,7 +10,7 @@ export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
   let sent: Promise<unknown> = Promise.resolve();
   return {
     async publish(name: string, payload: string, options: CallOptions): Promise<number> {
-      // A strong read waits for the earlier writes, and applies the timeout and the signal.
+      // A strong read waits for the earlier writes, and enforces the call's timeout and abort signal.
       const barrier =
         calls.hasWrites || !broker.isReady ? calls.query(READ_BARRIER, 'strong', options) : null;
       const sending = sent.then(async () => {

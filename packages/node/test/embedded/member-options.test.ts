@@ -11,7 +11,7 @@ it('derives node ids from addresses, identically in every process', () => {
     id: '10.0.0.1-9001',
     bootstrap: false,
   });
-  // A list that is the same on every node includes the process itself.
+  // When all nodes share one `peers` list, the list includes this process too.
   expect(memberSettings({ ...common, listen: two, peers: [one, two] })).toMatchObject({
     peers: names,
     id: 'fe80-1-9001',
@@ -52,7 +52,7 @@ it.each([
   [{ listen: 0 as never }, 'listen 0: must have a port from 1 to 65535'],
   [{ listen: undefined as never }, 'listen: is missing'],
   [{ peers: { b: '10.0.0.2:9001' } as never }, 'must be HOST:PORT'],
-  // Otherwise the process would bootstrap its own group.
+  // If the misspelled option were ignored, the process would bootstrap its own group.
   [{ peer: ['10.0.0.2:9001'] }, 'unknown option peer; did you mean peers?'],
   [{ tls: { certfile: 'a', keyFile: 'b' } as never }, 'tls: unknown option certfile; did you mean certFile?'],
   [{ listen: '0.0.0.0:9001' }, 'set advertise'],
@@ -62,7 +62,7 @@ it.each([
   [{ redis: 'redis://default:hunter2@a:1' }, 'redis "redis://***@a:1": must not contain a password'],
   [{ http: 'https://a:1' }, 'requires TLS, which needs tls.certFile'],
   [{ http: '127.0.0.1:80800' }, 'http "127.0.0.1:80800": must be HOST:PORT'],
-  // This is the value of an unset environment variable.
+  // An unset environment variable gives `undefined`.
   [{ password: undefined }, 'password: is empty or undefined: set a password'],
   [{ password: '' }, 'password: is empty'],
   [{ password: null as never }, 'password: is empty'],
@@ -135,7 +135,7 @@ describe('a key that was read from a file', () => {
   it('is the same as text and as bytes', () => {
     expect(keysOf({ ...common, key: `${one}\r\n` }).keys).toEqual([one]);
     const bytes = Buffer.from(`${one}\n`);
-    // A group that was bootstrapped with the key's raw bytes is identified by them.
+    // The raw bytes stay a key too, because an existing group may have derived its id from them.
     expect(keysOf({ ...common, key: bytes }).keys).toEqual([one, bytes]);
   });
 

@@ -3,7 +3,7 @@ import type { KvPlainCommand, KvQuery } from '@smalti/keyspace';
 type Operation = KvPlainCommand | KvQuery;
 type Arguments = { readonly [Each in Operation as Each['op']]: readonly Omit<Each, 'op'>[] };
 
-/** The key, and the queue, that holds most of the data. */
+/** The name of both the key and the queue that hold most of the data. */
 export const BIG = 'big';
 
 const MIB = 1024 * 1024;
@@ -19,8 +19,9 @@ export function times<T>(count: number, make: (index: number) => T): T[] {
 }
 
 /**
- * Lists the most expensive arguments for each operation of the table. The type has a property for each operation, so a new row must be added
- * here. Each call builds the arguments of only one operation, because they share the small heap with the node.
+ * Lists the most expensive arguments for each operation of the operation table. The type has a property for each operation, so a new row
+ * must be added
+ * here. Each call builds the arguments of only one operation, because the arguments share the small heap with the node.
  *
  * @param size the number of members at {@link BIG}.
  * @param length the number of elements in a long list of arguments.

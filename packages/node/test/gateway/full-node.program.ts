@@ -1,6 +1,6 @@
 /**
- * Runs a node, fills it with one type of data, and sends it every operation with its most expensive arguments. It reports to its parent and
- * then waits to be killed. Started again on the same directory, it reports the state that it has recovered, and deletes it.
+ * Runs a node, fills it with one type of data, and sends it every operation with its most expensive arguments. It reports to its parent
+ * and then waits to be killed. Started again on the same directory, it reports the state that it has recovered, and deletes that state.
  */
 import { silentLogger } from '@smalti/core';
 import {
@@ -34,7 +34,7 @@ export interface Report {
   readonly members: number;
   readonly filledShare: number;
   readonly refused: number;
-  /** The most CPU time that one entry took. */
+  /** The most CPU time that applying one log entry took. */
   readonly slowest: { readonly op: string; readonly ms: number };
 }
 
@@ -43,7 +43,7 @@ const names = (from: number) => times(BATCH, (index) => memberName(from + index)
 const FILLERS = {
   strings: (from) => ({ op: 'mset', items: names(from).map((key) => [key, 'v'.repeat(300)]) }),
   string: () => ({ op: 'append', key: BIG, value: 'v'.repeat(300 * BATCH) }),
-  // Values of this size are outside the heap until something is appended to them.
+  // Values of this size are outside the heap until an `append` copies them into it.
   blobs: (from) => ({ op: 'mset', items: [[memberName(from / BATCH), 'v'.repeat(1_500_000)]] }),
   hash: (from) => ({
     op: 'hset',
@@ -131,7 +131,7 @@ function usedShare(): number {
   return used / limit;
 }
 
-/** Garbage counts until it is collected, so the node is measured after a collection. */
+/** Uncollected garbage counts as used memory, so the node's memory is measured after a collection. */
 async function fill(): Promise<void> {
   for (let rounds = 0; rounds < 3; rounds++) {
     while (usedShare() < plan.share) {
@@ -156,7 +156,10 @@ function measureEntries(): void {
   };
 }
 
-/** Yields each operation with each of its arguments, and whether it is a command and can be a step. */
+/**
+ * Yields each operation with each of its argument lists. The flags say whether it is a command, and whether it can be a transaction
+ * step.
+ */
 function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
   const table: Record<string, () => readonly object[]> = expensiveArguments(
     filled,
@@ -167,7 +170,7 @@ function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean 
     const all = table[op]?.();
     if (all === undefined)
       throw new Error(`add the most expensive arguments of ${op} to expensive-arguments.ts`);
-    // The quick form takes the first arguments, which are the most expensive, and one more by the seed.
+    // A quick run uses the first argument list, which is the most expensive, and one more that the seed selects.
     const chosen = plan.isThorough
       ? all
       : all.filter((_, index) => index === 0 || index === (plan.seed + number) % all.length);
@@ -180,7 +183,7 @@ function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean 
   }
 }
 
-/** A failing last step undoes the transaction, so the node stays full. */
+/** A failing last step undoes the transaction, so the node's memory stays full. */
 async function sendAndUndo(step: KvStep, count: number): Promise<void> {
   const fail: KvStep = { op: 'rename', key: 'absent', to: 'absent', when: 'always' };
   await send({ op: 'transaction', conditions: [], steps: [...times(count, () => step), fail], whole: true });
@@ -199,7 +202,7 @@ function repeats(step: KvStep, max: number): number {
   );
 }
 
-/** These empty the node, so they are sent after the restart. */
+/** These operations empty the node, so they are sent after the restart. */
 const DELETING = ['del', 'expire', 'expireat', 'flushall', 'flushdbs', 'getdel'];
 
 function report(filledShare: number): void {

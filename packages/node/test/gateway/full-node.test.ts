@@ -20,10 +20,10 @@ const TYPES: readonly DataType[] = [
   'jobs',
   'stream',
 ];
-/** The shortest election timeout. */
+/** Applying one log entry must take less than the shortest election timeout. */
 const MAX_ENTRY_MS = 1_000;
 
-/** With half of the memory free, commands use their allowances. In a larger heap, they reach the work limit first. */
+/** With half of the memory free, commands use up their memory allowances. In a larger heap, they reach the work limit first. */
 const RUNS: readonly (readonly [type: DataType, share: number, heapMiB: number])[] = isThorough
   ? [
       ...TYPES.map((type) => [type, 0.95, 64] as const),

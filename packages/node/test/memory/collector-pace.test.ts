@@ -3,7 +3,10 @@ import { paceCollector } from '../../src/memory/collector-pace.ts';
 
 const MIB = 1024 * 1024;
 
-/** Returns the growth percentages given to V8: at the start, and after collections that leave the given numbers of MiB. */
+/**
+ * Returns the heap growth percentages that were passed to V8: one at the start, and others after garbage collections that leave the
+ * given heap sizes, in MiB.
+ */
 function reported(
   limitMiB: number,
   [first = 0, ...left]: readonly number[],

@@ -7,7 +7,7 @@ describe('the heap of a process', () => {
   const [NODE_22, NODE_24] = ['12.4.254.21-node.33', '13.6.233.10-node.28'];
 
   it.each([
-    // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in containers without it.
+    // These limits were read from Node.js: on a large machine with --max-old-space-size=512, and in containers without that flag.
     [560, 24_000, [], NODE_22, 512],
     [704, 24_000, [], NODE_24, 512],
     [560, 24_000, ['--max-semi-space-size=16'], NODE_24, 512],
@@ -17,7 +17,7 @@ describe('the heap of a process', () => {
     [560, 1_024, [], NODE_24, 512],
     [1_120, 2_048, [], NODE_24, 1_024],
     [524, 1_024, [], NODE_22, 512],
-    // An impossible semi-space leaves a quarter of the limit.
+    // If the semi-space size is impossibly large, the old generation is taken to be a quarter of the limit.
     [560, 24_000, ['--max-semi-space-size=1000'], NODE_24, 140],
   ])(
     'finds the old generation in a limit of %d MiB on %d MiB with %j, V8 %s',

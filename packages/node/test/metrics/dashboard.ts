@@ -9,7 +9,7 @@ interface Panel {
   readonly queries: readonly Query[];
   /** The panel's width, out of 24 columns. */
   readonly width?: number;
-  /** Shows only the latest value, in large type. `names` shows the series name instead. */
+  /** Shows only the latest value, in large type. With `names`, the panel shows the series name instead of the value. */
   readonly stat?: 'values' | 'names';
 }
 
@@ -303,7 +303,10 @@ function shown({ title, says, unit, queries, stat }: Panel): Record<string, unkn
   };
 }
 
-/** Restricts an expression to the chosen job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from names. */
+/**
+ * Restricts an expression to the selected Prometheus job, and makes units optional: OpenTelemetry's exporter for Node.js omits them from
+ * names.
+ */
 export function ofJob(expression: string): string {
   return expression.replaceAll(/\b(smalti_\w+)(?:\{([^}]+)\})?/g, (_, name: string, labels?: string) => {
     const selector = labels === undefined ? 'job="$job"' : `job="$job",${labels}`;

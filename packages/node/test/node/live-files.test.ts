@@ -57,7 +57,7 @@ describe('a file that changes', () => {
   });
 
   it('may be replaced under the same name, or through a changed link', async () => {
-    // As Kubernetes mounts secrets.
+    // Use the layout in which Kubernetes mounts secrets.
     for (const name of ['1', '2']) {
       mkdirSync(join(directory, name));
       writeFileSync(join(directory, name, 'file'), name);

@@ -2,7 +2,7 @@ import { type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { whenRoom } from '../../src/node/when-room.ts';
 
-/** Returns work that fails with these codes in order and then succeeds, and a record of the waits and messages. */
+/** Returns a task that fails with each of these codes in order and then succeeds. Also returns a record of the waits and messages. */
 function tried(codes: readonly ('STORAGE_FULL' | 'STORAGE_ACCESS')[]) {
   const waits: number[] = [];
   const warnings: string[] = [];

@@ -19,7 +19,7 @@ it('a key file is exposed if others can read it, including its group unless this
     return readKeyFile(file).exposed;
   };
   expect([0o600, 0o440, 0o444].map(exposed)).toEqual([false, true, true]);
-  // As Kubernetes mounts a secret for a process that is not root.
+  // Imitate the way Kubernetes mounts a secret for a non-root process.
   vi.spyOn(process, 'getuid').mockReturnValue((process.getuid?.() ?? 0) + 1);
   expect([0o440, 0o460, 0o444].map(exposed)).toEqual([false, true, true]);
 });

@@ -20,7 +20,7 @@ const texts = (keys: readonly Uint8Array[]): string[] => keys.map((key) => Buffe
 
 describe.each<[string, (content: string) => readonly unknown[]]>([
   ['a key file', (content) => texts(readKeyFile(saved(content)).keys)],
-  // The whole value is accepted as well, and contains the secret.
+  // The whole, unsplit option value is also accepted as a key. It contains the secret, so filter it out.
   ['the key option', (content) => texts(keysIn(content).keys).filter((key) => !key.includes('\n'))],
   ['a password file', (content) => passwordsOf('file', Buffer.from(content))],
   ['the password option', (content) => passwordsIn('password', undefined, content)],

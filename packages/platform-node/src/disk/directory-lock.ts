@@ -17,7 +17,7 @@ import { retryFileCall } from './until-granted.ts';
  * A separate file names the holder. It is used only for messages, and is trusted only while the lock is held.
  */
 
-/** The name prefix of lock files. They belong to the disk implementation and stay empty. */
+/** The name prefix of lock files. These files belong to the disk implementation and stay empty. */
 const PREFIX = '.smalti-';
 const UNKNOWN_HOLDER = 'an unidentified process';
 
@@ -41,7 +41,10 @@ export function lockDirectory(folder: string, name: string, done: DiskCallback<D
 export interface LockHolder {
   /** Such as `process 12 on alpha`. */
   readonly name: string;
-  /** False if the holder is on another machine or in another container. It may have exited, or the directory may be a copy. */
+  /**
+   * False if the holder is on another machine or in another container. Such a holder may have exited, or this directory may be a copy of
+   * the one that it locked.
+   */
   readonly isSeen: boolean;
 }
 
@@ -82,7 +85,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
     const holder = `${thisProcess()}\n`;
     await retryFileCall(() => writeFile(join(folder, name), holder, { mode: PRIVATE_FILE }));
   } catch (error) {
-    // A full disk must still open, because pruning its data may be the way to free space.
+    // Opening a store must succeed on a full disk too, because pruning the store's data may be the way to free space.
     if (toDiskError(error as Error, name).code !== 'full') {
       await socket.release();
       throw error;
@@ -94,7 +97,7 @@ async function takeSocket(found: BigIntStats, folder: string, name: string): Pro
 function heldLock(note: string, socket: SocketLock, releaseFile: () => void): DiskLock {
   let released: Promise<void> | null = null;
   const release = async (): Promise<void> => {
-    // Remove the holder file first. After the release it may belong to the next holder.
+    // Remove the holder file first. Once the lock is released, the file may belong to the next holder.
     await unlink(note).catch(() => {});
     await socket.release();
     releaseFile();

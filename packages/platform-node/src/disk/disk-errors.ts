@@ -10,7 +10,7 @@ const RESOURCE_ERROR_CODES: ReadonlySet<string> = new Set([
   'EINTR',
 ]);
 
-/** What Windows returns while a virus scanner, an indexer or a backup program has the file open. */
+/** The error codes that Windows returns while a virus scanner, an indexer or a backup program has the file open. */
 const BUSY: ReadonlySet<string> = new Set(['EPERM', 'EBUSY', 'EACCES']);
 
 const CODES: Readonly<Record<string, DiskErrorCode>> = {

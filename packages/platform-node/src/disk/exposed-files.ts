@@ -35,7 +35,7 @@ export async function findExposed(folder: string, except: string): Promise<strin
   return null;
 }
 
-/** Returns the `PASS` bits of the users who can traverse the whole path to a directory. */
+/** Returns the `PASS` (execute) bits of the classes of users, group or other, that can traverse the whole path to a directory. */
 async function traverseBitsOf(folder: string): Promise<number> {
   let passing = PASS;
   for (let at = folder; passing !== 0; at = dirname(at)) {

@@ -4,9 +4,9 @@ import type { DatabaseSync } from 'node:sqlite';
 import { PRIVATE_FILE } from './private-modes.ts';
 
 /*
- * Node.js has no API for file locks, but its SQLite takes one: an open write transaction locks an empty database, which stays
+ * Node.js has no API for file locks, but its built-in SQLite takes such a lock: an open write transaction locks an empty database, which stays
  * empty. The lock is released however the process exits. It is visible to every process that can see the file, in any namespace
- * and, on a network file system, on any host. SQLite also refuses it to a second connection in the same process.
+ * and, on a network file system, on any host. SQLite also refuses the lock to a second connection in the same process.
  *
  * POSIX releases such a lock when the process closes any descriptor of the file. Only SQLite may therefore open the file, and the
  * holder's name must be stored elsewhere.
@@ -41,7 +41,8 @@ export function lockFile(file: string): FileLock {
   if (sqlite === undefined) return { state: 'unsupported', why: NO_SQLITE };
   const lock = tryLock(sqlite, file);
   if (lock.state !== 'taken') return lock;
-  // Some systems also report "busy" if the file system has no locks. To find out, lock a new file that no other process knows.
+  // Some systems also report "busy" if the file system has no locks. To tell the two cases apart, lock a new file that no other process
+  // knows.
   const unknown = `${file}-${randomBytes(8).toString('hex')}`;
   try {
     const other = tryLock(sqlite, unknown);

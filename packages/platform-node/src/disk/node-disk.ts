@@ -33,9 +33,9 @@ export interface NodeDiskOptions {
   /** Creates the directory and its parents if needed. The default is true, or false with `readOnly`. */
   readonly create?: boolean;
   /**
-   * Opens files read-only, for inspecting another process's data. Changes are kept in memory, which grows with each write, and no
-   * directory is created. With `shared`, the directory may be in use at the same time: locking always succeeds and excludes no
-   * other process. The default is false.
+   * Opens files read-only, for inspecting another process's data. Writes are kept in memory, so memory use grows with each write, and no
+   * directory is created. With `shared`, the directory may be in use at the same time: locking always succeeds and excludes no other
+   * process. The default is false.
    */
   readonly readOnly?: boolean | 'shared';
   /** With `readOnly`, called after each read from a file with the number of bytes read. */

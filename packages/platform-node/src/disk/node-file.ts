@@ -71,7 +71,7 @@ export class NodeFile implements DiskFile {
         if (error !== null) finished(error);
         else this.#sync(finished);
       });
-    // Use a single synced write, unless other unsynced changes also need to be covered.
+    // Use a single synced write, unless the file has other changes that must be synced too.
     const isClean = this.#changes === this.#syncedChanges && this.#syncFailed === null;
     const underWay =
       isClean &&
@@ -158,8 +158,8 @@ export class NodeFile implements DiskFile {
   }
 
   /**
-   * Syncs the file. A failure is permanent, because the kernel may have dropped the unwritten pages. The exception is a full
-   * disk, which is reported once: the caller may then write the data again and sync it.
+   * Syncs the file. A failure is permanent, because the kernel may have dropped the unwritten pages. The exception is a full disk, which
+   * is reported once: the caller may then write the data again and retry the sync.
    */
   #sync(done: (error: DiskError | null) => void): void {
     if (this.#syncFailed !== null) {

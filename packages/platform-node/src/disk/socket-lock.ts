@@ -18,7 +18,7 @@ import { join } from 'node:path';
 
 /** How long the owner of a socket file has to answer. */
 const PROBE_MS = 1000;
-/** The limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
+/** The socket path limit of macOS and the BSDs. A longer path is rejected, or truncated so that different locks collide. */
 const MAX_SOCKET_PATH_BYTES = 103;
 
 /** A lock that is held until it is released, or the process ends. */
@@ -59,7 +59,7 @@ function listen(address: string): Promise<Server | null> {
       if (error.code === 'EADDRINUSE') resolve(null);
       else reject(error);
     });
-    // Exclusive: a worker of node:cluster would otherwise share its siblings' socket.
+    // Without `exclusive`, a node:cluster worker would share its siblings' socket.
     server.listen({ path: address, exclusive: true }, () => {
       server.removeAllListeners('error');
       server.on('error', () => {});

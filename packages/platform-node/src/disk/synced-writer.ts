@@ -4,8 +4,8 @@ import * as fs from 'node:fs';
 const MIN_WRITES_FOR_DSYNC = 4;
 
 /**
- * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. That takes one system call and one round
- * trip to the thread pool, where `write` and `fdatasync` take two. It syncs only the bytes that it writes. It is used only on
+ * Makes durable writes through a second descriptor of the file, opened with `O_DSYNC`. Such a write takes one system call and one round
+ * trip to the thread pool, where `write` and `fdatasync` take two. Such a write syncs only its own bytes. This class is used only on
  * Linux, because elsewhere the flag is weaker or missing.
  */
 export class SyncedWriter {
@@ -51,7 +51,10 @@ export class SyncedWriter {
     else fs.close(descriptor, () => done());
   }
 
-  /** Reopens the file through its descriptor, because it may have been renamed. On failure, writes keep using two calls. */
+  /**
+   * Reopens the file through its descriptor, because the file may have been renamed. On failure, writes keep using `write` and
+   * `fdatasync`.
+   */
   #open(): void {
     this.#opening = true;
     fs.open(

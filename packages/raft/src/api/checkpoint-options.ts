@@ -26,13 +26,14 @@ export interface CheckpointOwner {
 /**
  * Options for checkpoints, which allow log compaction, fast restarts and catch-up by snapshot. They require a `SnapshotStateMachine`.
  *
- * These options do not affect the group id, so members may differ. A member keeps its whole log if it has no checkpoints, or if its log is
+ * These options do not affect the group id, so members may use different values. A member keeps its whole log if it has no checkpoints, or
+ * if its log is
  * on disk and its checkpoints are in memory.
  */
 export interface CheckpointOptions {
   /**
-   * The store, opened for the owner that `SmaltiNode.ownerOf` returns. The group closes it, unless `join` rejects. Closing it twice is
-   * harmless.
+   * The store, opened for the owner that `SmaltiNode.ownerOf` returns. The group closes the store, unless `join` rejects. Closing it
+   * twice is harmless.
    */
   readonly store: SnapshotStore;
   /**
@@ -40,22 +41,25 @@ export interface CheckpointOptions {
    * more, which bounds write amplification.
    */
   readonly everyBytes?: number;
-  /** A checkpoint is also due after this many entries. By default after 1,000,000, once they amount to half the last checkpoint. */
+  /**
+   * A checkpoint is also due after this many entries. Default 1,000,000, provided that the entries total at least half the size of the
+   * last checkpoint.
+   */
   readonly everyEntries?: number;
   /** A checkpoint is also due after this many milliseconds, if the state may have changed since the last one. Default one hour. */
   readonly everyMs?: number;
   /**
-   * Once in each period of this many milliseconds, a checkpoint reads the whole state instead of the changes, even in an idle group. That
-   * finds corrupt data that no command touches. Use the same value on all members. Default six hours.
+   * Once in each period of this many milliseconds, a checkpoint reads the whole state instead of only the changes, even in an idle
+   * group. That finds corrupt data that no command touches. Use the same value on all members. Default six hours.
    */
   readonly fullEveryMs?: number;
   /**
-   * The bytes of log before the newest checkpoint that are kept for slightly lagging followers. The log is always kept back to the
+   * How many bytes of log are kept before the newest checkpoint, for slightly lagging followers. The log is always kept back to the
    * second-newest checkpoint, in case the newest is corrupt. Default 16 MiB.
    */
   readonly keepBytes?: number;
   /**
-   * A cap on the rate at which the state is split into chunks, in bytes per second. At least 64 KiB. By default there is none, and
+   * A cap on the rate at which the state is split into chunks, in bytes per second. At least 64 KiB. By default there is no cap, and
    * chunking uses the time that the process has to spare.
    */
   readonly cutBytesPerSecond?: number;
@@ -72,9 +76,9 @@ export interface CheckpointOptions {
 
 /** Validated checkpoint options, with defaults filled in. */
 export interface CheckedCheckpoints extends Required<CheckpointOptions> {
-  /** Whether the log may be compacted. False if the log survives a restart and the checkpoints might not. */
+  /** Whether the log may be compacted. False if the log is durable but the checkpoints might not survive a restart. */
   readonly cutsLog: boolean;
-  /** The thresholds that have their defaults, and therefore grow with the state. */
+  /** Which thresholds were left at their defaults. These grow with the size of the state. */
   readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
 }
 

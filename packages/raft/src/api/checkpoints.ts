@@ -14,7 +14,7 @@ export interface Checkpoints {
   /**
    * Asks the group for a checkpoint that includes everything this node has applied. Resolves when it is agreed and completely stored on
    * this node, or immediately if nothing has changed since the last one. Concurrent calls on any nodes share one checkpoint. The call waits
-   * while no majority that keeps checkpoints is available.
+   * until a majority of voters with checkpoint stores is available.
    *
    * Rejects with `CHECKPOINT_FAILED` if no agreement is reached, `DIVERGED` if this node's state differs from the majority's, `BAD_OPTION`
    * if this node keeps no checkpoints, `ABORTED`, or the error that ended the group.
@@ -37,15 +37,15 @@ export type CheckpointNews =
 export interface CheckpointStatus {
   /** The checkpoints on this node's disk, oldest first. */
   readonly kept: readonly Manifest[];
-  /** The marker that awaits agreement, with this node's root hash once it is computed. */
+  /** The checkpoint marker entry that awaits agreement, with this node's root hash once that hash is computed. */
   readonly open: { readonly marker: Cursor; readonly own: PartName | null } | null;
   /** The checkpoint that is being chunked, and the bytes of state processed so far. */
   readonly cutting: { readonly marker: Cursor; readonly bytes: number } | null;
-  /** The marker whose captured state is waiting to be chunked. */
+  /** The checkpoint marker entry whose state snapshot is waiting to be chunked. */
   readonly waiting: Cursor | null;
-  /** The root hashes that this leader has received for the open marker. Empty on other nodes. */
+  /** The root hashes that this leader has received for the checkpoint that awaits agreement. Empty on other nodes. */
   readonly reports: readonly RootReport[];
-  /** The log begins after this index. */
+  /** The log has been compacted up to and including this index. */
   readonly pruned: Index;
   /** The reason why this node's state is quarantined, or null. */
   readonly diverged: string | null;

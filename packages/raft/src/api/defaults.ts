@@ -13,7 +13,7 @@ const MIB = 1024 * 1024;
 export const DEFAULT_TIMEOUT_MS = 10_000;
 /** The maximum number of entries in one proposal. */
 export const MAX_BATCH_ENTRIES = 16_384;
-/** The maximum bytes of commands in one proposal or forward. A single command may be larger. */
+/** The maximum bytes of commands in one proposal, or in one batch forwarded to the leader. A single command may be larger. */
 export const MAX_BATCH_BYTES = 4 * MIB;
 
 function bad(option: string, value: unknown, rule: string): never {
@@ -53,9 +53,12 @@ export function leaseOf(reads: ReadOptions = {}, { electionMinMs }: Timing): num
 
 /** The maximum space in a message that is reserved for fields other than entries and commands, mainly the term table. */
 const MESSAGE_HEAD_BYTES = 128 * 1024;
-/** The share that is reserved if the message limit is small. A term table in such a message never needs more. */
+/**
+ * The share of a message that is reserved for fields other than entries and commands, if the message size limit is small. The term table
+ * of so small a message always fits in this share.
+ */
 const MESSAGE_HEAD_SHARE = 1 / 16;
-/** The share of the remaining space that entry frames may fill. Each entry also needs a tag and a length. */
+/** The share of a message's space, after the reserved fields, that entry frames may fill. Each entry also needs a tag and a length. */
 const FRAMES_SHARE = 0.8;
 
 /** A group's limits, including those derived from its transport. */
@@ -105,13 +108,14 @@ export function limitsOf(
 
 /**
  * Returns how long a node listens before it bootstraps, in milliseconds: the time that a member of an existing cluster may need to reach
- * it. Returns 0 if the node cannot be dialled, or if its store is in memory and so cannot be a missing directory.
+ * it. Returns 0 if the node cannot be dialled, or if its store is in memory, because an empty in-memory store is no sign of a lost data
+ * directory.
  */
 export function listenMsOf({ durable }: LogStore, { address, reachedWithinMs }: Transport): number {
   if (!durable) return 0;
-  // Checked first, because such a transport may not know its address yet.
+  // Checked first, because a transport that sets `reachedWithinMs` may not know its address yet.
   if (reachedWithinMs !== undefined) return reachedWithinMs;
   const { handshakeMs, redialMaxMs } = DEFAULT_BOND_LIMITS;
-  // A dialling peer waits for an answer, backs off, redials and then authenticates.
+  // In the worst case, a dialling peer waits for an answer, backs off, redials and then authenticates.
   return address === '' ? 0 : handshakeMs + redialMaxMs + 1_000;
 }

@@ -104,13 +104,13 @@ export function overtaken(term: Term, at: Cursor): GroupError {
   return callError('OVERTAKEN', text, 'not-applied');
 }
 
-/** A checkpoint install skipped the state that this read needed, from before a later command of its handle. */
+/** The read needed the state from before a later command of the same handle, but installing a checkpoint skipped past that state. */
 export function readOvertaken(): GroupError {
   const text = 'a checkpoint replaced the state that would have served the read; try again';
   return callError('OVERTAKEN', text, 'none');
 }
 
-/** The command's outcome was requested before the command arrived, which consumed its sequence number. */
+/** The command's outcome was requested before the command arrived. That request consumed the command's sequence number. */
 export function filled(id: CommandId | null): GroupError {
   const text = `sequence number ${id?.sequence} of the client session was cancelled before this command arrived: it was not applied`;
   return commandError('OVERTAKEN', text, 'not-applied', id);
@@ -144,7 +144,7 @@ export function sessionUnknown(outcome: Outcome, id: CommandId | null): GroupErr
   return commandError('SESSION_UNKNOWN', text, outcome, id);
 }
 
-/** If only some commands of a run were rejected, the others took effect, and a retry would apply them twice. */
+/** If only some commands of an atomic batch were rejected, the others took effect, and a retry would apply them twice. */
 export function rejected(reason: RejectCommand, refused: readonly number[], of: number): GroupError {
   const whole = refused.length === of;
   const text = whole
@@ -155,24 +155,27 @@ export function rejected(reason: RejectCommand, refused: readonly number[], of: 
   return new GroupError(code, text, { outcome, cause: reason, details: { refused, of } });
 }
 
-/** The machine-readable reason why a skip was refused. */
+/** The machine-readable reason why a request to skip a command was refused. */
 export type SkipRefusal =
   /** This node is not the leader. Use the address of the leader that the message names. */
   | 'not-leader'
   /**
-   * The leader's state machine is working, or failed at another entry. Check the status of all nodes. If the leader works, run its program
-   * on the others.
+   * The leader's state machine is working, or failed at another entry. Check the status of all nodes. If the leader's state machine
+   * works, deploy the leader's program to the other nodes.
    */
   | 'not-failed'
   /** The entry is not a command, or the program is too old to read it. Upgrade the program. */
   | 'not-a-command'
   /** A membership change is in progress. Try again. */
   | 'changing'
-  /** A majority has already applied the entry, as a later agreed checkpoint shows. Run the program that the nodes had then. */
+  /**
+   * A majority has already applied the entry, as a later agreed checkpoint shows. Run the program that the nodes were running when they
+   * applied it.
+   */
   | 'applied'
   /**
-   * The listed members may have applied the entry, or may still do so. Start any that are down and wait until they fail too, or remove them
-   * if they are gone for good. If one has applied the entry, run its program on the others.
+   * The listed members may have applied the entry, or may still do so. Start any that are down and wait until they fail too, or remove
+   * them if they are gone for good. If a member has applied the entry, deploy that member's program to the other nodes.
    */
   | 'not-all-failed'
   /** Another leader was elected in the meantime. Try again. */
@@ -208,8 +211,8 @@ export interface OverloadFacts {
    */
   readonly bound: string;
   /**
-   * The effective limit for this call, in calls or bytes. It is below the configured value if the handle already has pending calls, or if
-   * that much could not be committed in time.
+   * The effective limit for this call, in calls or bytes. It is below the configured value if the handle already has pending calls, or
+   * if the configured amount could not be committed in time.
    */
   readonly limit: number;
   /** The amount that was in use. */
@@ -248,13 +251,13 @@ export function machineFailed(cause: unknown, outcome: Outcome, id: CommandId | 
 
 /** The reason why a node's state is quarantined. */
 export interface Distrust {
-  /** The marker at which the state diverged, or the marker of the checkpoint that could not be loaded. */
+  /** The checkpoint marker entry at which the state diverged, or the marker of the checkpoint that could not be loaded. */
   readonly at: Cursor;
-  /** The error from reading that checkpoint, or null if the state diverged. */
+  /** The error from reading the checkpoint at `at`, or null if the state diverged. */
   readonly damage: SmaltiError | null;
 }
 
-/** The error for a call on a quarantined node. Other nodes can still answer. */
+/** The error for a call on a node whose state is quarantined (diverged or unreadable). Other nodes can still answer. */
 export function distrusted(
   { at, damage }: Distrust,
   outcome: Outcome,
@@ -322,7 +325,7 @@ export function startedTwice(peer: PeerId, detail: string): SmaltiError {
   return new SmaltiError('ALREADY_BONDED', text, { details: { peer } });
 }
 
-/** A sync strategy failed to start. The node stops, because its peers expect it to serve every strategy. */
+/** A sync strategy failed to start. The node stops, because its peers expect this node to serve every strategy. */
 export function cannotBegin(cause: unknown): SmaltiError {
   const why = cause instanceof Error ? cause.message : String(cause);
   const text = `a sync strategy failed to start on this node: ${why}`;

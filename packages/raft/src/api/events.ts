@@ -22,11 +22,14 @@ export type CatchUpNews =
       readonly position: Cursor;
       readonly ceiling: Index;
     }
-  /** The strategy's latest progress, at most once per second. `remainingMs` is its estimate. */
+  /** The strategy's latest progress, at most once per second. `remainingMs` is the strategy's estimate of the time left. */
   | { readonly stage: 'progress'; readonly strategy: string; readonly progress: SyncProgress }
-  /** The node has caught up. `strategy` is null if it finished before it was observed. */
+  /** The node has caught up. `strategy` is null if catch-up finished before the strategy was observed. */
   | { readonly stage: 'done'; readonly strategy: string | null }
-  /** The strategy failed. The next one is tried, or all again after a pause. `reason` is set once all have failed. */
+  /**
+   * The strategy failed. The next strategy is tried, or, after the last one, all are retried after a pause. `reason` is set once all
+   * have failed.
+   */
   | { readonly stage: 'failed'; readonly strategy: string | null; readonly reason: string | null }
   /** The strategy was stopped: the leader is sending the missing entries, this node was elected, or its disk is full. */
   | { readonly stage: 'ended'; readonly strategy: string };
@@ -56,7 +59,7 @@ export type GroupNews =
     }
   /** This node or its peer refused a connection. */
   | { readonly type: 'refused'; readonly refusal: Refusal }
-  /** The membership changed. The change is in force, but may not be committed yet. */
+  /** The membership changed. The change is in effect, but may not be committed yet. */
   | {
       readonly type: 'configuration';
       readonly voters: readonly Member[];
@@ -73,7 +76,10 @@ export type GroupNews =
   | ({ readonly type: 'skip' } & SkippedCommand)
   /** The disk became full, or has free space again. */
   | { readonly type: 'disk'; readonly full: boolean }
-  /** The node may have lost acknowledged entries, or has recovered them. While in doubt, its vote counts only in a unanimous election. */
+  /**
+   * The node may have lost acknowledged entries, or has recovered them. While in doubt, the node's vote counts only in a unanimous
+   * election.
+   */
   | { readonly type: 'doubt'; readonly doubt: boolean }
   /** A message that also goes to the process's log. */
   | { readonly type: 'note'; readonly level: 'info' | 'warn'; readonly text: string }

@@ -56,8 +56,9 @@ export interface NodeOptions {
   /** A random id for this start of the process. By default it comes from `platform.random`. */
   readonly boot?: BootNonce;
   /**
-   * The interval at which a rollback mark is stored while the data directory is being written, in milliseconds. If the directory is
-   * restored from an older copy, peers detect it by the missing marks. It must be above 0, or `BAD_OPTION` is thrown. Default 60,000.
+   * How often the node stores a rollback-detection mark (a generation marker) in its data directory while writing to it, in
+   * milliseconds. If the directory is restored from an older copy, peers detect the rollback by the missing marks. The interval must be
+   * above 0, or `BAD_OPTION` is thrown. Default 60,000.
    */
   readonly markEveryMs?: number;
 }
@@ -81,20 +82,21 @@ export interface JoinOptions<Command, Query, Result> {
   readonly keys: readonly Uint8Array[];
   /**
    * The group's id, from `Group.id`. The id is derived from the key used at bootstrap, so this option is required once that key has been
-   * removed from `keys`. Without it, the node cannot find its log.
+   * removed from `keys`. Without the option, the node cannot find its log.
    */
   readonly group?: GroupId;
   readonly machine: StateMachine<Command, Query, Result>;
-  /** Replaces certain commands by their effects while this node leads. Default: none. */
+  /** While this node is the leader, runs certain commands in advance and logs their effects instead of the commands. Default: none. */
   readonly preparer?: CommandPreparer<Command>;
   /**
-   * The strategies by which a lagging node catches up; at least one. The node serves peers with each, and tries them in this order,
-   * starting with those that a connected peer serves too. Their signatures are part of the group id, unless `namedBy` is given.
+   * The strategies by which a lagging node catches up; at least one. The node serves its peers with every strategy. When the node lags,
+   * it tries the strategies in this order, starting with those that a connected peer also serves. Their signatures are part of the group
+   * id, unless `namedBy` is given.
    */
   readonly sync: readonly AnyStateSync[];
   /**
-   * The strategies whose signatures the group id is derived from. Default: `sync`. Set it on all nodes to the strategies that the group was
-   * bootstrapped with, and `sync` can change by a rolling restart.
+   * The strategies whose signatures the group id is derived from. Default: `sync`. To change `sync` by a rolling restart, set this
+   * option on all nodes to the strategies that the group was bootstrapped with.
    */
   readonly namedBy?: readonly Pick<AnyStateSync, 'signature'>[];
   /** The signatures of the validators that decide who may join. They are part of the group id. */
@@ -111,7 +113,7 @@ export interface JoinOptions<Command, Query, Result> {
   readonly join?: readonly string[];
   /**
    * Finds the other nodes, in place of `peers` and `join`. An uninitialized node joins the cluster that a discovered node belongs to. It
-   * bootstraps one only after `members.init()`.
+   * bootstraps a new cluster only after `members.init()`.
    */
   readonly discovery?: Discovery;
   /**
@@ -120,20 +122,21 @@ export interface JoinOptions<Command, Query, Result> {
    */
   readonly autoInit?: boolean;
   /**
-   * The odd number of voters that the group aims for. It only sets the target of a group that has none; `members.setVoters` changes it.
-   * Default: no target, so the group grows up to the policy's maximum and a voter can leave only with a replacement.
+   * The odd number of voters that the group aims for. This option applies only if the group has no target yet; use `members.setVoters`
+   * to change an existing target. Default: no target, so the group grows up to the policy's maximum and a voter can leave only with a
+   * replacement.
    */
   readonly voters?: number;
   /**
-   * True if this node's data directory does not outlive its process. `close()` then removes it from the group, and the autopilot replaces
-   * and removes it soon after it falls silent. Default false.
+   * True if this node's data directory does not outlive its process. `close()` then removes the node from the group. If the node stops
+   * responding, the autopilot soon replaces and removes it. Default false.
    */
   readonly ephemeral?: boolean;
   /** The credential that this node sends with its request to join, for the leader's `checkJoiner`. */
   readonly ticket?: string;
   /**
-   * While this node leads, it adds members at the request of a non-member only if this resolves. The requester receives the message of a
-   * rejection, and keeps asking. Members are never checked again, and may add any node. Default: no check.
+   * Authorizes joins. While this node leads, it grants a non-member's request to add members only if this callback resolves. If the callback rejects,
+   * the requester receives the error message and keeps asking. Members are never checked again, and may add any node. Default: no check.
    *
    * @param ticket the requester's option `ticket`, or an empty string.
    */
@@ -141,25 +144,26 @@ export interface JoinOptions<Command, Query, Result> {
   /** The role that this node prefers, which is recorded in the configuration. An observer cannot bootstrap. Default `normal`. */
   readonly preference?: Preference;
   /**
-   * The policy by which this node changes the membership automatically while it leads, or null for none. All nodes should use the same one.
-   * Default `autopilot()`.
+   * The policy by which this node changes the membership automatically while it leads, or null for none. All nodes should use the same
+   * policy. Default `autopilot()`.
    */
   readonly policy?: MembershipPolicy | null;
   /**
-   * An audit callback. It receives each membership change, leadership transfer and skip that was requested on this node, with its result.
-   * On the leader it also receives changes made by the policy, and those that nodes request for themselves, such as joining. It is called
-   * once per operation, even if this node has been removed by then, and must not throw.
+   * An audit callback. It receives each membership change, leadership transfer and command skip that was requested on this node, with
+   * its result. On the leader it also receives changes made by the policy, and changes that nodes request for themselves, such as
+   * joining. It is called once per operation, even if this node has been removed by then, and must not throw.
    */
   readonly ordered?: (order: Order) => void;
   /**
-   * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option, nodes that list the same peers
-   * bootstrap together. It has no effect once a cluster has this node as a member, even if the node's directory is empty.
+   * Makes this node create a cluster with its `peers`, or alone if it lists no others. Without this option, nodes that list the same
+   * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the node's directory is empty.
    */
   readonly bootstrap?: boolean;
   /**
-   * Lets a restarted node campaign without an election timeout if its log lists it as the only member, and it has no other `peers` and no
-   * `join`. Set it only if no peer can reach the node, or if the store is known not to be an old copy: a copy may predate members that
-   * joined later, and would then commit a history of its own. Default false.
+   * Lets a restarted node campaign without waiting for an election timeout. This applies if its log lists it as the only member, and it has
+   * no other `peers` and no `join`. Set this option only if no peer can reach the node, or if the store is known not to be an old copy: a
+   * copy may predate members that
+   * joined later, and the node would then commit a diverging history. Default false.
    */
   readonly leadAloneAtOnce?: boolean;
   /**
@@ -184,10 +188,10 @@ export interface AskOptions extends CallOptions {
 /** Options for a command. */
 export interface CommandOptions extends CallOptions {
   /**
-   * The command's id in a session that the caller opened with `Group.openSession` and numbers itself, for example on behalf of its own
-   * client. A command resent under the same id, on any node, is applied once and returns the same result. An earlier strong query on this
-   * handle may see its effect, because the command may first have been sent long before. Default: the next sequence number of the handle's
-   * own session.
+   * The command's id in a client session from `Group.openSession`. The caller assigns the sequence numbers, for example on behalf of its
+   * own client. A command resent under the same id, on any node, is applied once and returns the same result. An earlier strong query on
+   * this handle may see the command's effect, because the command may first have been sent long before. Default: the next sequence
+   * number of the handle's own session.
    */
   readonly as?: CommandId;
   /** With `as`, allows the session to drop stored results up to this sequence number, which must be below the command's. Default 0. */
@@ -204,7 +208,7 @@ export interface SessionOptions extends CallOptions {
 
 /**
  * The resolved outcome of a command. Its sequence number is now consumed, so a command that was not applied never will be. An atomic run
- * has several results.
+ * of commands (`executeMany`) has several results.
  */
 export type CommandOutcome<Result> =
   | { readonly applied: false }
@@ -234,7 +238,7 @@ export interface ExecutedMany<Result> {
   readonly term: Term;
 }
 
-/** The log positions assigned to fed commands. They may never be committed. */
+/** The log positions assigned to commands sent with `feed` or `feedMany`. The commands may never be committed. */
 export interface Fed {
   readonly first: Index;
   readonly last: Index;
@@ -260,9 +264,9 @@ export interface Answer<Result> {
   readonly result: Result;
   readonly at: Cursor;
   /**
-   * An upper bound on the answer's staleness, in milliseconds: it reflects every command acknowledged longer ago than that. It is measured
-   * by this node's monotonic clock alone, which must not pause, as it may while the host is suspended. Null if unknown: this node has not
-   * heard from a confirmed leader since it started, or has not yet applied that leader's commits.
+   * An upper bound on the answer's staleness, in milliseconds: the answer reflects every command acknowledged more than `ageMs` ago. The
+   * age is measured only by this node's monotonic clock. That clock must not pause, which can happen while the host is suspended. Null
+   * if unknown: this node has not heard from a confirmed leader since it started, or has not yet applied that leader's commits.
    */
   readonly ageMs: number | null;
 }
@@ -283,7 +287,7 @@ export type Done<T> = (error: SmaltiError | null, value: T | null) => void;
  * - `COMMAND_SKIPPED`: see `Group.skip`.
  * - `DIVERGED`: this node's state differs from the majority's; use another node.
  * - `SESSION_UNKNOWN`: the session was evicted by other clients while the command was in flight.
- * - `OVERTAKEN`: a fed command was lost with its leader, or the outcome of a command with `as` was requested before it arrived.
+ * - `OVERTAKEN`: a command sent with `feed` was lost with its leader, or the outcome of a command with `as` was requested before it arrived.
  * - `OUT_OF_ORDER`, `REPLY_GONE` and `BAD_OPTION`, for commands with `as`.
  * - `OFFLINE`, `COMMAND_TOO_LARGE`, `ENCODING`, `OVERLOADED`, `MACHINE_FAILED`, `GROUP_CLOSED`, `STOPPED`, `UNKNOWN_OUTCOME`, `ABORTED`.
  *
@@ -311,8 +315,9 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
    */
   executeMany(commands: readonly Command[], options?: CommandOptions): Promise<ExecutedMany<Result>>;
   /**
-   * Resolves once the command has a position in the leader's log, without waiting for the commit. A fed command is outside the session: it
-   * is not resent if the leader fails, and takes effect at most once. If it does, it keeps its order among the handle's commands.
+   * Resolves once the command has a position in the leader's log, without waiting for the commit. A command sent with `feed` is outside
+   * the client session: it is not resent if the leader fails, and takes effect at most once. If it takes effect, it keeps its order
+   * among the handle's commands.
    */
   feed(command: Command, options?: CallOptions): Promise<Fed>;
   feedMany(commands: readonly Command[], options?: CallOptions): Promise<Fed>;
@@ -332,7 +337,8 @@ export interface GroupHandle<Command, Query, Result> extends AsyncDisposable {
   query(query: Query, consistency?: Consistency, options?: CallOptions): Promise<Answer<Result>>;
   /**
    * Resolves with the applied position once this node has applied every command that was acknowledged anywhere before the call. It is a
-   * strong query that does not call the state machine, and fails like one. Every group and handle of this package has it.
+   * strong query that does not call the state machine, and fails like one. Every group and handle of this package implements this
+   * method.
    */
   readBarrier?(options?: CallOptions): Promise<Cursor>;
   /** The callback form of `execute`, for servers. `done` is never called synchronously. */
@@ -397,9 +403,10 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
    */
   closeSession?(session: ClientSessionId): void;
   /**
-   * Makes all replicas permanently skip the command at `index`, at which every state machine has failed. The state does not change, and the
-   * command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip is committed, or immediately if it already
-   * is. A failed node continues once it restarts or rejoins with a new state machine instance.
+   * Makes all replicas permanently skip the command at `index`, after the state machine of every replica has failed on it. The state does
+   * not change, and the
+   * command's client gets `COMMAND_SKIPPED`. Call this on the leader. It resolves when the skip entry is committed, or immediately if the
+   * command is already skipped. A failed node continues once it restarts or rejoins with a new state machine instance.
    *
    * If it rejects with `SKIP_REFUSED`, nothing is skipped, and `details.reason` is one of:
    *
@@ -421,8 +428,9 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   /** Streams operational events from the first `next` call until the group ends or the signal is aborted. Throws `BAD_OPTION`. */
   events(options?: EventOptions): AsyncIterable<GroupEvent>;
   /**
-   * Calls `look` with the state machine when exactly `index` has been applied, before any later entry; immediately if that is the current
-   * position. Rejects with `INDEX_PASSED` if a later entry has been applied. `look` must not modify the state machine.
+   * Calls `look` with the state machine when exactly `index` has been applied, before any later entry is applied. If `index` is the
+   * current position, the call is immediate. Rejects with `INDEX_PASSED` if a later entry has been applied. `look` must not modify the
+   * state machine.
    */
   at<T>(
     index: number,
@@ -431,8 +439,8 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   ): Promise<T>;
   /**
    * Closes the group on this node, and fails pending calls with `GROUP_CLOSED`. The node keeps its data and, unless it is
-   * ephemeral, its membership. Under the autopilot, a voter first hands its vote to a caught-up learner, which may take three times
-   * `electionMinMs`. A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for that.
+   * ephemeral, its membership. Under the autopilot, a voter first hands its voter role to a caught-up learner, which may take up to three times
+   * `electionMinMs`. A leader transfers leadership if another voter is ready, and waits at most `electionMinMs` for the transfer.
    */
   close(): Promise<void>;
 }

@@ -25,7 +25,7 @@ const LAST_PRINTED = 0x7e;
 
 /**
  * Returns the keys to accept. A key read from a file as bytes may end in a newline that other nodes have trimmed, so the trimmed form is
- * accepted too. It comes last, because existing groups derived their id from the untrimmed bytes.
+ * accepted too. The trimmed form comes last, because existing groups derived their id from the untrimmed bytes.
  */
 export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[] {
   const texts = keys.flatMap((key) => withoutLineEnd(key) ?? []);
@@ -33,7 +33,10 @@ export function acceptedKeys(keys: readonly Uint8Array[]): readonly Uint8Array[]
   return [...keys, ...more].slice(0, MAX_KEYS);
 }
 
-/** Returns null unless the key is printable text with a trailing newline, and is long enough without it. */
+/**
+ * Returns the key without its trailing newline. Returns null if the key is not printable text, has no such newline, or would be too
+ * short.
+ */
 function withoutLineEnd(key: Uint8Array): Uint8Array | null {
   const length = key.findLastIndex((byte) => byte !== LF && byte !== CR) + 1;
   if (length === key.length || length < MIN_KEY_BYTES) return null;

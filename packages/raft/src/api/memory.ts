@@ -4,16 +4,16 @@ import type { PeerId } from '@smalti/core';
 export interface MemoryUse {
   readonly used: number;
   /**
-   * The limit; at least 1. A node that reaches it is *full*: it keeps running, but the state must not grow. Leave headroom above it,
-   * because commands that were already accepted still arrive. At 10/9 of the limit the node releases the states that it captured for
-   * checkpoints.
+   * The limit; at least 1. A node that reaches the limit is *full*: it keeps running, but the state must not grow. Leave headroom above
+   * the limit, because commands that were already accepted still arrive. At 10/9 of the limit the node releases the state snapshots that
+   * it holds for checkpoints.
    */
   readonly limit: number;
 }
 
 /**
  * Tracks memory across all members. Each member holds the whole state and cannot reject a committed entry, so the member with the least
- * memory limits the state's size. The application reports its node's use, the reports reach all members, and the application rejects
+ * memory limits the state's size. The application reports its node's use, and the reports reach all members. The application must reject
  * commands that would grow the state while any voter is full. Learners are ignored.
  *
  * @example

@@ -10,7 +10,10 @@ export interface Platform {
   readonly meter: Meter;
 }
 
-/** Consensus timeouts, in milliseconds. They do not affect the group id, so members may differ and can change them at a restart. */
+/**
+ * Consensus timeouts, in milliseconds. They do not affect the group id, so members may use different values and can change them at a
+ * restart.
+ */
 export interface Timing {
   /** The interval between a leader's heartbeats. Default 100. */
   readonly heartbeatMs: number;
@@ -23,15 +26,15 @@ export interface Timing {
   readonly electionMaxMs: number;
   /** A leader steps down if a disk write has been pending for this long. Default `electionMaxMs`. */
   readonly diskStallMs: number;
-  /** How long a leader holds back a new commit index, so that it can travel with entries. Default a twentieth of `heartbeatMs`. */
+  /** How long a leader holds back a new commit index, hoping to piggyback it on the next entries. Default a twentieth of `heartbeatMs`. */
   readonly commitDelayMs?: number;
 }
 
 /**
- * Options for leader leases, with which a leader answers strong reads without a heartbeat round while a quorum is bound not to elect
- * another. Leases are off by default, because they make linearizability depend on clocks. They are safe only if:
+ * Options for leader leases, which let a leader answer strong reads without a heartbeat round. During a lease, a quorum has promised not to
+ * elect another leader. Leases are off by default, because they make linearizability depend on clocks. They are safe only if:
  *
- * - the rates of the members' monotonic clocks differ by at most `maxDriftRatio` over an election timeout, and no clock pauses, as it may
+ * - the rates of the members' monotonic clocks differ by at most `maxDriftRatio` over an election timeout, and no clock pauses, as one may
  *   while a host is suspended;
  * - every voter has leases on, and none has a lower `electionMinMs` than any leader.
  *
@@ -48,7 +51,7 @@ export interface ReadOptions {
   readonly lease?: LeaseOptions;
 }
 
-/** Memory limits, and the behaviour when they are reached. */
+/** Memory limits. Each field describes what happens when its limit is reached. */
 export interface Limits {
   /**
    * The maximum size of an encoded command, in bytes. A larger one fails with `COMMAND_TOO_LARGE`. Default 4 MiB, or less if the
@@ -58,13 +61,13 @@ export interface Limits {
   readonly maxCommandBytes: number;
   /**
    * The maximum bytes of this group's pending commands on this node. Further commands fail with `OVERLOADED`. A leader buffers up to the
-   * same amount for its followers, and then refuses their forwards, which are retried. The last eighth is reserved for handles with no
-   * pending calls. Default 64 MiB.
+   * same amount of commands forwarded by its followers. Beyond that amount it refuses forwarded commands, and the followers retry. The
+   * last eighth of the limit is reserved for handles with no pending calls. Default 64 MiB.
    */
   readonly maxPendingBytes: number;
   /**
-   * The maximum number of this group's pending commands on this node, and separately of its reads. Further calls are rejected. The last
-   * eighth is reserved for handles with no pending calls. Default 100,000.
+   * The maximum number of this group's pending commands on this node. The same limit applies separately to pending reads. Further calls
+   * are rejected. The last eighth of the limit is reserved for handles with no pending calls. Default 100,000.
    */
   readonly maxPending: number;
   /** The maximum bytes of one handle's pending commands. Default 16 MiB. */
@@ -85,9 +88,9 @@ export interface Limits {
   /** Bytes of recent entries kept in memory. Default 32 MiB. */
   readonly windowBytes: number;
   /**
-   * The maximum number of uncommitted entries in a leader's log; one forward may exceed it. Further commands wait, and fail with
+   * The maximum number of uncommitted entries in a leader's log; one batch of forwarded commands may exceed it. Further commands wait, and fail with
    * `OVERLOADED` if the queue cannot be committed before their timeout. The limit shrinks, to no less than 256, if a majority needs more
-   * than 5 seconds for that many entries. Default 16,384.
+   * than 5 seconds to commit that many entries. Default 16,384.
    */
   readonly maxUncommitted?: number;
   /** The maximum bytes of uncommitted entries, including 256 bytes of overhead per entry. Default 16 MiB. */

@@ -9,7 +9,7 @@ export interface SkipOptions extends OrderOptions {
 
 /** A command that no replica applies. */
 export interface SkippedCommand {
-  /** The entry that holds the command. If it is the last entry of an atomic run, the whole run is skipped. */
+  /** The entry that holds the command. If it is the last entry of an atomic run (`executeMany`), the whole run is skipped. */
   readonly entry: Cursor;
   /** The entry that records the skip. */
   readonly at: Cursor;
@@ -20,9 +20,9 @@ export interface SkippedCommand {
 
 /** Describes where this node's state machine failed. */
 export interface MachineFailureStatus {
-  /** The entry at which it failed. Neither this entry nor any later one is applied. */
+  /** The entry at which the state machine failed. Neither this entry nor any later one is applied. */
   readonly at: Cursor;
-  /** True if it failed at a command, which can be skipped. False if, for example, it needs a newer program. */
+  /** True if the state machine failed at a command, which can be skipped. False if, for example, the entry needs a newer program. */
   readonly skippable: boolean;
   /** The committed entry that skips the command, or null. Once it is set, the node continues after a restart. */
   readonly skippedBy: Cursor | null;

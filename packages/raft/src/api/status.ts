@@ -20,7 +20,7 @@ import type { MachineFailureStatus, SkippedCommand } from './skips.ts';
 export interface GroupStatus {
   /** The id of this node. */
   readonly id: PeerId;
-  /** The id of its data directory, which never changes. A node that returns with an empty directory has a new one. */
+  /** The id of this node's data directory. It never changes, but a node that restarts with an empty directory gets a new id. */
   readonly incarnation: Incarnation;
   /** The id of this start of the process. */
   readonly boot: BootNonce;
@@ -57,9 +57,12 @@ export interface GroupStatus {
   readonly removed?: boolean;
   /** The number of voters that the group has stored as its target; null if it has none. */
   readonly targetVoters?: number | null;
-  /** On the leader: the members that keep it from storing `voters` or `ephemeral`, because they are older or absent. Missing if none do. */
+  /**
+   * On the leader: the members that prevent the leader from storing the `voters` or `ephemeral` setting, because they run an older
+   * release or are absent. Omitted if there are none.
+   */
   readonly settingsBlockedBy?: readonly PeerId[];
-  /** Why it is not yet safe to stop another node, although this one is online; otherwise null. See `when.safe()`. */
+  /** Why it is not yet safe to stop another node, although this node is online; otherwise null. See `when.safe()`. */
   readonly unsafe?: string | null;
   /** A description of what impairs this node; null if it is healthy. */
   readonly trouble: string | null;
@@ -75,11 +78,11 @@ export interface GroupStatus {
   readonly sync: SyncStatus | null;
   /** The checkpoints on this node and the one in progress; null if it keeps none. */
   readonly checkpoints: CheckpointStatus | null;
-  /** The state machine version that is `inForce`, and the `newest` that this program supports. */
+  /** The active state machine version (`inForce`), and the `newest` version that this program supports. */
   readonly machineVersion: MachineVersionStatus;
   /** The entry at which this node's state machine failed, and whether it can be skipped; null if it works. */
   readonly machineFailure: MachineFailureStatus | null;
-  /** The commands that an operator has had all nodes skip, oldest first. */
+  /** The commands that all nodes skip at an operator's request, oldest first. */
   readonly skipped: readonly SkippedCommand[];
 }
 
@@ -93,7 +96,7 @@ export interface RefusalStatus extends Refusal {
 
 /** The status of an uninitialized node that is waiting to bootstrap. */
 export interface FoundingStatus {
-  /** The listed peers that are not connected yet; null if bootstrap is off because a peer already belongs to a cluster. */
+  /** The listed peers that are not connected yet; null if this node will not bootstrap because a peer already belongs to a cluster. */
   readonly missing: readonly PeerId[] | null;
   /** A description of what the node is waiting for. */
   readonly why: string;
@@ -101,11 +104,14 @@ export interface FoundingStatus {
 
 /** The versions of the state machine. */
 export interface MachineVersionStatus {
-  /** The version in force at this node's applied index. It determines the meaning of commands. */
+  /** The active version at this node's applied index. It determines the meaning of commands. */
   readonly inForce: number;
-  /** The newest version that this node's program supports. It comes into force when every member supports it. */
+  /** The newest version that this node's program supports. It becomes active when every member supports it. */
   readonly newest: number;
-  /** On the leader: the members that keep `newest` from coming into force, because they are older or absent. Missing if none do. */
+  /**
+   * On the leader: the members that keep `newest` from becoming active, because they run an older program or are absent. Omitted if
+   * there are none.
+   */
   readonly blockedBy?: readonly PeerId[];
 }
 
@@ -120,7 +126,7 @@ export interface ClockStatus {
 /** The calls that were made on this node and have not ended. */
 export interface PendingStatus {
   readonly commands: number;
-  /** The size of those commands, which `maxPendingBytes` limits. */
+  /** The size of the pending commands, which `maxPendingBytes` limits. */
   readonly commandBytes: number;
   readonly reads: number;
 }
@@ -132,34 +138,37 @@ export interface BondStatus {
   readonly address: string;
 }
 
-/** The status of a member. Fields that only a leader knows are null on other nodes, and for the leader itself unless noted. */
+/**
+ * The status of a member. Fields that only a leader knows are null on other nodes. Unless noted, they are also null in the leader's own
+ * entry.
+ */
 export interface MemberStatus {
   /** The id of the member. */
   readonly id: PeerId;
-  /** The id of its data directory. */
+  /** The id of the member's data directory. */
   readonly incarnation: Incarnation;
-  /** The address at which other members dial it. */
+  /** The address at which other members dial this member. */
   readonly address: string;
-  /** The preference that it was started with: `normal`, `reluctant` or `observer`. */
+  /** The preference that the member was started with: `normal`, `reluctant` or `observer`. */
   readonly preference: Preference;
   /** `voter`, `learner`, or `outgoing` for a voter that the change in progress removes or demotes. */
   readonly role: 'voter' | 'learner' | 'outgoing';
-  /** True if it was started as ephemeral: the leader removes it once it is silent and replaced. */
+  /** True if the member was started as ephemeral: the leader removes it once it has stopped responding and has been replaced. */
   readonly ephemeral?: boolean;
-  /** True if this node is connected to it. */
+  /** True if this node is connected to the member. */
   readonly bonded: boolean;
   /**
-   * True if it appears to be alive. On the leader, it has answered within the minimum election timeout; on other nodes, it is connected.
-   * Always true for this node.
+   * True if the member appears to be alive. On the leader, this means that the member has answered within the minimum election timeout;
+   * on other nodes, that it is connected. Always true for this node.
    */
   readonly heard: boolean;
   /** On the leader, including for itself: the last index known to be on the member's disk. */
   readonly match: Index | null;
-  /** On the leader, including for itself: the number of its entries not known to be on the member's disk. */
+  /** On the leader, including for itself: the number of the leader's entries not known to be on the member's disk. */
   readonly lag: number | null;
   /**
-   * On the leader: whether it is searching for the point where the logs match (`probe`), streaming entries (`replicate`), or sending only
-   * new entries while the member fetches committed ones (`catch-up`).
+   * On the leader: the replication mode for this member. The leader is either searching for the point where the logs match (`probe`),
+   * streaming entries (`replicate`), or sending only new entries while the member fetches committed ones (`catch-up`).
    */
   readonly mode: 'probe' | 'replicate' | 'catch-up' | null;
   /** On the leader: the bytes of unacknowledged entries, including their memory overhead. */
@@ -169,6 +178,6 @@ export interface MemberStatus {
    * idle group it may be too high by up to half the minimum election timeout.
    */
   readonly heardMs: number | null;
-  /** Its memory, `used` and `limit` in bytes; null if it has not reported any. */
+  /** The member's memory, `used` and `limit` in bytes; null if it has not reported any. */
   readonly memory: MemoryUse | null;
 }

@@ -1,6 +1,6 @@
 import type { SmaltiError } from '@smalti/core';
 
-/** The number of subscribers that one member has for each topic and each pattern. The group interprets neither. */
+/** The number of subscribers that one member has for each topic and each pattern. The group treats topics and patterns as opaque strings. */
 export interface TopicInterest {
   readonly topics: ReadonlyMap<string, number>;
   readonly patterns: ReadonlyMap<string, number>;
@@ -8,7 +8,7 @@ export interface TopicInterest {
 
 /** A connected member, as a destination of messages. */
 export interface TopicPeer extends TopicInterest {
-  /** True while the member's interest is not fully known, as on a new connection. Send it every message then. */
+  /** True while the member's subscriptions are not fully known, as on a new connection. Send the member every message during that time. */
   readonly wantsAll: boolean;
   /** Queues a message, or drops it if the queue is full. The caller must not modify the payload afterwards. */
   send(topic: string, payload: Uint8Array): void;
@@ -18,7 +18,7 @@ export interface TopicPeer extends TopicInterest {
 export interface TopicListener {
   /** The payload is a view of the receive buffer. */
   message(topic: string, payload: Uint8Array): void;
-  /** A member has dropped messages for this node on these topics; null stands for any topic. */
+  /** Called when a member has dropped messages for this node on these topics; null stands for any topic. */
   lost(topics: readonly string[] | null): void;
 }
 
@@ -27,20 +27,23 @@ export interface TopicListener {
  * can choose its destinations. Messages are not relayed: members that are not connected miss each other's messages.
  */
 export interface GroupTopics {
-  /** The limit on twice the length of a topic or pattern, plus the bytes of its payload. */
+  /** The maximum size of a message, counted as twice the length of its topic or pattern plus the bytes of its payload. */
   readonly maxMessageBytes: number;
   /** Sets the listener, replacing any previous one. It is called synchronously, and must not throw. */
   listen(listener: TopicListener): void;
   /** Sets this member's number of subscribers to a topic or pattern. */
   announce(table: keyof TopicInterest, name: string, subscribers: number): void;
   /**
-   * Calls `done` once every connected member has acknowledged the announcements so far, which may be at once. It receives `TIMEOUT` after
+   * Calls `done` once every connected member has acknowledged the announcements so far, which may be at once. `done` receives `TIMEOUT` after
    * `timeoutMs`, or the error that ended the group.
    */
   whenAnnounced(timeoutMs: number, done: (error: SmaltiError | null) => void): void;
-  /** Returns the connected members. Those of release 0.2.0 and older have no subscribers, and are left out. */
+  /** Returns the connected members. Members that run release 0.2.0 or older have no subscribers, and are left out. */
   peers(): readonly TopicPeer[];
-  /** Calls `done` once no member's queue is congested, which may be at once. It does not wait again for a member that has exceeded `timeoutMs`. */
+  /**
+   * Calls `done` once no member's queue is congested, which may be at once. Once a member has stayed congested for `timeoutMs`, later
+   * calls do not wait for it.
+   */
   whenUncongested(timeoutMs: number, done: () => void): void;
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;

@@ -22,7 +22,7 @@ export function checkTimeout(
 
 /** The errors with which a wait ends if no value arrives. */
 export interface WaitEnds {
-  /** The outcome of the call's command after an abort, if it has one. */
+  /** The `outcome` to report in the error if the call is aborted. It describes the call's command, if the call sends one. */
   readonly outcome: Outcome;
   /** Creates a more specific error for an abort. */
   gaveUp?(): SmaltiError;
@@ -33,7 +33,7 @@ export interface WaitEnds {
 /**
  * Returns a promise that also rejects on abort or timeout. It never throws: an invalid timeout rejects the promise too.
  *
- * @param begin starts the wait and returns a function that cancels it. If it throws, the promise rejects.
+ * @param begin starts the wait and returns a function that cancels it. If `begin` throws, the promise rejects.
  */
 export function waitFor<T>(
   clock: Pick<Clock, 'setTimer'>,

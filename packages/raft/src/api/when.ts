@@ -4,7 +4,7 @@ import type { CallOptions, Role } from './options.ts';
 /** A position on this node: the end of its log, its commit index or its applied index. */
 export type Position = 'log' | 'committed' | 'applied';
 
-/** An index, or a range whose last index counts. The results of `executeMany` and `feedMany` are such ranges. */
+/** An index, or a range of which only the last index is used. The results of `executeMany` and `feedMany` are such ranges. */
 export type Reached = number | { readonly first: number; readonly last: number };
 
 /**
@@ -25,14 +25,14 @@ export interface When {
   isLeader(options?: CallOptions): Promise<void>;
   isFollower(options?: CallOptions): Promise<void>;
   /**
-   * Resolves when this node knows a leader and has caught up. It has then applied everything committed before that leader's term, and up to
-   * the leader's last announced commit index. The node stays online until it loses its leader, even if it falls behind.
+   * Resolves when this node knows a leader and has caught up. It has then applied everything committed before that leader's term, and
+   * everything up to the leader's last announced commit index. The node stays online until it loses its leader, even if it falls behind.
    */
   online(options?: CallOptions): Promise<void>;
   offline(options?: CallOptions): Promise<void>;
   /**
    * Resolves when this node is online and it is safe to stop another one. For a member with a disk, that is the same as `online`. A node
-   * that is ephemeral or has lost its disk must first vote, or be a caught-up learner while every voter responds.
+   * that is ephemeral or has lost its disk must first become a voter, or be a caught-up learner while every voter responds.
    */
   safe(options?: CallOptions): Promise<void>;
   /** Resolves when the position reaches an index, or the end of a range. */

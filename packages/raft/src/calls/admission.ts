@@ -13,7 +13,10 @@ type Bound = Extract<keyof Limits, 'maxPending' | 'maxPendingBytes' | 'maxHandle
 
 /** The share of a group's limit that is reserved for handles with no pending calls. */
 const RESERVED_SHARE = 1 / 8;
-/** A rejected caller should retry once this share of the limit has drained, or as much as its call needs if that is more. */
+/**
+ * A rejected caller should retry once this share of the limit has been freed. A call that needs more capacity should wait until the
+ * capacity that it needs has been freed.
+ */
 const RETRY_DRAIN_SHARE = 1 / 8;
 
 /** The limit that blocks a call. */
@@ -28,7 +31,7 @@ interface FullBound {
 
 /**
  * The limits on the pending calls of a handle or a group. A call that exceeds the byte limit by itself is admitted if nothing else is
- * pending. A handle that already has pending calls is `pressing`, and cannot use the group's reserve.
+ * pending. A handle that already has pending calls is called `pressing`, and cannot use the reserved share of the group's limit.
  */
 class Bounds {
   readonly #limits: Readonly<Record<'all' | 'pressing', Readonly<Amount>>>;
@@ -41,7 +44,10 @@ class Bounds {
     this.#limits = { all, pressing: { calls: less(all.calls), bytes: less(all.bytes) } };
   }
 
-  /** Returns true if a call of `bytes` fits, in addition to the `waiting` calls and `others` that are about to be made. */
+  /**
+   * Returns true if a call of `bytes` fits within the limits, on top of the pending calls (`waiting`) and the calls that are about to be
+   * made (`others`).
+   */
   hasRoom(waiting: Readonly<Amount>, bytes: number, pressing: boolean, others = NONE): boolean {
     const limit = pressing ? this.#limits.pressing : this.#limits.all;
     const sum = waiting.bytes + others.bytes;
@@ -61,7 +67,7 @@ class Bounds {
 
 const NONE: Readonly<Amount> = { calls: 0, bytes: 0 };
 
-/** Counts a group's pending commands or reads, and measures their drain rate once per turn. */
+/** Counts a group's pending commands or reads, and measures their drain rate once per event loop turn. */
 class Waiting implements Amount {
   calls = 0;
   bytes = 0;
@@ -113,7 +119,9 @@ interface Waiter {
 
 /**
  * Limits the pending calls of a group on this node, per handle and in total. The group's queue is first in, first out. A handle that floods
- * it fills only its own share, so other calls wait for at most that share. Many such handles cannot lock others out either, because part of
+ * the queue fills only its own share, so other calls wait behind at most that share. Even many flooding handles cannot lock others out
+ * either, because
+ * part of
  * the group's limit is reserved for handles with no pending calls.
  *
  * A handle's commands and reads share one limit. The group counts them separately, so that a backlog of commands does not block reads.
@@ -128,7 +136,7 @@ export class Admission {
   #lookDue = false;
   #over: SmaltiError | null = null;
   readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>;
-  /** The backlog's state at the end of the last turn. */
+  /** Whether the backlog of uncommitted entries was full at the end of the last event loop turn. */
   #isFull = false;
 
   constructor(clock: Clock, limits: Limits, backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>) {
@@ -148,10 +156,10 @@ export class Admission {
   /**
    * Admits a command and counts it as pending.
    *
-   * @param share the handle's counters, or null for a request without a handle, such as an outcome query. A rejection then has the outcome
+   * @param share the handle's counters, or null for a request without a handle, such as a `Group.outcome` request. A rejection then has the outcome
    * `unknown`.
-   * @param timeoutMs the time within which it must be committed, or null to skip that check.
-   * @throws Overloaded if it does not fit. Nothing is counted then.
+   * @param timeoutMs the time within which the command must be committed, or null to skip that check.
+   * @throws Overloaded if the command does not fit. Nothing is counted then.
    */
   admit(share: Amount | null, bytes: number, timeoutMs: number | null): void {
     const waiting = this.#commands;
@@ -193,7 +201,7 @@ export class Admission {
     return this.#backlog.late(this.#commands.calls);
   }
 
-  /** Returns true if the backlog would reject the last of `more` additional commands. */
+  /** Returns true if the backlog could not take `more` additional commands. */
   #isBacklogged(more: number): boolean {
     return this.#backlog.refusal(this.#commands.calls + more, DEFAULT_TIMEOUT_MS) !== null;
   }
@@ -225,7 +233,7 @@ export class Admission {
     this.#give(share, this.#reads, 0);
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   turn(): void {
     this.#commands.look();
     this.#reads.look();
@@ -249,7 +257,10 @@ export class Admission {
     if (this.#waiters.size > 0) this.changed();
   }
 
-  /** Creates the error for a full handle. The retry estimate assumes that the handle gets its share of the group's drain rate. */
+  /**
+   * Creates the error for a handle that has reached its limit. The retry estimate assumes that the handle gets its share of the group's
+   * drain rate.
+   */
   #handleRefusal(share: Amount, bytes: number): Overloaded {
     const full = this.#ofHandle.fullOf(share, bytes, false);
     const waiting = this.#commands[full.unit] > 0 ? this.#commands : this.#reads;
@@ -295,7 +306,7 @@ export class Admission {
       this.changed();
       return () => {
         this.#waiters.delete(waiter);
-        // This waiter may have been blocking those behind it.
+        // This waiter may have been blocking the waiters behind it.
         if (!isLetIn) this.changed();
       };
     });
@@ -307,7 +318,7 @@ export class Admission {
     for (const waiter of [...this.#waiters]) waiter.settle(this.#over);
   }
 
-  /** Schedules one check of the waiters for all calls that settle together. */
+  /** Schedules a check of the waiters. Calls that settle together share one check. */
   changed(): void {
     if (this.#lookDue || this.#waiters.size === 0) return;
     this.#lookDue = true;
@@ -317,7 +328,7 @@ export class Admission {
     });
   }
 
-  /** Wakes only as many waiters as there is capacity for, since the others would be rejected. */
+  /** Wakes only as many waiters as there is capacity for, since the calls of the other waiters would be rejected. */
   #look(): void {
     const promised = new Map<Amount, Amount>();
     const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? NONE;

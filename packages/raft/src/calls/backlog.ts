@@ -4,14 +4,14 @@ import { Overloaded, retryAfter } from '../api/errors.ts';
 import { bytesOf } from '../engine/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
-/** A proposal should commit within this many milliseconds, or its callers may have timed out. */
+/** A proposal should commit within this many milliseconds, because after that its callers may have timed out. */
 const MAX_COMMIT_DELAY_MS = DEFAULT_TIMEOUT_MS / 2;
 /** This many uncommitted entries are always allowed, because they can be written and sent as one batch. */
 const MIN_BACKLOG_ENTRIES = 256;
 
 /** The window for measuring rates, in milliseconds. A disk or a leader may stall briefly and then process a lot at once. */
 const RATE_MS = 2_000;
-/** A backlog that has lasted for less than this is a burst, and causes no rejections. */
+/** A backlog that has lasted for less than this many milliseconds counts as a burst, and causes no rejections. */
 const BURST_MS = 1_000;
 /** Only this share of a timeout is budgeted for queueing: the entry must still commit, and the rate may drop. */
 const SHARE_OF_DEADLINE = 3 / 4;
@@ -34,12 +34,12 @@ export class Backlog {
   /** The rate of commits, and the rate at which this node's calls are appended to a leader's log. */
   readonly #commits: DrainRate;
   readonly #places: DrainRate;
-  /** Since when this node's calls have continuously been waiting for log capacity; null if none is. */
+  /** The time since which this node's calls have been waiting for log capacity without a break; null if no call is waiting. */
   #fullSince: number | null = null;
   #batches: { readonly last: Index; readonly bytes: number }[] = [];
   #bytes = 0;
   #last = 0;
-  /** Null while this node does not lead. */
+  /** The last commit index seen. Null while this node does not lead. */
   #commit: Index | null = null;
 
   constructor(clock: Clock, limits: Pick<GroupLimits, 'maxUncommitted' | 'maxUncommittedBytes'>) {
@@ -53,7 +53,7 @@ export class Backlog {
     return this.#commit === null ? 0 : this.#last - this.#commit;
   }
 
-  /** Called once per turn while this node leads. */
+  /** Called once per event loop turn while this node leads. */
   look(last: Index, commit: Index): void {
     if (this.#entries === 0) this.#commits.began();
     else if (this.#commit !== null && commit > this.#commit) this.#commits.drained(commit - this.#commit);
@@ -102,7 +102,7 @@ export class Backlog {
     this.#places.drained(calls);
   }
 
-  /** True while this node's calls wait for log capacity, however briefly. Calls are rejected only then. */
+  /** True while this node's calls wait for log capacity, however briefly. The backlog rejects calls only while this is true. */
   get isFull(): boolean {
     return this.#fullSince !== null;
   }
@@ -112,7 +112,7 @@ export class Backlog {
   }
 
   /**
-   * Returns an error if the backlog is more than a burst and the pending calls cannot all be committed within `timeoutMs`; otherwise null.
+   * Returns an error if the backlog has lasted longer than a burst and the pending calls cannot all be committed within `timeoutMs`; otherwise null.
    *
    * @param waiting the number of pending calls.
    */
@@ -121,7 +121,7 @@ export class Backlog {
     return isBurst || waiting <= this.#placedIn(timeoutMs) ? null : this.#overloaded(waiting, timeoutMs);
   }
 
-  /** Returns the error for a call that timed out waiting for log capacity, or null if the log is not full. */
+  /** Returns the error for a call that timed out waiting for log capacity, or null if no call is waiting for log capacity. */
   late(waiting: number): Overloaded | null {
     return this.isFull ? this.#overloaded(waiting, DEFAULT_TIMEOUT_MS) : null;
   }
@@ -134,7 +134,7 @@ export class Backlog {
   #overloaded(waiting: number, timeoutMs: number): Overloaded {
     const retryAfterMs = retryAfter(this.#places.wait(waiting / 2));
     if (this.#commit === null) {
-      // A follower does not know the leader's backlog, only the rate at which its forwards are accepted.
+      // A follower does not know the leader's backlog, only the rate at which its forwarded commands are accepted.
       const taken = this.#placedIn(timeoutMs);
       const limit = Number.isFinite(taken) ? Math.floor(taken) : 0;
       const facts = { bound: 'maxUncommitted', limit, inUse: waiting, retryAfterMs };

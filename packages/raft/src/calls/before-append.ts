@@ -3,7 +3,7 @@ import { decodeEnvelope, type MemberKey, SmaltiError, type StateMachine } from '
 /**
  * A hook that a leader calls for each command just before it is appended, in log order.
  *
- * @param from the follower that forwarded the command, or null if it is this node's own.
+ * @param from the follower that forwarded the command, or null if the command is this node's own.
  * @returns the envelope to append: the same one, or an equivalent.
  * @throws SmaltiError to reject the command.
  */

@@ -8,10 +8,13 @@ import {
 } from '@smalti/core';
 import { notGiven } from '../api/errors.ts';
 
-/** The result of a command with an unknown outcome is kept until it is requested, or this many later commands have been sent. */
+/**
+ * If a caller got an unknown outcome, its command's result is kept until the caller requests the outcome, or until this many later
+ * commands have been sent.
+ */
 export const KEEP_RESULT_COMMANDS = 1_024;
 
-/** A request that waits for a sequence number of a session. */
+/** A request that waits until a given sequence number of a client session is applied. */
 export interface Waiter {
   /** The next waiter for the same sequence number. */
   twin: Waiter | null;
@@ -27,7 +30,7 @@ export class ClientSession {
     this.key = key;
   }
 
-  /** Adds a waiter. One number can have several if a client retries while its first request is in flight. */
+  /** Adds a waiter. One sequence number can have several waiters if a client retries while its first request is in flight. */
   wait(waiter: Waiter, sequence: number): void {
     waiter.twin = this.waiting.get(sequence) ?? null;
     this.waiting.set(sequence, waiter);
@@ -51,11 +54,11 @@ export class ClientSession {
 
 /** The session of a handle on this node, which assigns the sequence numbers. */
 export class OwnSession extends ClientSession {
-  /** True if the session table does not have this session. Nothing more is sent in it. */
+  /** True if the session table does not have this session. No more commands are sent in the session. */
   over = false;
-  /** True if an installed checkpoint lacked this session, which may have begun and expired before it. */
+  /** True if an installed checkpoint lacked this session. The session may have begun and expired before that checkpoint. */
   uncertain = false;
-  /** True if its handle was closed. The session ends when nothing is pending. */
+  /** True if the session's handle was closed. The session ends when nothing is pending. */
   released = false;
   readonly #opening: Index;
   #last = 0;
@@ -101,12 +104,12 @@ export class OwnSession extends ClientSession {
     return { session: this.key, sequence, through: Math.min(this.#through(), sequence - 1), opening };
   }
 
-  /** Records that this node has applied a sequence number. */
+  /** Records that this node has applied the command with this sequence number. */
   applied(sequence: number): void {
     if (sequence > this.#applied) this.#applied = sequence;
   }
 
-  /** Keeps the result of a command whose caller got an unknown outcome, and may request it. */
+  /** Keeps the result of a command whose caller got an unknown outcome, and may still request the result. */
   keep(sequence: number): void {
     this.#kept.add(sequence);
   }
@@ -149,7 +152,7 @@ export class HandleSession {
   }
 }
 
-/** The client sessions that this node tracks: those of its handles, and others with requests pending here. */
+/** The client sessions that this node tracks: those of its handles, and other sessions that have requests pending on this node. */
 export class OpenSessions {
   readonly #sessions = new Map<SessionKey, ClientSession>();
 
@@ -173,8 +176,8 @@ export class OpenSessions {
   }
 
   /**
-   * Validates an outcome request for a session of this node's handles. A number that has not been assigned belongs to a future command, and
-   * consuming it would prevent that command from being applied.
+   * Validates a `Group.outcome` request for a session of this node's handles. The request consumes its sequence number. If that number is
+   * not assigned yet, this would prevent a future command from being applied.
    *
    * @throws SmaltiError `OUT_OF_ORDER`.
    */

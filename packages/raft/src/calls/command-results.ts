@@ -26,12 +26,13 @@ export function endOf(request: Request, result: CommandResult): RequestEnd {
     case 'unreadable':
       return { error: unreadableResult(result.cause, idOf(request)), settlement: null };
     case 'filled':
-      // For an outcome request this is a success: the command was not applied.
+      // For a `Group.outcome` request, this result is not an error: it means that the command was not applied.
       return { error: request.kind.type === 'fill' ? null : filled(idOf(request)), settlement: null };
     case 'gone':
       return { error: replyGone(idOf(request)), settlement: null };
     case 'out-of-order': {
-      // Another copy, or the command whose outcome is requested, may still be applied once its predecessors arrive.
+      // The command may still be applied once its predecessors arrive, if another copy of it was sent or if this request only asks for
+      // its outcome.
       const mayCome = request.copies || request.kind.type === 'fill';
       const outcome = mayCome ? 'unknown' : 'not-applied';
       return { error: outOfOrder(result.next, outcome, idOf(request)), settlement: null };
@@ -49,7 +50,10 @@ function endOfApplied(at: Cursor, results: readonly unknown[]): RequestEnd {
   return { error: rejected(reason, refused, results.length), settlement: null };
 }
 
-/** Looks up a sequence number's result in the session table. Returns null if it is unused, and undefined if the session is unknown. */
+/**
+ * Looks up a sequence number's result in the session table. Returns null if the number is unused, and undefined if the session is
+ * unknown.
+ */
 export function resultIn(
   sessions: SessionTable,
   key: SessionKey,

@@ -43,7 +43,10 @@ const SWEEP_THRESHOLD = 1024;
 /** The size of the buffers from which envelopes are allocated. */
 const ENVELOPES_BYTES = 16 * 1024;
 
-/** A command that must be prepared is not sent again once this many leaders were lost before they confirmed it, in case it was the cause. */
+/**
+ * A command that the leader must prepare (such as a script) may itself crash leaders. It is no longer resent once this many leaders were
+ * lost before confirming it.
+ */
 const MAX_LOST_LEADERS = 2;
 
 /** Creates a caller's error from its command's outcome and id. */
@@ -53,8 +56,10 @@ export type Explain = (outcome: Outcome, id: CommandId | null) => SmaltiError;
  * Owns this node's pending requests from call to result; no other class modifies them. They are queued in call order, and are proposed or
  * forwarded in that order.
  *
- * A session request is resent under the same sequence number after every change of leader, until this node applies any copy of it. If its
- * caller gives up first, a no-op (a fill) replaces it, so that later numbers can still be applied. A fed command has no session, and is
+ * A session request is resent under the same sequence number after every change of leader, until this node applies any copy of the request. If its
+ * caller gives up first, a no-op (a fill) replaces the request, so that later numbers can still be applied. A fed command (sent with
+ * `feed`) has no session,
+ * and is
  * never resent once it may have arrived.
  */
 export class Commands {
@@ -75,9 +80,9 @@ export class Commands {
   term = 0 as Term;
   #numbers = 0;
   readonly #envelopes = new ByteWriter(ENVELOPES_BYTES);
-  /** True if a command was sent in this turn. */
+  /** True if a command was sent in this event loop turn. */
   #isAwake = false;
-  /** The deadline for this turn's commands that have no timeout of their own. */
+  /** The default deadline for commands that are sent in this event loop turn without a timeout of their own. */
   #usual = 0;
 
   constructor(
@@ -157,7 +162,7 @@ export class Commands {
     this.#context.wake();
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   turn(): void {
     this.#isAwake = false;
   }
@@ -180,7 +185,7 @@ export class Commands {
     return request;
   }
 
-  /** Returns an envelope for a command that has no caller. */
+  /** Returns an envelope for a command whose result no caller waits for. */
   stray(command: Uint8Array): Uint8Array {
     this.#numbers += 1;
     return plainOf(this.origin, this.#numbers, [command])[0] as Uint8Array;
@@ -197,7 +202,7 @@ export class Commands {
     if (session instanceof OwnSession) session.asked(id.sequence);
   }
 
-  /** Ends a closed handle's session as soon as nothing is pending. */
+  /** Ends a closed handle's session as soon as none of its commands is pending. */
   release({ session: { current } }: HandleCalls): void {
     if (current === null) return;
     current.released = true;
@@ -207,11 +212,11 @@ export class Commands {
   // Proposing and forwarding
 
   /**
-   * Dequeues the next requests, up to the limits but at least one, with sequence numbers and envelopes. The caller must pass each to
+   * Dequeues the next requests, up to the limits but at least one, and gives each its sequence number and envelopes. The caller must pass each to
    * {@link sent}, {@link placed} or {@link back}.
    *
-   * Fed commands are not taken together with commands that must be prepared: the leader may append such a forward in pieces, and a fed
-   * command's index is computed from the first index of its forward.
+   * Commands sent with `feed` never share a batch with commands that must be prepared. The leader may append a batch with the latter in
+   * pieces, but the index of a `feed` command is computed from the first index of its batch.
    */
   take(maxEntries: number, maxBytes: number): readonly Request[] {
     const requests: Request[] = [];
@@ -271,14 +276,17 @@ export class Commands {
     return index;
   }
 
-  /** Rejects a dequeued request. Any envelope left in it must still be appended, to consume its sequence number. */
+  /**
+   * Rejects a dequeued request. If the request has a sequence number in a handle's own session, its envelope is replaced with a no-op,
+   * which the caller must still append to consume that number.
+   */
   refuse(request: Request, error: SmaltiError): void {
     request.envelopes = [];
     this.#giveUp(request, error);
     request.span = request.envelopes.length;
   }
 
-  /** Requeues, in order, the requests that were sent to a lost leader. Fed commands are not resent. */
+  /** Requeues, in order, the requests that were sent to a lost leader. Commands sent with `feed` are not resent. */
   recall(): void {
     const lost: Request[] = [];
     const suspects: Request[] = [];
@@ -286,13 +294,15 @@ export class Commands {
       if (request.kind.type === 'feed' || request.state === 'queued') continue;
       request.copies = true;
       lost.push(request);
-      // A reconnect or a checkpoint install recalls requests too, so each term counts once.
+      // A reconnect or a checkpoint install also requeues requests, so count at most one lost leader per term.
       if (!request.unprepared || request.state !== 'sent' || request.lostTerm === request.term) continue;
       request.lostTerm = request.term;
       if (++request.lostLeaders === MAX_LOST_LEADERS) suspects.push(request);
     }
     this.back(lost);
-    // The caller keeps waiting. It gets the result if an earlier copy was logged, and otherwise learns from the fill that none was.
+    // These commands may have crashed leaders, so each is replaced with a no-op (a fill). The caller keeps waiting. If an earlier copy
+    // of the command was logged, the caller gets that copy's result. Otherwise the no-op is applied, which shows that no copy was
+    // logged.
     for (const request of suspects)
       if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome(idOf(request), null));
   }
@@ -330,7 +340,7 @@ export class Commands {
 
   // Notifications from the applier
 
-  /** Returns the pending fed request with this number. */
+  /** Returns the pending `feed` request with this number. */
   fed(number: number): Request | undefined {
     return this.#open.get(number);
   }
@@ -340,7 +350,7 @@ export class Commands {
     return this.#sessions.get(key)?.waiting.get(sequence) as Request | undefined;
   }
 
-  /** Settles a fed request that was applied here, ending at `at`, before the leader's reply arrived. */
+  /** Settles a `feed` request that this node applied before the leader's reply arrived. `at` is the request's last entry. */
   appliedFed(request: Request, at: Cursor): void {
     const first = (at.index - request.span + 1) as Index;
     this.#finish(request, null, { results: [], first, last: at.index, term: at.term });
@@ -350,7 +360,8 @@ export class Commands {
   settled(key: SessionKey, sequence: number, result: CommandResult): void {
     const session = this.#sessions.get(key);
     if (session === undefined) return;
-    // One of our own commands is out of order only while its predecessors are being resent, and it is resent after them.
+    // A command from one of this node's handles is out of order only while its predecessors are being resent. It will be resent after
+    // them.
     if (result.type === 'out-of-order' && session instanceof OwnSession) return;
     if (session instanceof OwnSession) session.applied(sequence);
     for (const request of this.#takeWaiting(session, sequence)) {
@@ -361,8 +372,9 @@ export class Commands {
   }
 
   /**
-   * Handles an entry whose session is not in the table. If the session is ours and can no longer begin, none of its pending commands was or
-   * will be applied. Before it has begun, only requests that came too early from other callers fail.
+   * Handles an entry whose client session is not in the session table. If the session belongs to a handle on this node and can no longer
+   * begin, none of its pending commands was or will be applied. If the session has not begun yet, the handle's commands keep waiting.
+   * Only requests from other callers fail, because they came too early.
    */
   unknown({ session: key, sequence, opening }: SessionPlace): void {
     const session = this.#sessions.get(key);
@@ -398,10 +410,10 @@ export class Commands {
   }
 
   /**
-   * Handles an installed checkpoint, which may have skipped the entries of pending requests. Requests settle from its session table where
+   * Handles an installed checkpoint, which may cover the entries of pending requests. Requests settle from the checkpoint's session table where
    * possible, and end as unknown if their result is gone. The rest must be resent.
    *
-   * @param resultOf returns a sequence number's result: null if it is unused, and undefined if the session is unknown.
+   * @param resultOf returns a sequence number's result: null if the number is unused, and undefined if the session is unknown.
    */
   skipped(
     at: Cursor,
@@ -426,7 +438,7 @@ export class Commands {
     }
   }
 
-  /** Handles a session that an installed checkpoint lacks. It either never began, or has expired. */
+  /** Handles a session that an installed checkpoint lacks. The session either never began, or has expired. */
   #forgotten(session: ClientSession): void {
     if (!(session instanceof OwnSession)) return;
     session.uncertain = true;
@@ -439,7 +451,7 @@ export class Commands {
     this.#sessions.delete(own.key);
   }
 
-  /** Called when the first entry of a term is applied. Fed commands of earlier terms that are still pending will never be applied. */
+  /** Called when the first entry of a term is applied. `feed` commands from earlier terms that are still pending will never be applied. */
   passed(at: Cursor): void {
     this.term = at.term;
     for (const request of [...this.#open.values()]) {
@@ -448,7 +460,7 @@ export class Commands {
     }
   }
 
-  /** Fails a fed run that was interrupted in the log, and so has no effect. */
+  /** Fails a `feedMany` request whose run of entries was interrupted in the log, and so has no effect. */
   interrupted(number: number, at: Cursor): void {
     const request = this.#open.get(number);
     if (request !== undefined) this.fail(request, overtaken(request.term, at));
@@ -470,7 +482,7 @@ export class Commands {
     for (const each of [...this.#open.values()]) this.fail(each, explain(outcomeOf(each), idOf(each)));
   }
 
-  /** Fails all callers, but still consumes their sequence numbers, so that later commands can follow. */
+  /** Fails all callers, but still consumes the sequence numbers of their commands, so that later commands can follow. */
   giveUpAll(explain: Explain): void {
     for (const each of [...this.#open.values()]) this.#giveUp(each, explain(outcomeOf(each), idOf(each)));
   }
@@ -488,7 +500,7 @@ export class Commands {
     this.#giveUp(request, why);
   }
 
-  /** Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a fill. */
+  /** Fails the caller. An assigned sequence number must still be consumed, so the command is replaced with a fill (a no-op). */
   #giveUp(request: Request, error: SmaltiError): void {
     const { session, sequence } = request;
     if (!this.#replaceWithFill(request)) {
@@ -499,7 +511,10 @@ export class Commands {
     this.#tell(request, error, null);
   }
 
-  /** Makes a request only consume its sequence number. Returns false unless it is pending and has a number of a handle's own session. */
+  /**
+   * Replaces a request with a no-op that only consumes its sequence number. Returns false, and changes nothing, unless the request is
+   * pending and belongs to a handle's own session.
+   */
   #replaceWithFill(request: Request): boolean {
     const { session, sequence } = request;
     if (request.kind.type !== 'session' || !(session instanceof OwnSession) || request.state === 'done')
@@ -511,7 +526,7 @@ export class Commands {
     return true;
   }
 
-  /** Drops a finished session, and sends a close request if the group may have it. */
+  /** Drops a finished session, and sends a close request if the group may still have the session open. */
   #sweep(session: ClientSession): void {
     if (!this.#sessions.sweep(session) || !(session instanceof OwnSession) || !session.mayBeOpen) return;
     this.closeSession(session.key);

@@ -25,7 +25,7 @@ export class DrainRate {
     this.#drainedAt = this.#clock.now();
   }
 
-  /** Records that an empty queue received an item. The time before this is not a stall. */
+  /** Records that an empty queue received an item. The idle time before that does not count as a stall. */
   began(): void {
     this.#drainedAt = this.#clock.now();
   }
@@ -39,8 +39,8 @@ export class DrainRate {
   }
 
   /**
-   * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the stall has lasted for `ms`, and
-   * then 0.
+   * Estimates how much drains within `ms` at the recent rate. During a stall, it returns infinity until the stall has lasted for `ms`,
+   * and 0 after that.
    */
   within(ms: number): number {
     const drained = this.#lately();

@@ -14,7 +14,10 @@ const READS: Names = { count: 'group.reads', ms: 'group.read_ms', well: { outcom
 
 type Context = Pick<GroupContext, 'platform' | 'wake'>;
 
-/** The metrics for one kind of call. Calls that start in the same turn usually end together, so they are recorded with one duration. */
+/**
+ * The metrics for one kind of call. Calls that start in the same event loop turn usually end together, so they are recorded with one
+ * duration.
+ */
 class Kind {
   readonly #platform: Context['platform'];
   readonly #names: Names;
@@ -66,7 +69,7 @@ class Kind {
   }
 }
 
-/** Records the metrics of a group's calls. The meter is updated once per turn, so a successful call costs only an addition. */
+/** Records the metrics of a group's calls. The meter is updated once per event loop turn, so a successful call costs only an addition. */
 export class EndedCalls {
   readonly commands: Kind;
   readonly reads: Kind;
@@ -79,7 +82,7 @@ export class EndedCalls {
     this.reads = new Kind(context, READS);
   }
 
-  /** The start time for all calls in this turn. */
+  /** The start time for all calls in this event loop turn. */
   get now(): number {
     if (this.#now === null) {
       this.#now = this.#context.platform.clock.now();
@@ -88,12 +91,12 @@ export class EndedCalls {
     return this.#now;
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   turn(): void {
     this.#now = null;
   }
 
-  /** Updates the meter. Called once per turn, after the urgent work. */
+  /** Updates the meter. Called once per event loop turn, after the urgent work. */
   tell(): void {
     this.commands.tell();
     this.reads.tell();

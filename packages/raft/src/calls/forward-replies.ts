@@ -1,20 +1,20 @@
 import type { Index, MemberKey, Term } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 
-/** The reply to one forward. `first` is 0 if it was refused. */
+/** The reply to one forward (a batch of forwarded commands). `first` is 0 if the forward was refused. */
 interface Reply {
   readonly term: Term;
   readonly id: number;
   readonly first: Index;
-  /** True if it was refused for lack of capacity. */
+  /** True if the forward was refused for lack of capacity. */
   readonly full?: boolean;
 }
 
 /** The replies that have not been sent to a follower yet. */
 interface Debt {
-  /** The last accepted forward, which implies that earlier ones were accepted. */
+  /** The reply to the last accepted batch of forwarded commands. It implies that earlier batches were accepted too. */
   placed: Reply | null;
-  /** The first refused forward, which implies that later ones were refused. */
+  /** The reply to the first refused batch of forwarded commands. It implies that later batches were refused too. */
   refused: Reply | null;
 }
 
@@ -22,8 +22,8 @@ interface Debt {
 type Send = (to: MemberKey, body: GroupMessage) => boolean;
 
 /**
- * Sends a leader's replies to forwards, and retries them while the send buffer is full. If a refusal were lost, the follower's commands,
- * and all later ones in their sessions, would wait for as long as this node leads.
+ * Sends a leader's replies to forwarded commands, and retries them while the send buffer is full. If a refusal were lost, the follower's
+ * commands, and all later ones in their sessions, would wait for as long as this node leads.
  */
 export class ForwardReplies {
   readonly #send: Send;
@@ -33,7 +33,10 @@ export class ForwardReplies {
     this.#send = send;
   }
 
-  /** Returns true if a refusal has not been sent to this follower yet. None of its forwards may be accepted until then. */
+  /**
+   * Returns true if a refusal has not been sent to this follower yet. Until the refusal is sent, the leader must not accept more
+   * commands from that follower.
+   */
   owesRefusal(to: MemberKey): boolean {
     return (this.#debts.get(to)?.refused ?? null) !== null;
   }
@@ -48,7 +51,7 @@ export class ForwardReplies {
     this.#pay(to, debt);
   }
 
-  /** Retries the unsent replies. Called at the end of each turn. */
+  /** Retries the unsent replies. Called at the end of each event loop turn. */
   pay(): void {
     for (const [to, debt] of this.#debts) this.#pay(to, debt);
   }

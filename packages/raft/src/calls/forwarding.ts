@@ -13,18 +13,22 @@ interface Forward {
   readonly requests: readonly Request[];
 }
 
-/** A short command's counted size is at least this share of its size in a message. */
+/**
+ * A short command takes more space in a message than its counted size. The counted size is at least this share of that space, so batches
+ * are limited to this share of a message.
+ */
 const COUNTED_SHARE = 0.4;
 
 /**
- * Slow start. After a refusal, forwards are limited to this size and only one is in flight, because a retry may be refused again. Each
- * accepted forward doubles the number in flight, and the limits are lifted at `forwards`.
+ * Slow start. After a refusal, forwarded batches are limited to this size and only one is in flight, because a retry may be refused
+ * again. Each accepted batch doubles the number allowed in flight. The limits are lifted when that number reaches `forwards`.
  */
 const SLOW_START = Object.freeze({ entries: 256, bytes: 64 * 1024, forwards: 64 });
 
 /**
- * Forwards a follower's commands to the leader, batched per turn. Forwards are numbered. After refusing one, the leader refuses all that
- * follow, so that later commands cannot overtake it. The follower skips a number to signal that it is starting over.
+ * Forwards a follower's commands to the leader, in numbered batches (forwards) that are sent at the end of each event loop turn. After
+ * refusing one batch, the leader refuses all that follow, so that later commands cannot overtake the refused ones. The follower skips a
+ * batch number to signal that it is starting over.
  */
 export class Forwarding {
   readonly #context: Pick<GroupContext, 'consensus' | 'send'>;
@@ -36,7 +40,7 @@ export class Forwarding {
   #forwards = 0;
   /** True after a refusal. Nothing is sent until {@link release}. */
   #held = false;
-  /** The maximum number of forwards in flight. */
+  /** The maximum number of forwarded batches in flight. */
   #atOnce = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -52,16 +56,16 @@ export class Forwarding {
     this.#maxBytes = Math.min(MAX_BATCH_BYTES, Math.floor(context.limits.carriedBytes * COUNTED_SHARE));
   }
 
-  /** The number of unanswered forwards, for tests of the limit. */
+  /** The number of unanswered forwarded batches, for tests of the limit. */
   get unanswered(): number {
     return this.#sent.size;
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   turn(): void {
     const { leads, leader, term } = this.#context.consensus;
     if (leads) return;
-    // Commands now wait for a leader, and not for log capacity.
+    // Without a leader, commands are not waiting for log capacity, so the backlog no longer counts as full.
     if (leader === null) this.#backlog.setFull(false);
     if (leader === null || this.#held) return;
     while (this.#sent.size < this.#atOnce) {
@@ -69,7 +73,7 @@ export class Forwarding {
         ? this.#commands.take(SLOW_START.entries, Math.min(SLOW_START.bytes, this.#maxBytes))
         : this.#commands.take(MAX_BATCH_ENTRIES, this.#maxBytes);
       if (requests.length === 0) {
-        // The refused commands have since been accepted or abandoned, or slow start has ended.
+        // The backlog is no longer full if the refused commands have since been accepted or abandoned, or if slow start has ended.
         if (this.#sent.size === 0 || !Number.isFinite(this.#atOnce)) this.#backlog.setFull(false);
         return;
       }
@@ -85,7 +89,10 @@ export class Forwarding {
     }
   }
 
-  /** Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. `full` means that it lacked capacity. */
+  /**
+   * Handles the leader's reply. `first` is the index of the first command, or 0 for a refusal. `full` means that the leader lacked
+   * capacity.
+   */
   answered(from: MemberKey, term: Term, id: number, first: Index, full = false): void {
     const forward = this.#sent.get(id);
     if (forward === undefined || forward.to !== from || forward.term !== term) return;
@@ -95,7 +102,7 @@ export class Forwarding {
       return;
     }
     this.#atOnce = 2 * this.#atOnce < SLOW_START.forwards ? 2 * this.#atOnce : Number.POSITIVE_INFINITY;
-    // Earlier forwards were accepted before this one, even if their replies were coalesced.
+    // Replies may be coalesced, so accepting this batch implies that the earlier batches were accepted too.
     for (const [earlier, { requests }] of this.#sent) {
       if (earlier > id) continue;
       this.#sent.delete(earlier);
@@ -104,7 +111,7 @@ export class Forwarding {
     this.#commands.placed(forward.requests, first, term);
   }
 
-  /** Requeues a refused forward and all later ones, none of which can be in the log. */
+  /** Requeues a refused batch and all later ones. None of their commands can be in the log. */
   #refused(id: number): void {
     const back: Request[] = [];
     for (const [later, { requests }] of this.#sent) {

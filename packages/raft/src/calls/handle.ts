@@ -24,7 +24,7 @@ import { HandleCalls } from './handle-calls.ts';
 import type { Reads } from './reads.ts';
 import { checkedId, ENVELOPE_BYTES, type RequestKind, type Settle, type Settlement } from './request.ts';
 
-/** Stands for the query of a read barrier. */
+/** The placeholder query of a read barrier, which does not call the state machine. */
 const NO_QUERY = Symbol('no query');
 
 /** A handle's interface to its group. */
@@ -38,7 +38,7 @@ export interface HandlePort<Command, Query, Result> {
   applied(): Cursor;
   /** Returns an upper bound on the staleness of the applied state, in milliseconds, or null if unknown. */
   ageMs(): number | null;
-  /** Determines whether calls are accepted, and the error if not. */
+  /** Determines whether calls are accepted, and supplies the error for rejected calls. */
   readonly health: Pick<Health, 'takesCalls' | 'refusal'>;
 }
 
@@ -177,7 +177,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     return health.takesCalls ? null : health.refusal(outcome);
   }
 
-  /** Calls a user's callback. If it throws, the error is rethrown in a later turn, so that it cannot disrupt consensus. */
+  /**
+   * Calls a user's callback. If the callback throws, the error is rethrown in a later event loop turn, so that the error cannot disrupt
+   * consensus.
+   */
   #tell<T>(done: Done<T>, error: SmaltiError | null, value: T | null): void {
     try {
       done(error, value);
@@ -231,7 +234,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     const since = ended.now;
     return new Promise((resolve, reject) => {
       this.#start(commands, feed, options, (error, settlement) => {
-        // A fed command is not counted, because its outcome is not awaited.
+        // A command sent with `feed` is not counted, because its outcome is not awaited.
         if (!feed) ended.commands.ended(since, error);
         if (settlement === null) reject(error);
         else resolve(settlement);
@@ -267,11 +270,12 @@ function kindOf({ as, through = 0, first = false }: CommandOptions): RequestKind
   return as === undefined ? SESSION : { type: 'given', id: checkedId(as, through), through, first };
 }
 
-/** Encodes a command on the caller's node and checks that it decodes, because every committed command must. */
+/** Encodes a command on the caller's node and checks that it decodes, because every committed command must be decodable. */
 function encode<Command>(codec: Codec<Command>, command: Command): Uint8Array {
   try {
     const bytes = codec.encode(command);
-    // Replicas decode a copy, and `jsonCodec` rejects any empty array but its own.
+    // Replicas decode a copy of the bytes, so check a copy here too if they are empty. `jsonCodec` accepts an empty array only if it is
+    // the very instance that `jsonCodec` returned.
     codec.decode(bytes.length === 0 ? new Uint8Array(0) : bytes);
     return bytes;
   } catch (error) {

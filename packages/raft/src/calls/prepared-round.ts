@@ -21,14 +21,14 @@ import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { Room } from './backlog.ts';
 
-/** A round starts no further command after this time, so that heartbeats go on. */
+/** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
 const MAX_ROUND_MS = 25;
 /** The share of the minimum election timeout that preparing one command may take. */
 const COMMAND_SHARE = 1 / 4;
-/** The most bytes of unapplied entries that are examined. A longer tail is applied first. */
+/** The maximum bytes of unapplied entries that a preparation round examines. If there are more, the round waits until they are applied. */
 const MAX_TAIL_BYTES = 16 * 1024;
 
-/** The parts of a group that a round reads. */
+/** The parts of a group that a preparation round reads. */
 export interface RoundDeps extends Pick<GroupContext, 'platform' | 'limits' | 'note' | 'wake'> {
   readonly options: Pick<RuntimeOptions, 'machine' | 'timing'>;
   readonly replica: { readonly driver: Driver; readonly applier: Applier } | null;
@@ -50,17 +50,20 @@ export class PreparedRounds {
       const envelope = decodeEnvelope(payload);
       return envelope.type === 'command' && envelope.of === 1 && this.#preparer.wants(envelope.command);
     } catch {
-      // The check before the append refuses an unreadable envelope.
+      // An unreadable envelope is rejected later, by the `BeforeAppend` check.
       return false;
     }
   }
 
-  /** Returns null if nothing may be proposed yet, because the log holds commands that are not applied. The applier wakes the group. */
+  /**
+   * Returns null if nothing may be proposed yet, because the log holds commands that are not applied. The applier wakes the group once
+   * it has applied them.
+   */
   open(room: Room): PreparedRound | null {
     const deps = this.#deps;
     if (deps.replica === null) return null;
     const { driver, applier } = deps.replica;
-    // Without a working state machine, waiting for it would block every write.
+    // If the state machine is stopped or paused, waiting for it would block every write.
     if (applier.stopped || applier.paused) return passing(() => true);
     if (!this.#preparer.isReady(() => deps.wake())) return passing((payload) => !this.wants(payload));
     const stamp = driver.reserveStamp();
@@ -73,7 +76,7 @@ export class PreparedRounds {
 
 /** Decides the payloads of one proposal, in log order. */
 export interface PreparedRound {
-  /** The proposal is valid only at this position; undefined if it holds nothing that was prepared. */
+  /** The proposal is valid only at this position; undefined if the proposal holds no prepared command. */
   readonly position?: ProposalPosition;
   /** Returns the payload to append for an envelope, or null if that envelope, and all later ones from its sender, must wait. */
   next(payload: Uint8Array): Uint8Array | null;
@@ -85,8 +88,8 @@ function passing(passes: (payload: Uint8Array) => boolean): PreparedRound {
 }
 
 /**
- * Returns the ticks after the applied index, or null if another entry there changes the machine. Ticks are replayed on the fork rather than
- * awaited, because one is nearly always in flight while keys expire.
+ * Returns the tick entries after the applied index, or null if any other unapplied entry changes the state machine. Ticks are replayed
+ * on the fork rather than awaited, because a tick is nearly always in flight while keys expire.
  */
 function unappliedTicks(driver: Driver, applier: Applier): readonly Entry[] | null {
   const [applied, last] = [applier.at.index, driver.last.index];
@@ -118,13 +121,13 @@ class ForkedRound implements PreparedRound {
   readonly #sessions: SessionPreview;
   readonly #fork: MachineFork<unknown>;
   readonly #endsAt: number;
-  /** Ticks and plain commands reach the fork only when a command behind them is prepared. */
+  /** Ticks and plain commands are applied to the fork only when a later command is prepared. */
   #deferred: (() => void)[];
   #index: Index;
   #entriesLeft: number;
   #bytesLeft: number;
   #hasRun = false;
-  /** False once the fork may differ from the replicas. */
+  /** False once the fork (the leader's copy of the state machine) may differ from the replicas. */
   #inStep = true;
 
   constructor(
@@ -157,7 +160,7 @@ class ForkedRound implements PreparedRound {
     let appended = payload;
     if (envelope.type === 'close') this.#sessions.close(envelope.session);
     else if (envelope.type === 'fill') this.#sessions.take(envelope, index);
-    // Runs are rare, so the fork does not follow them.
+    // Atomic runs (`executeMany`) are rare, so the fork does not apply them. After such a run, the fork no longer matches the replicas.
     else if (envelope.of > 1) this.#inStep = false;
     else if (envelope.type === 'command' && this.#preparer.wants(envelope.command)) {
       if (!this.#catchUp()) return null;
@@ -182,7 +185,7 @@ class ForkedRound implements PreparedRound {
       try {
         apply();
       } catch (error) {
-        // Any other error stops the replicas at this entry too.
+        // An error other than a rejection stops the replicas at this entry too.
         if (!(error instanceof RejectCommand)) this.#inStep = false;
       }
       this.#hasRun = this.#index > this.position.after;
@@ -197,7 +200,10 @@ class ForkedRound implements PreparedRound {
     return this.#inStep;
   }
 
-  /** Returns null if the preparer fails. An entry that is unreadable or too large for a message would block the group for good. */
+  /**
+   * Returns null if the preparer fails. That includes a result that is unreadable or too large for a message, because such an entry
+   * would block the group for good.
+   */
   #prepare(envelope: SessionCommand, index: Index): Uint8Array | null {
     const { options, limits } = this.#deps;
     this.#hasRun = true;

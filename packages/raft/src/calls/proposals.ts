@@ -24,14 +24,17 @@ interface Foreign {
   readonly term: Term;
   readonly envelopes: readonly Uint8Array[];
   readonly bytes: number;
-  /** True if a command must be prepared. Such a forward may be appended in pieces. */
+  /** True if one of the commands must be prepared. Such a batch may be appended in pieces. */
   readonly unprepared: boolean;
-  /** The number of envelopes that are in the log, and the index of the first. */
+  /** The number of this batch's envelopes that are already in the log, and the log index of the first one. */
   done: number;
   first: Index;
 }
 
-/** The envelopes of a forward that one proposal holds: they start at the draft `at`, and end before the envelope `end`. */
+/**
+ * The part of a forwarded batch that one proposal holds. `at` is where the part starts among the proposal's draft entries. `end` is
+ * where it ends, exclusive, among the batch's envelopes.
+ */
 interface Piece {
   readonly item: Foreign;
   readonly at: number;
@@ -40,15 +43,16 @@ interface Piece {
 
 /** The memory that an envelope needs in addition to its bytes. */
 const OVERHEAD_BYTES = 256;
-/** A round takes at most this many of the node's own entries, because most of them may have to be requeued. */
+/** A preparation round takes at most this many of the node's own entries, because most of them may have to be requeued. */
 const MAX_ROUND_ENTRIES = 1_024;
 
 /**
- * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of a turn once the previous one is on this
+ * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of an event loop turn, once the previous
+ * batch is on this
  * node's disk, so batches grow while a write is in flight.
  *
- * After one forward is refused, all that follow are refused too, so that later commands cannot overtake it. The sender ends this by
- * skipping a number.
+ * After one forward (a follower's batch of commands) is refused, all that follow are refused too, so that later commands cannot overtake
+ * the refused ones. The sender ends the refusals by skipping a forward number.
  *
  * While a command waits to be prepared, all commands are proposed in rounds: see {@link PreparedRounds}. Effects exist only in the drafts of
  * their round, so a command that is requeued or resent is prepared again.
@@ -60,11 +64,14 @@ export class Proposals {
   readonly #beforeAppend: BeforeAppend;
   readonly #replies: ForwardReplies;
   readonly #rounds: PreparedRounds | null;
-  /** Rounds start alternately with forwards and with own commands, so that neither can use up the time of every round. */
+  /**
+   * Preparation rounds start alternately with forwarded commands and with this node's own commands, so that neither kind can use up the
+   * time of every round.
+   */
   #foreignFirst = false;
   #foreign: Foreign[] = [];
   #foreignBytes = 0;
-  /** The last refused forward of each sender. */
+  /** The last refused forwarded batch of each sender. */
   readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
   constructor(
@@ -82,7 +89,7 @@ export class Proposals {
     this.#replies = new ForwardReplies((to, body) => context.send(to, body));
   }
 
-  /** Queues or refuses a follower's forward. */
+  /** Queues or refuses a batch of commands that a follower forwarded. */
   receive(from: MemberKey, term: Term, id: number, envelopes: readonly Uint8Array[]): void {
     const { consensus, limits } = this.#context;
     const refused = this.#refused.get(from);
@@ -92,7 +99,7 @@ export class Proposals {
       consensus.leads &&
       consensus.term === term &&
       envelopes.length > 0;
-    // The last accepted forward may exceed the limit.
+    // The last accepted batch may exceed the limit.
     const full =
       this.#foreignBytes >= limits.maxPendingBytes ||
       (this.#foreign.length > 0 && !hasRoom(this.#backlog.room));
@@ -117,14 +124,17 @@ export class Proposals {
     this.#foreignBytes += bytes;
   }
 
-  /** Resets a follower's state when its bond starts or ends. It restarts its numbering, or no longer waits for earlier replies. */
+  /**
+   * Resets a follower's state when its connection starts or ends. The follower then restarts the numbering of its forwarded batches, or
+   * no longer waits for earlier replies.
+   */
   forget(peer: MemberKey): void {
     this.#refused.delete(peer);
     this.#replies.forget(peer);
     for (const foreign of this.#foreign) if (foreign.from === peer) foreign.from = null;
   }
 
-  /** Refuses the queued forwards after a change of leader or term. */
+  /** Refuses the queued forwarded commands after a change of leader or term. */
   leaderLost(): void {
     const queued = this.#foreign.splice(0);
     this.#foreignBytes = 0;
@@ -133,7 +143,7 @@ export class Proposals {
     this.#replies.forgetAll();
   }
 
-  /** Called at the end of a turn. `busy` is true while a batch is being written to our disk. */
+  /** Called at the end of each event loop turn. `busy` is true while a batch is being written to our disk. */
   turn(busy: boolean): void {
     this.#replies.pay();
     if (this.#context.consensus.leads && !busy) this.#propose();
@@ -164,7 +174,7 @@ export class Proposals {
     const head = entries?.[0];
     if (head === undefined) {
       this.#commands.back(own);
-      // A leader refuses proposals during a leadership transfer, so keep the forwards until it has ended.
+      // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the transfer has ended.
       if (this.#context.consensus.leads) this.#keep(foreign);
       else for (const item of foreign) this.#abandon(item);
       return;
@@ -215,7 +225,10 @@ export class Proposals {
     }
   }
 
-  /** Takes at least one queued forward, because it may be larger than the whole capacity. Only the last piece can be incomplete. */
+  /**
+   * Takes queued forwarded batches up to `room`, but at least one, because a single batch may exceed the whole capacity. Only the last
+   * batch can be taken in part.
+   */
   #takeForeign(drafts: EntryDraft[], room: number, round: PreparedRound | null): Piece[] {
     const taken: Piece[] = [];
     let bytes = 0;
@@ -238,7 +251,7 @@ export class Proposals {
     return taken;
   }
 
-  /** Adds the drafts of a forward, or refuses it and returns false. */
+  /** Adds the drafts of a forwarded batch, or refuses the batch and returns false. */
   #accept(drafts: EntryDraft[], item: Foreign): boolean {
     const { term } = this.#context.consensus;
     const { from } = item;
@@ -255,8 +268,8 @@ export class Proposals {
   }
 
   /**
-   * Gives up a queued forward. A refusal promises that none of it is in the log, so a partly appended one is never refused: it is finished if
-   * this node still leads, and otherwise its sender resends it to the next leader.
+   * Gives up a queued forwarded batch. A refusal promises that none of the batch is in the log, so a partly appended batch is never
+   * refused. If this node still leads, it appends the rest; otherwise the sender resends the batch to the next leader.
    */
   #abandon(item: Foreign): void {
     const { leads, term } = this.#context.consensus;
@@ -281,7 +294,10 @@ function hasRoom({ entries, bytes }: Room): boolean {
   return entries > 0 && bytes > 0;
 }
 
-/** Adds drafts for the envelopes from `start` on, until the round makes one wait. Returns the position of the first that was not added. */
+/**
+ * Adds draft entries for the envelopes from `start` on, until the preparation round defers an envelope. Returns the position of the
+ * first envelope that was not added.
+ */
 function addDrafts(
   drafts: EntryDraft[],
   envelopes: readonly Uint8Array[],

@@ -22,8 +22,8 @@ function isOpen(read: Read): boolean {
 }
 
 /**
- * This node's strong reads. Those of one turn share one ReadIndex request. A request that fails, for example without a leader, is retried
- * until each read's deadline, which is safe because reads change nothing.
+ * This node's strong reads. All reads of one event loop turn share one ReadIndex request. A request that fails, for example without a
+ * leader, is retried until each read's deadline, which is safe because reads change nothing.
  */
 export class Reads {
   readonly #context: Pick<GroupContext, 'platform' | 'applied' | 'offlineReason' | 'wake'>;
@@ -112,14 +112,14 @@ export class Reads {
       read.unlisten = () => signal.removeEventListener('abort', onAbort);
     }
     calls.ask(read);
-    // While no request can be sent, finished reads must not accumulate.
+    // Sweep finished reads, so that they do not accumulate while no ReadIndex request can be sent.
     if (this.#waiting.length >= 2 * this.#open.size + SWEEP_THRESHOLD)
       this.#waiting = this.#waiting.filter(isOpen);
     this.#waiting.push(read);
     this.#context.wake();
   }
 
-  /** Sends one ReadIndex request for all waiting reads. Called at the end of a turn. */
+  /** Sends one ReadIndex request for all waiting reads. Called at the end of each event loop turn. */
   flush(): void {
     if (!this.waiting) return;
     this.#ids += 1;
@@ -152,7 +152,7 @@ export class Reads {
     this.#held = true;
   }
 
-  /** Allows failed reads to be retried, after a delay or a new leader or bond. */
+  /** Allows failed reads to be retried, after a delay, a change of leader or a new peer connection. */
   release(): void {
     this.#held = false;
   }

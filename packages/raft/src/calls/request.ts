@@ -35,7 +35,7 @@ export type RequestKind =
   | { readonly type: 'feed' }
   /** A command with an id that the caller assigned. */
   | { readonly type: 'given'; readonly id: CommandId; readonly through: number; readonly first?: boolean }
-  /** Consumes a sequence number without effect. Number 0 opens a session. */
+  /** Consumes a sequence number without effect. Sequence number 0 opens a session. */
   | { readonly type: 'fill'; readonly id: CommandId; readonly opening: Index | null }
   /** Closes a session. */
   | { readonly type: 'close'; readonly session: SessionKey };
@@ -53,10 +53,10 @@ export class Request implements Waiter {
   commands: readonly Uint8Array[];
   /** The state of the sending handle, or null if there is none. */
   readonly calls: HandleCalls | null;
-  /** Its approximate size, including envelopes. */
+  /** The request's approximate size, including envelopes. */
   bytes: number;
   readonly settle: Settle;
-  /** Its number among the handle's commands, and how many of the handle's reads must be answered before it is applied. */
+  /** The request's number among the handle's commands, and how many of the handle's reads must be answered before the request is applied. */
   readonly place: number;
   readonly readsBefore: number;
   /** `queued`: waiting on this node. `sent`: may have reached a leader. `placed`: has an index in a leader's log. */
@@ -65,7 +65,7 @@ export class Request implements Waiter {
   envelopes = NO_ENVELOPES;
   /** The number of entries in the last attempt. */
   span = 0;
-  /** Null until it has a sequence number. */
+  /** Null until the request has a sequence number. */
   session: ClientSession | null = null;
   sequence = 0;
   /** True if an earlier copy may be in flight even though the request is queued. */
@@ -74,11 +74,11 @@ export class Request implements Waiter {
   unprepared = false;
   /** The number of leaders that were lost after they may have begun to prepare the command. */
   lostLeaders = 0;
-  /** The term of the last of those leaders. */
+  /** The term of the last leader counted in `lostLeaders`. */
   lostTerm = 0 as Term;
   /** True once the caller has received a result or an error. */
   told = false;
-  /** The term in which it was sent or placed. */
+  /** The term in which the request was sent or placed. */
   term = 0 as Term;
   deadline = Number.POSITIVE_INFINITY;
   unlisten: (() => void) | null = null;
@@ -100,17 +100,17 @@ export class Request implements Waiter {
     this.bytes = bytes;
     this.settle = settle;
     this.place = calls?.write() ?? 0;
-    // A command that the caller numbered may already be in the log, before those reads.
+    // A command with a caller-assigned id (`as`) may already be in the log, ahead of the handle's earlier reads.
     this.readsBefore = kind.type === 'given' && !kind.first ? 0 : (calls?.readsAsked ?? 0);
   }
 }
 
-/** The result of a sequence number, as this node applied it. */
+/** The result of applying the command with a given sequence number on this node. */
 export type CommandResult =
   | { readonly type: 'applied'; readonly at: Cursor; readonly results: readonly unknown[] }
   /** The command was applied, but the result codec threw. */
   | { readonly type: 'unreadable'; readonly cause: unknown }
-  /** The number was consumed without effect. */
+  /** The sequence number was consumed without effect. */
   | { readonly type: 'filled' }
   | { readonly type: 'gone' }
   | { readonly type: 'out-of-order'; readonly next: number };
@@ -122,8 +122,8 @@ export function outcomeOf(request: Request): 'not-applied' | 'unknown' {
 }
 
 /**
- * Returns the outcome if the session is unknown. A handle knows that its own commands were not applied, unless a checkpoint install may
- * have hidden the session's end.
+ * Returns the outcome of a request whose client session is not in the session table. A handle knows that its own commands were not
+ * applied, unless a checkpoint install may have hidden the session's end.
  */
 export function outcomeOfUnknown({ kind, session }: Request): 'not-applied' | 'unknown' {
   const isOwn = kind.type === 'session' && session instanceof OwnSession;

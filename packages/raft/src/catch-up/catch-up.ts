@@ -24,15 +24,15 @@ export interface Way {
 /** One period during which this node lacks entries that the leader does not have in memory. */
 interface Episode {
   readonly engineSession: EngineSession;
-  /** The position when the leader opened the episode. `entries` start right after it. */
+  /** The log position at which the leader started this catch-up episode. `entries` start right after that position. */
   readonly position: Cursor;
   readonly leaderCommit: Index;
   entries: readonly Entry[];
 }
 
 /**
- * Runs catch-up on this node: one episode at a time, in which the strategies are tried in order, one session at a time. If all fail, they
- * are retried after a backoff that doubles until there is verified progress.
+ * Runs catch-up on this node: one episode (a period of lagging) at a time. Within an episode the strategies are tried in order, one sync
+ * session at a time. If all fail, they are retried after a backoff that doubles until there is verified progress.
  */
 export class CatchUp {
   readonly #host: HostContext;
@@ -75,7 +75,7 @@ export class CatchUp {
     this.#begin();
   }
 
-  /** Ends the episode because the engine has ended its session. */
+  /** Ends the catch-up episode, because the Raft engine has ended the episode's sync session. */
   over(epoch: number, why: SessionEnd): void {
     if (this.#episode?.engineSession.epoch !== epoch) return;
     const { logger } = this.#host.port.platform;
@@ -133,7 +133,10 @@ export class CatchUp {
     }
   }
 
-  /** The contract guarantees sessions a leader, but a repair may be opened before one is known. */
+  /**
+   * The state sync contract guarantees that a session knows a leader, but the repair of a diverged or damaged state may start before any
+   * leader is known.
+   */
   get #mayBegin(): boolean {
     return this.#due && this.#heardLeader() !== null;
   }

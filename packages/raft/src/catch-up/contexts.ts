@@ -6,7 +6,7 @@ import type { StrategyCodecs } from './strategy-codecs.ts';
 import type { StrategyInstance } from './strategy-instance.ts';
 
 /**
- * Builds the context of a provider or session from the common members and `own`.
+ * Builds the context of a sync provider or session from the properties that both share, plus those in `own`.
  *
  * It exposes the group's own objects, not copies. A strategy is trusted code, like the state machine, and changes the group only through
  * validated requests.

@@ -4,12 +4,15 @@ import type { SessionView } from '../engine/view.ts';
 import type { Driver } from '../group/driver.ts';
 import type { EngineSession, ExpectedCheckpoint } from './port.ts';
 
-/** Connects the session of one epoch to the driver. It remains safe to use after the engine has ended that session. */
+/**
+ * Connects one sync session, identified by its epoch, to the Raft driver. This object remains safe to use after the engine has ended
+ * that session.
+ */
 export class DrivenSession implements EngineSession {
   readonly epoch: number;
   readonly #driver: Pick<Driver, 'syncSession' | 'durable' | 'ask'>;
   readonly #installer: Pick<Installer, 'expect' | 'install'> | null;
-  /** The last view, which is kept after the session has ended. */
+  /** The last view of the sync session, which is kept after the session has ended. */
   #view: SessionView;
 
   /** @param installer installs checkpoints; null if this node keeps none. */

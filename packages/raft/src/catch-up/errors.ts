@@ -18,7 +18,7 @@ export function refused(
   return new SmaltiError('SYNC_REFUSED', `${strategy}: ${reason}`, { details: { strategy, ...details } });
 }
 
-/** The error for using a context, or an object from it, after its provider or session has ended. */
+/** The error for using a context, or an object from it, after its sync provider or session has ended. */
 export function revoked(strategy: string, owner: string, use: string): SmaltiError {
   const text = `${strategy}: the ${owner} has ended, but its context's ${use} was used: stop when the signal is aborted`;
   return new SmaltiError('CONTEXT_REVOKED', text, { details: { strategy, owner, use } });

@@ -1,4 +1,7 @@
-/** Prevents re-entrant calls into strategies. While strategy code runs, or calls its context, further calls wait until the gate is free. */
+/**
+ * Prevents re-entrant calls into strategies. While strategy code is running, or is calling its context, further calls into strategies
+ * wait.
+ */
 export class Gate {
   readonly #later: (work: () => void) => void;
   #depth = 0;
@@ -24,7 +27,7 @@ export class Gate {
     }
   }
 
-  /** Runs a strategy's call on its context. It may come from a promise, so strategy code can still be on the stack afterwards. */
+  /** Runs a strategy's call on its context. The call may come from a promise, so strategy code can still be on the stack afterwards. */
   use<T>(work: () => T): T {
     this.#depth += 1;
     try {

@@ -10,8 +10,8 @@ export interface HostContext {
   readonly gate: Gate;
   readonly warnings: LimitedWarnings;
   readonly peers: PeerVersions;
-  /** Proposes an entry at the end of the turn, if this node leads. */
+  /** Proposes an entry at the end of the event loop turn, if this node leads. */
   feed(draft: EntryDraft): void;
-  /** Schedules a turn. */
+  /** Schedules the sync host's next `turn`. */
   wake(): void;
 }

@@ -20,7 +20,7 @@ import { servedSnapshots } from './snapshot-view.ts';
 import type { AnyStateSync, StrategyCodecs } from './strategy-codecs.ts';
 import { isPromise, StrategyInstance, THREW } from './strategy-instance.ts';
 
-/** Receives the messages that a provider does not consume. */
+/** Receives the messages that a sync provider does not consume. */
 export interface ProviderSurroundings {
   handedBack(message: unknown, sender: PeerId, bytes: number): void;
   unreadable(sender: PeerId): void;
@@ -32,7 +32,8 @@ const OPTIONAL = ['poll', 'completed', 'committed', 'marker', 'safeToPrunePrefix
 type Optional = (typeof OPTIONAL)[number];
 
 /**
- * Wraps one strategy's provider and all calls to it. An error from the provider is logged with the method's name, and has no other effect.
+ * Wraps one strategy's sync provider and all calls to it. An error from the provider is logged with the method's name, and has no other
+ * effect.
  */
 export class HostedProvider {
   readonly instance: StrategyInstance;
@@ -44,7 +45,7 @@ export class HostedProvider {
   /** The optional methods that the provider has. They are looked up once, because a getter would run strategy code. */
   readonly #has: ReadonlySet<Optional>;
   #committed: Cursor | null = null;
-  /** The number of marker callbacks that are queued. */
+  /** The number of queued calls to the sync provider's `marker` method. */
   #markers = 0;
   #snapshot: Snapshot | null = null;
 
@@ -128,7 +129,7 @@ export class HostedProvider {
     });
   }
 
-  /** Called right after an entry that this strategy fed is applied. The provider may keep the bytes. */
+  /** Called right after this node applies an entry that this strategy added with `feed`. The sync provider may keep the bytes. */
   marker(bytes: Uint8Array, at: Cursor): void {
     if (!this.#has.has('marker') || this.instance.over) return;
     const snapshot = this.#capture();
@@ -144,7 +145,7 @@ export class HostedProvider {
     });
   }
 
-  /** Returns the index up to which the provider allows compaction, or null if it abstains. */
+  /** Returns the index up to which the sync provider allows log compaction, or null if it has no opinion. */
   safeToPrune(): Index | null {
     if (!this.#has.has('safeToPrunePrefix')) return null;
     const through = this.#call(

@@ -31,7 +31,7 @@ import type { SyncCounters, SyncStatus } from './sync-status.ts';
 /** The result of a session that was not stopped from outside. */
 export type SessionEnding = { readonly done: Cursor } | { readonly failed: SmaltiError };
 
-/** A session's interface to its episode. */
+/** A session's interface to the catch-up episode that started it. */
 export interface SessionSurroundings {
   readonly stallMs: number;
   readonly counters: SyncCounters;
@@ -44,7 +44,10 @@ export interface SessionSurroundings {
   ended(ending: SessionEnding): void;
 }
 
-/** Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an error that names it. */
+/**
+ * Wraps one strategy's session and all calls to it. A fault in the strategy ends only this session, with an error that names the
+ * strategy.
+ */
 export class HostedSession {
   readonly #host: HostContext;
   readonly #codecs: StrategyCodecs;
@@ -54,11 +57,11 @@ export class HostedSession {
   readonly #requests: SessionRequests;
   readonly #surroundings: SessionSurroundings;
   readonly #stall: StallTimer;
-  /** Ends a session that reports progress but stores no missing data. */
+  /** The timer that ends a sync session that reports progress but stores no missing data. */
   readonly #credit: StallTimer;
   readonly #since: number;
   #session: SyncSession<never, unknown> | null = null;
-  /** The checkpoint whose parts are being fetched. */
+  /** The checkpoint whose chunks are being fetched. */
   #expected: ExpectedCheckpoint | null = null;
   #progress: SyncProgress | null = null;
   #mostBytes = 0;
@@ -139,7 +142,7 @@ export class HostedSession {
     });
   }
 
-  /** Checks once per turn whether the verified end of the log has advanced, through appends or an install. */
+  /** Checks once per event loop turn whether the verified end of the log has advanced, through appends or an install. */
   #lookForProgress(): void {
     const { index } = this.#engineSession.view.end;
     // Appending entries that are already present is not progress, and could go on forever.
@@ -156,9 +159,9 @@ export class HostedSession {
   }
 
   /**
-   * Returns null if an install would replace a durable log with a volatile checkpoint. That is allowed as a last resort, because the log is
-   * useless if no peer has the missing entries. It is not allowed if the session must install: a node with a wrong state can replay its log
-   * after a restart instead.
+   * Returns null if an install would replace a durable log with a volatile checkpoint. The exception is a last-resort session, because
+   * the log is useless if no peer has the missing entries. The exception does not cover a session that must install a checkpoint to
+   * repair a wrong state, because that node can replay its log after a restart instead.
    */
   #openSnapshots(): SnapshotWriter | null {
     const { port } = this.#host;
@@ -298,7 +301,7 @@ export class HostedSession {
 
   #fail(why: string, cause?: unknown): void {
     if (this.#over) return;
-    // Progress made in this turn still resets the backoff.
+    // Progress made in this event loop turn still resets the backoff.
     this.#lookForProgress();
     const failed = cannotSync(this.#codecs.name, this.#engineSession.epoch, why, cause);
     this.stop();

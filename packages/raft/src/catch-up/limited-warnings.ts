@@ -2,7 +2,7 @@ import type { Clock, LogFields, Logger } from '@smalti/core';
 
 /** The minimum interval between warnings with the same key, in milliseconds. */
 const QUIET_MS = 10_000;
-/** The maximum number of tracked keys. The oldest is dropped beyond it, and its warning may repeat sooner. */
+/** The maximum number of tracked keys. Beyond this limit the oldest key is dropped, and its warning may repeat sooner. */
 const MAX_KEYS = 256;
 
 /** Rate-limits warnings, so that an error in every message cannot flood the log. */

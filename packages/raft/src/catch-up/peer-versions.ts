@@ -6,9 +6,9 @@ import { isStrategyName, isVersionRange, type StrategyCodecs } from './strategy-
 
 /** The version information about one connected peer. */
 interface Known {
-  /** The peer's offers by strategy; null until it has sent them. */
+  /** The peer's offers (the wire versions that it supports) by strategy; null until the peer has sent them. */
   offers: ReadonlyMap<string, SyncOffer> | null;
-  /** When its offers were last requested, in monotonic milliseconds. */
+  /** When the peer's offers were last requested, in monotonic milliseconds. */
   askedAt: number;
   /** The strategies for which a version mismatch has been logged. */
   readonly told: Set<string>;
@@ -17,22 +17,25 @@ interface Known {
 /** The strategies of this node. */
 export interface OwnStrategies {
   readonly offers: readonly SyncOffer[];
-  /** The names of those that the group id is derived from. A peer of a release up to 0.2.0 has these, and no others. */
+  /** The names of the strategies that the group id is derived from. A peer that runs release 0.2.0 or older has exactly these strategies. */
   readonly naming: ReadonlySet<string>;
-  /** The names of those that declare `installs`. */
+  /** The names of the strategies that declare `installs`. */
   readonly installing: ReadonlySet<string>;
 }
 
 /**
- * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send their offers when a bond
- * starts. A node that still lacks them when it has a message to send requests them.
+ * Negotiates each strategy's wire version with each peer, and sends messages in that version. Both sides send their offers (supported
+ * strategies and versions) when they connect. If a node has a message to send but still lacks the peer's offers, it requests them.
  */
 export class PeerVersions {
   readonly #port: SyncPort;
   readonly #warnings: LimitedWarnings;
   readonly #own: OwnStrategies;
   readonly #peers = new Map<PeerId, Known>();
-  /** The peers whose last offers had none of this node's installing strategies. A member stays in the set while it is disconnected. */
+  /**
+   * The peers that can catch up only from log entries: their last offers included none of this node's checkpoint-installing strategies.
+   * A member stays in the set while it is disconnected.
+   */
   readonly #needEntries = new Set<PeerId>();
 
   constructor(port: SyncPort, warnings: LimitedWarnings, own: OwnStrategies) {
@@ -66,7 +69,10 @@ export class PeerVersions {
     if (ask) this.#port.offer(sender, this.#own.offers, false);
   }
 
-  /** Returns a member that could not catch up if this node compacted its log. A member that never sent its offers does not count. */
+  /**
+   * Returns a member that could not catch up if this node compacted its log. A member that never sent its offers (supported strategies)
+   * does not count.
+   */
   memberNeedingEntries(): PeerId | undefined {
     return [...this.#needEntries].find((peer) => this.#port.isMember(peer));
   }
@@ -79,7 +85,10 @@ export class PeerVersions {
     });
   }
 
-  /** Returns true if it is not yet known whether a peer serves a strategy that not every node has. The missing offers are requested. */
+  /**
+   * Returns true while any peer's offers (supported strategies) are missing, and requests the missing offers. Returns false if this node
+   * has only strategies that every node has.
+   */
   awaitsOffers(): boolean {
     if (this.#own.offers.every(({ strategy }) => this.#own.naming.has(strategy))) return false;
     const unknown = [...this.#peers].filter(([, { offers }]) => offers === null);
@@ -87,7 +96,10 @@ export class PeerVersions {
     return unknown.length > 0;
   }
 
-  /** Returns true if the peer's strategy of this name has the same signature. Earlier releases send without checking that. */
+  /**
+   * Returns true if the peer's strategy of this name has the same signature. Earlier releases send messages without comparing
+   * signatures.
+   */
   sharesSignature(peer: PeerId, own: SyncOffer): boolean {
     return this.#isSame(own, this.#peers.get(peer)?.offers?.get(own.strategy)?.signature);
   }
@@ -109,7 +121,7 @@ export class PeerVersions {
   }
 
   /**
-   * Sends a strategy's message. Returns false without a common version or a bond, or if the send buffer is full.
+   * Sends a strategy's message. Returns false if there is no common version, the peer is not connected, or the send buffer is full.
    *
    * @throws RangeError if the message is too long, or any error from the strategy's codec.
    */
@@ -150,7 +162,7 @@ export class PeerVersions {
 
   #logMismatch(peer: PeerId, { strategy, min, max }: SyncOffer, theirs: SyncOffer | undefined): void {
     if (theirs === undefined) {
-      // This is normal during a rolling restart that adds or removes the strategy.
+      // A peer normally lacks a strategy during a rolling restart that adds or removes the strategy.
       this.#port.platform.logger.info(`${peer} does not serve the sync strategy ${strategy}`, {
         strategy,
         peer,

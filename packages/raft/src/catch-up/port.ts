@@ -20,13 +20,13 @@ import type { SessionView } from '../engine/view.ts';
 import type { GroupContext } from '../group/context.ts';
 
 /**
- * The engine's interface for the session of one epoch. A refused request returns a reason and changes nothing. After the session has ended,
- * every request is refused.
+ * The Raft engine's interface to one sync session, which is identified by its epoch. A refused request returns a reason and changes
+ * nothing. After the session has ended, every request is refused.
  */
 export interface EngineSession {
   /** Identifies the session. It counts the sessions since this node joined the group. */
   readonly epoch: number;
-  /** The current view, or the last one if the session has ended. */
+  /** The engine's current view of the sync session, or the last view if the session has ended. */
   readonly view: SessionView;
   /** Returns true if the entries up to `index` are on disk and the session is still open. */
   isDurable(index: Index): boolean;
@@ -35,30 +35,30 @@ export interface EngineSession {
   /** Commits and applies the entries up to `at`. Returns the reason for a refusal, or null. */
   setCommitted(at: Cursor): string | null;
   /**
-   * Starts loading a checkpoint while its parts are fetched, or returns null if that is not possible now. The caller reports parts as it
-   * stores them. This only makes the install faster.
+   * Starts loading a checkpoint while its chunks are fetched, or returns null if that is not possible now. The caller reports chunks as
+   * it stores them. Calling this is optional, and only makes the install faster.
    */
   expect(anchor: Anchor): ExpectedCheckpoint | null;
   /**
-   * Replaces the state with a checkpoint whose parts are all in the store. Returns the reason for a refusal, or null. After null, `done` is
-   * called once when the install is durable or has failed, unless the session ends first. A missing or damaged part gives `SYNC_REFUSED`
-   * with `details.part`.
+   * Replaces the state with a checkpoint whose chunks are all in the store. Returns the reason for a refusal, or null. If it returns null,
+   * `done` is called once when the install is durable or has failed, unless the session ends first. A missing or damaged chunk gives
+   * `SYNC_REFUSED` with `details.part`.
    */
   install(anchor: Anchor, done: (error: SmaltiError | null) => void): string | null;
   /**
-   * Finishes the session if the log durably ends at `at`, which must be at or beyond the position. Returns the reason for a refusal, or
-   * null.
+   * Finishes the session if the durable log ends at `at`. That position must be at or beyond the session's target position. Returns the
+   * reason for a refusal, or null.
    */
   finish(at: Cursor): string | null;
 }
 
-/** A checkpoint that is loaded while its parts are fetched. */
+/** A checkpoint that is loaded while its chunks are fetched. */
 export interface ExpectedCheckpoint {
-  /** Receives parts that are being written to the store. */
+  /** Receives chunks that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void;
   /** Signals that a write to the store has completed. */
   stored(): void;
-  /** Signals that no more parts will arrive. */
+  /** Signals that no more chunks will arrive. */
   stop(): void;
 }
 
@@ -74,22 +74,22 @@ export interface SyncOffer {
   readonly strategy: string;
   readonly min: number;
   readonly max: number;
-  /** Releases up to 0.2.0 send none. */
+  /** Releases up to 0.2.0 send no signature. */
   readonly signature?: string | undefined;
 }
 
 /**
- * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally, however the strategy reacts: no
- * session can work without the store, and only a restart may repair it.
+ * The sync host's interface to its group. The host calls `fail` if the snapshot store fails fatally, regardless of how the strategy
+ * reacts: no session can work without the store, and only a restart may repair it.
  */
 export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail'> {
   readonly machine: AnyStateMachine;
-  /** Returns the machine version in force at the applied index. */
+  /** Returns the active state machine version at the applied index. */
   machineVersion(): number;
   readonly log: LogView;
   /** The group's checkpoints on this node, or null if it keeps none. */
   readonly snapshots: SnapshotStore | null;
-  /** False if the log survives a restart, and a checkpoint installed in its place might not. */
+  /** False if the log is durable, but a checkpoint that replaced it might not survive a restart. */
   readonly cutsLog: boolean;
   /** Returns the approximate size of the applied entries after `index`, or null if it is unknown. */
   logBytesAfter?(index: Index): number | null;
@@ -112,12 +112,12 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   bonds(): readonly PeerIdentity[];
   /** Returns true if the newest configuration includes this node id. */
   isMember(peer: PeerId): boolean;
-  /** Sends on the bulk lane. Returns false without a bond, or if the send buffer is full. */
+  /** Sends on the bulk lane. Returns false if the peer is not connected, or if the send buffer is full. */
   send(to: PeerId, envelope: SyncEnvelope): boolean;
-  /** Sends this node's offers on the control lane. With `ask`, the peer replies with its own. */
+  /** Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. */
   offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean): void;
   /** Proposes entries, if this node leads. */
   propose(drafts: readonly EntryDraft[]): void;
-  /** Encodes a state machine command as a draft from this node. @throws any error from the command codec. */
+  /** Encodes a state machine command as a draft log entry that originates from this node. @throws any error from the command codec. */
   commandDraft(command: unknown): EntryDraft;
 }

@@ -16,7 +16,7 @@ import type { StrategyInstance } from './strategy-instance.ts';
 export interface RequestHooks {
   /** Called with the number of entries that have become durable. */
   durable(entries: number): void;
-  /** Called when an install starts or ends. It may take long without visible progress. */
+  /** Called when an install starts or ends. An install may take a long time without visible progress. */
   installing(isUnderWay: boolean): void;
   /** Called after the strategy has received a full-disk error, to end the session. */
   full(error: SmaltiError): void;
@@ -99,7 +99,7 @@ export class SessionRequests {
     this.#writing.push({ last: last.index, entries: entries.length, bytes, answers: [answer] });
   }
 
-  /** Answers the appends that have become durable. Called at the end of a turn, never during an engine step. */
+  /** Answers the appends that have become durable. Called at the end of an event loop turn, never during an engine step. */
   settle(): void {
     while (this.#writing[0] !== undefined && this.#engineSession.isDurable(this.#writing[0].last)) {
       const { entries, answers } = this.#writing.shift() as Run;

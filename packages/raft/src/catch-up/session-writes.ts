@@ -49,7 +49,7 @@ export class SessionWrites {
   }
 
   /**
-   * Validates a run, and returns the entries after `verified`, which may be none.
+   * Validates a run of consecutive entries, and returns those after the `verified` position. The result may be empty.
    *
    * @throws SmaltiError `SYNC_REFUSED` with the reason.
    */
@@ -203,8 +203,9 @@ function isCount(value: unknown): value is number {
 }
 
 /**
- * An entry that the host has verified. Creating one requires the framer, and its fields are frozen, so a strategy may keep it, regroup it
- * and append it under any later leader. The strategy still owns its bytes.
+ * An entry that the host has verified. Only code that holds the cluster's framer can create such an entry, and the entry's fields are
+ * frozen. A strategy may therefore keep the entry, put it in another batch and append it under any later leader. The strategy still owns
+ * the entry's bytes.
  */
 class VerifiedEntry implements Entry {
   readonly index: Index;

@@ -16,8 +16,8 @@ import type { StrategyInstance } from './strategy-instance.ts';
 type ViewPort = Pick<SyncPort, 'platform' | 'diverged' | 'fail'>;
 
 /**
- * Returns a provider's read-only view of the checkpoints. A node whose state has diverged serves none until it is repaired, because the
- * extent of its fault is unknown.
+ * Returns a sync provider's read-only view of the checkpoints. A node whose state has diverged serves no checkpoints until it is
+ * repaired, because the extent of its fault is unknown.
  */
 export function servedSnapshots(
   store: SnapshotStore,
@@ -28,17 +28,17 @@ export function servedSnapshots(
   return instance.shown(view, 'snapshots');
 }
 
-/** Notifications about the parts that a session stores. */
+/** Notifications about the chunks that a session stores. */
 export interface PutHooks {
-  /** Called when the session leases a root, whose parts it may now fetch. */
+  /** Called when the session takes a lease on a checkpoint's root hash. The session may now fetch that checkpoint's chunks. */
   kept(root: PartName): void;
-  /** Called with parts that are being written. */
+  /** Called with chunks that are being written. */
   putting(parts: ReadonlyMap<PartName, Uint8Array>): void;
-  /** Called when parts are durable. @param isFresh true if any of them was new to the store. */
+  /** Called when chunks are durable. @param isFresh true if any of them was new to the store. */
   stored(isFresh: boolean): void;
 }
 
-/** Returns a session's view of the checkpoints, which can also store parts. */
+/** Returns a session's view of the checkpoints, which can also store chunks. */
 export function writableSnapshots(
   store: SnapshotStore,
   instance: StrategyInstance,
@@ -55,9 +55,9 @@ export function writableSnapshots(
 }
 
 /**
- * Wraps the store so that its callbacks run in the instance's turns.
+ * Wraps the store so that its callbacks are queued and run like the strategy instance's other callbacks.
  *
- * Leases are short and must be renewed. When the instance ends they are left to expire, so that fetched parts survive for the next
+ * Checkpoint leases are short and must be renewed. When the instance ends its leases are left to expire, so that fetched chunks survive for the next
  * session, which may start after a backoff.
  */
 function viewOf(
@@ -161,7 +161,7 @@ function putsOf(
   };
 }
 
-/** @throws RangeError if `name` is not a valid part name. */
+/** @throws RangeError if `name` is not a valid chunk name. */
 function nameOf(name: unknown): PartName {
   return toPartName(String(name));
 }

@@ -50,7 +50,8 @@ export class StallTimer {
   }
 
   #end(): number {
-    // Add rather than subtract: floating-point rounding could otherwise keep the timer from ever expiring.
+    // Compute the deadline by addition instead of the elapsed time by subtraction: floating-point rounding could otherwise keep the
+    // timer from ever expiring.
     return this.#last + this.#ms + (this.#still?.mostMs ?? 0);
   }
 }

@@ -11,7 +11,7 @@ import { refused, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
 import { WorkSignal } from './work-signal.ts';
 
-/** The calls that an instance makes to its provider or session. None of them throws. */
+/** The calls that a `StrategyInstance` makes to its sync provider or session. None of them throws. */
 export interface InstanceHooks {
   /** Returns true to be polled again. */
   poll(): boolean;
@@ -24,8 +24,8 @@ export interface InstanceHooks {
 export const THREW: unique symbol = Symbol('threw');
 
 /**
- * Manages the lifetime of one strategy instance, which is a provider or a session: its queued callbacks, the promises that it started and
- * its poll timer. All of these end with it. Callbacks are delivered during the host's turns, in arrival order.
+ * Manages the lifetime of one strategy instance, which is a sync provider or a session. The instance's queued callbacks, the promises
+ * that it started and its poll timer all end with it. Callbacks are delivered from the sync host's `turn` method, in arrival order.
  */
 export class StrategyInstance {
   readonly strategy: string;
@@ -98,7 +98,7 @@ export class StrategyInstance {
     }
   }
 
-  /** Queues a callback for the host's turn. It is dropped if the instance ends first. */
+  /** Queues a callback for the sync host's next `turn`. It is dropped if the instance ends first. */
   post(tell: () => void): void {
     this.#put(tell, 0);
   }
@@ -132,7 +132,7 @@ export class StrategyInstance {
         this.#hooks.completed(tag, outcome);
       });
     };
-    // The executor turns a throw into a rejection.
+    // The Promise executor converts a synchronous throw into a rejection.
     new Promise((resolve) => resolve(work(this.#signal.signal))).then(
       (value) => settled({ ok: true, value }),
       (error: unknown) => settled({ ok: false, error }),
@@ -156,11 +156,11 @@ export class StrategyInstance {
     });
   }
 
-  /** Runs queued callbacks and polls, within the limits of one turn. The rest waits for the next turn. */
+  /** Runs queued callbacks and polls, within the limits of one event loop turn. The rest waits for the next turn. */
   run(): void {
     const { clock } = this.#host.port.platform;
     const until = clock.now() + TURN_MS;
-    // Callbacks that are queued during this loop wait for the next turn.
+    // Callbacks that are queued during this loop wait for the next event loop turn.
     for (let left = this.#inbox.length; left > 0 && !this.#over; left--) {
       const next = this.#inbox.shift();
       if (next === undefined) break;
@@ -184,7 +184,7 @@ export class StrategyInstance {
     this.#timer = null;
     this.#inbox = [];
     this.#inboxBytes = 0;
-    // The signal's listeners are strategy code, so they must go through the gate.
+    // The signal's listeners are strategy code, so they must go through the gate that prevents re-entrant calls.
     this.#host.gate.whenFree(() => {
       this.#host.gate.call(() => this.#signal.abort(revoked(this.strategy, this.role, 'signal')));
     });

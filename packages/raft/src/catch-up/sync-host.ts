@@ -23,8 +23,8 @@ import { SyncCounters, type SyncStatus } from './sync-status.ts';
 
 export interface SyncHostOptions {
   /**
-   * A session is ended after this many milliseconds without progress, which means growth of its reported `bytesDone` or storing missing
-   * data. Default 30,000.
+   * A session is ended after this many milliseconds without progress. Progress means that its reported `bytesDone` grows, or that it
+   * stores missing data. Default 30,000.
    */
   readonly stallMs?: number;
   /** The signatures that the group id is derived from. Default: those of all strategies. */
@@ -39,7 +39,7 @@ export const DEFAULT_STALL_MS = 30_000;
  * node lacks committed entries that the leader does not have in memory.
  *
  * Strategies are called only from `turn`, except for `createProvider` (in the constructor), `marker` (in `fed`), `safeToPrunePrefix` (in
- * `safeToPrune`) and `close`. Their errors are caught, except those from `createProvider` and `messages`.
+ * `safeToPrune`) and `close`. Errors from strategies are caught, except those from `createProvider` and `messages`.
  */
 export class SyncHost {
   readonly #port: SyncPort;
@@ -50,11 +50,11 @@ export class SyncHost {
   readonly #providers = new Map<string, HostedProvider>();
   readonly #catchUp: CatchUp;
   readonly #needsWholeLog: boolean;
-  /** The names of absent strategies whose entries have been logged as ignored. */
+  /** The names of strategies that this node lacks. The node ignores their entries, and has already logged that for each name in this set. */
   readonly #absent = new Set<string>();
-  /** Engine events that wait for the end of the turn, because a strategy must never run during an engine step. */
+  /** Engine events that wait for the end of the event loop turn, because a strategy must never run during an engine step. */
   #events: SyncSessionEvent[] = [];
-  /** The entries that strategies have fed in this turn. */
+  /** The entries that strategies have submitted with `feed` in this event loop turn. */
   #fed: EntryDraft[] = [];
   #committed: Cursor = ORIGIN;
   #turning = false;
@@ -117,7 +117,7 @@ export class SyncHost {
     this.#wake();
   }
 
-  /** Handles a new bond, which replaces any earlier one with the same peer. */
+  /** Handles a new bond (peer connection), which replaces any earlier one with the same peer. */
   bonded(peer: PeerId): void {
     if (this.#closed) return;
     this.#peers.bonded(peer);
@@ -170,7 +170,7 @@ export class SyncHost {
       );
   }
 
-  /** Receives the commit position at the end of each turn, whether or not it has changed. */
+  /** Receives the commit position at the end of each event loop turn, whether or not it has changed. */
   committed(at: Cursor): void {
     if (this.#closed || at.index <= this.#committed.index) return;
     this.#committed = at;
@@ -208,7 +208,7 @@ export class SyncHost {
     if (!this.#closed) this.#catchUp.open(engineSession, leaderCommit, entries);
   }
 
-  /** The session's position or ceiling has risen. */
+  /** Called when the session's target position, or its ceiling (the highest index that it may append), has risen. */
   sessionMoved(): void {
     if (!this.#closed) this.#catchUp.poke();
   }
@@ -235,13 +235,13 @@ export class SyncHost {
     if (peer !== undefined) {
       const text = `the log is not compacted, because ${peer} has no sync strategy that can install this node's checkpoints`;
       this.#warnings.warn('needs entries', text, { peer });
-      // Unlike null, 0 makes the pruner ask again.
+      // Return 0 rather than null, so that log compaction asks again later.
       return 0 as Index;
     }
     return Math.min(...prefixes, this.#port.committed().index) as Index;
   }
 
-  /** Runs due callbacks and polls, within the limits. Called at the end of the turn after `port.wake()`. */
+  /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
   turn(): void {
     if (this.#closed || this.#turning) return;
     for (const event of this.#events.splice(0)) this.#tell(event);
@@ -293,7 +293,7 @@ export class SyncHost {
     for (const provider of this.#providers.values()) provider.close();
   }
 
-  /** Work that becomes due during a turn waits for the next one, so that I/O can run in between. */
+  /** Work that becomes due during `turn` waits for the next event loop turn, so that I/O can run in between. */
   #wake(): void {
     if (!this.#closed && !this.#turning) this.#port.wake();
   }

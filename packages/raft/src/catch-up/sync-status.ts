@@ -7,17 +7,17 @@ export interface SyncStatus {
   readonly session: {
     readonly strategy: string;
     readonly epoch: number;
-    /** Its start time, in milliseconds on the monotonic clock. */
+    /** The session's start time, in milliseconds on the monotonic clock. */
     readonly since: number;
     readonly position: Cursor;
     readonly ceiling: Index;
     readonly verified: Cursor;
     /** The bytes buffered from the leader, which are appended after the session. At most `limits.maxInflightBytes`. */
     readonly keptBytes: number;
-    /** Its latest progress report, or null before the first. */
+    /** The session's latest progress report, or null before the first. */
     readonly progress: SyncProgress | null;
   } | null;
-  /** The last strategy's error, once all have failed. It is cleared when the gap is closed or a new one opens. */
+  /** The last strategy's error, once all strategies have failed. It is cleared when the gap in the log is closed or a new gap opens. */
   readonly failure: { readonly code: ErrorCode; readonly message: string; readonly strategy: string } | null;
   /** The totals since the group was joined. */
   readonly totals: SyncTotals;
@@ -32,7 +32,7 @@ export interface SyncTotals {
   readonly entries: number;
   /** The bytes that sessions reported fetching. */
   readonly bytes: number;
-  /** The entries or parts that sessions reported keeping, by source peer. */
+  /** The number of entries or chunks that sync sessions reported as received and accepted, by source peer. */
   readonly bySource: Readonly<Record<PeerId, number>>;
   /** The number of entries buffered from the leader during sessions. */
   readonly buffered: number;

@@ -30,21 +30,25 @@ type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
 const AGAIN_MS = 100;
 
 /**
- * The leader's side of checkpoint agreement: it writes markers when they are due, counts reports and writes the outcome. It learns of an
- * open marker from the applied entries, so a change of leader loses nothing.
+ * The leader's side of checkpoint agreement: it writes checkpoint marker entries when they are due, counts the members' reports and
+ * writes the outcome. It learns of an open marker (one without an outcome) from the applied entries, so a change of leader loses
+ * nothing.
  */
 export class Agreement {
   readonly #rules: AgreementRules;
   readonly #context: AgreementContext;
-  /** Returns true if an entry after `index` skips a command at or before `index`. */
+  /** Returns true if a skip entry after `index` skips a command at or before `index`. */
   readonly #skipsAcross: (index: Index) => boolean;
   /** Returns the size of the newest checkpoint, or 0. */
   readonly #stateBytes: () => number;
   readonly #checkpointsInLog: () => CheckpointsInLog;
   readonly #reports: Reports;
-  /** The entry that this leader has proposed and not yet applied. */
+  /** The checkpoint marker or outcome entry that this leader has proposed and not yet applied. */
   #written: { readonly index: Index; readonly term: Term } | null = null;
-  /** When this leader last saw progress on the open marker, and the most progress that each voter has reported for it. */
+  /**
+   * When this leader last saw progress on the checkpoint that awaits agreement, and the highest progress that each voter has reported
+   * for it.
+   */
   #known: {
     readonly index: Index;
     readonly term: Term;
@@ -73,7 +77,7 @@ export class Agreement {
   look(now: number): number {
     const term = this.#context.consensus.term;
     const applied = this.#context.applied();
-    // Once it has applied an entry of its own term, it has applied everything that earlier leaders wrote.
+    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
     if (!this.#context.consensus.leads || applied.term !== term) return Number.POSITIVE_INFINITY;
     const written = this.#written;
     if (written !== null && written.term === term && written.index > applied.index) {
@@ -86,8 +90,9 @@ export class Agreement {
 
   #decide(open: OpenMarker, term: Term, now: number): number {
     const marker = open.at.index;
-    // A replica that reached the marker before it knew of the skip captured a state that includes the command. Even if a majority did, the
-    // others must not be repaired to that state.
+    // A skip entry after the checkpoint marker entry cancels a command before it. A replica that applied the marker before it knew of
+    // the skip entry took a snapshot that includes the skipped command. Even if a majority took such a snapshot, the other replicas must
+    // not be repaired to that state.
     if (this.#skipsAcross(marker)) return this.#close({ verdict: 'abandoned', marker });
     const verdict = verdictOf(open.configuration, this.#reports.of(marker));
     if (verdict.type === 'agreed') return this.#close({ verdict: 'agreed', marker, root: verdict.root });
@@ -95,7 +100,8 @@ export class Agreement {
     if (this.#known?.index !== marker || this.#known.term !== term) {
       this.#known = { index: marker, term, since: now, progress: new Map() };
     }
-    // Only a new maximum counts, or a voter that restarts its work again and again would keep the marker open forever.
+    // Only a new maximum counts as progress. Otherwise a voter that restarts its work again and again would keep the checkpoint open
+    // forever.
     for (const voter of votersOf(open.configuration)) {
       const progress = this.#reports.get(voter)?.progress ?? 0;
       if (progress <= (this.#known.progress.get(voter) ?? 0)) continue;
@@ -126,7 +132,7 @@ export class Agreement {
     });
     if (leftMs > 0 || configuration === null) return leftMs;
     const marker = markerFor(configuration, this.#reports, this.#rules.format);
-    // Further reports may make a marker possible.
+    // No checkpoint marker entry can be written now, but further reports from members may change that.
     if (marker === null) return Number.POSITIVE_INFINITY;
     const waitMs = this.#write({ kind: EntryKind.marker, payload: encodeMarker(marker) });
     if (this.#written !== null) this.#wroteAt = now;
@@ -142,8 +148,9 @@ export class Agreement {
 }
 
 /**
- * Returns a marker for the format, or null if a quorum is not known to support it or a voter that keeps checkpoints reports an older one. A
- * voter that has not reported is ignored; if it turns out to be older, it reports no root.
+ * Returns the content of a checkpoint marker entry for the given format. Returns null if no quorum is known to support the format, or if
+ * a voter that keeps checkpoints reports an older format. A voter that has not reported is ignored; if it turns out to support only an
+ * older format, it will report no root hash.
  */
 export function markerFor(
   configuration: Configuration,
@@ -156,16 +163,17 @@ export function markerFor(
   return isWritable && hasQuorum(configuration, writes) ? { format } : null;
 }
 
-/** The result of counting the reports for a marker. */
+/** The result of counting the reports for a checkpoint marker. */
 export type Verdict =
   | { readonly type: 'agreed'; readonly root: PartName }
-  /** No root can reach a majority, whatever the remaining voters report. */
+  /** No root hash can reach a majority, whatever the remaining voters report. */
   | { readonly type: 'disputed' }
   | { readonly type: 'pending' };
 
 /**
- * Counts reports. The agreed root is the one reported by a majority of the voters at the marker (of both sets in a joint configuration).
- * The leader has no special weight: if its root differs, it is the one that diverged. Learners do not count.
+ * Counts reports. A root hash is agreed once it is reported by a majority of the voters at the checkpoint marker (of both sets in a
+ * joint configuration). The leader has no special weight: if its root hash differs, the leader itself has diverged. Learners do not
+ * count.
  */
 export function verdictOf(configuration: Configuration, reports: ReadonlyMap<MemberKey, PartName>): Verdict {
   const roots = new Set(reports.values());
@@ -177,6 +185,6 @@ export function verdictOf(configuration: Configuration, reports: ReadonlyMap<Mem
       const reported = reports.get(key);
       return reported !== undefined && reported !== root;
     });
-  // Null stands for a root that no voter has reported yet.
+  // Null stands for a root hash that no voter has reported yet.
   return [null, ...roots].every(isLost) ? { type: 'disputed' } : { type: 'pending' };
 }

@@ -15,11 +15,11 @@ import {
 } from '@smalti/core';
 import type { Born } from '../founding/birth.ts';
 
-/** An immutable snapshot of this replica's state, right after a marker was applied. */
+/** An immutable snapshot of this replica's state, right after a checkpoint marker entry was applied. */
 export interface Captured {
-  /** The marker. */
+  /** The position of the checkpoint marker entry. */
   readonly at: Cursor;
-  /** The input for a checkpoint cutter. */
+  /** The input from which the checkpoint is split into chunks. */
   readonly checkpoint: CheckpointParts;
   /** Releases the snapshot. Its owner calls this once. */
   release(): void;
@@ -28,18 +28,19 @@ export interface Captured {
 /** The components of a replica's state. */
 export interface StateComponents {
   readonly machine: Pick<SnapshotStateMachine<never, never, unknown>, 'signature' | 'createSnapshot'>;
-  /** The machine version in force at the marker. */
+  /** The active state machine version at the checkpoint marker entry. */
   readonly version: number;
   readonly sessions: SessionTable;
   readonly born: Born;
-  /** The log's configurations, including the one in force at the marker. */
+  /** The log's configurations, including the one that is active at the checkpoint marker entry. */
   readonly log: Pick<GroupLog, 'configurations'>;
   readonly hasher: Hasher;
 }
 
 /**
- * Captures the state right after a marker was applied, at a cost that does not grow with its size. Every replica captures the same state,
- * because it follows from the log up to the marker.
+ * Takes a snapshot of the state right after a checkpoint marker entry was applied. The cost does not grow with the size of the state. Every
+ * replica captures the same state,
+ * because the state is determined by the log up to the marker.
  *
  * @throws any error from the state machine. Nothing needs to be released then.
  */

@@ -35,8 +35,8 @@ export interface CheckpointReaderDeps {
 }
 
 /**
- * Reads a checkpoint from a store, section by section, verifies every part against its hash, and yields to the event loop regularly. Damage
- * is thrown as {@link DamagedPart} or `DecodeError`, which {@link told} converts into errors for callers.
+ * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to the event loop regularly.
+ * Damage is thrown as {@link DamagedPart} or `DecodeError`, which {@link told} converts into errors for callers.
  */
 export class CheckpointReader {
   readonly #parts: CheckpointReaderDeps;
@@ -57,7 +57,7 @@ export class CheckpointReader {
     return `the checkpoint at ${showCursor(this.#anchor.at)}`;
   }
 
-  /** The size of the root part, once it has been read. */
+  /** The size of the root chunk, once it has been read. */
   get rootBytes(): number {
     return this.#rootBytes;
   }
@@ -84,7 +84,7 @@ export class CheckpointReader {
     throw this.#wrong('its genesis entry belongs to another group');
   }
 
-  /** Returns the entry that holds the configuration in force at the anchor. */
+  /** Returns the entry that holds the active configuration at the checkpoint's index. */
   configuration(root: CheckpointRoot, born: Born): Entry {
     const [entry, ...more] = born.framer.open(root.configuration.slice());
     const fits = entry !== undefined && more.length === 0 && entry.index <= root.anchor.index;
@@ -108,7 +108,7 @@ export class CheckpointReader {
     }
   }
 
-  /** Converts an error for callers. An error about damage names the part. */
+  /** Converts an error for callers. An error about damage names the damaged chunk. */
   told(error: unknown): unknown {
     if (error instanceof DamagedPart) {
       const text = `${this.title} is damaged: ${error.message}`;
@@ -144,7 +144,7 @@ export class CheckpointReader {
     this.#turnAt = clock.now();
   }
 
-  /** The content matches the agreed root, so a bug produced it, and fetching the part again would not help. */
+  /** The content matches the agreed root hash, so the invalid content comes from a bug, and fetching the chunk again would not help. */
   #wrong(what: string): SmaltiError {
     const text = `${this.title} is invalid: ${what}`;
     return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: this.#anchor.root } });

@@ -39,7 +39,7 @@ export class CheckpointWaiters {
     for (const take of [...this.#waiting]) if (take.wanted <= anchor.at.index) take.settle(null, anchor);
   }
 
-  /** Rejects the waiters that depended on the checkpoint at this marker. */
+  /** Rejects the waiters that depended on the checkpoint at log index `marker`. */
   failed(marker: Index, why: string): void {
     for (const take of [...this.#waiting]) {
       if (take.wanted > marker) continue;

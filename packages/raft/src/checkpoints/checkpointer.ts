@@ -49,18 +49,21 @@ export interface CheckpointerDeps {
   readonly reports: Reports;
   /** The checkpoint from which applying starts, or null if it starts with the first entry. */
   readonly start: CheckpointStart | null;
-  /** Returns the state machine's fields of this node's report. */
+  /** Returns the fields of this node's checkpoint report that describe the state machine. */
   readonly about: () => Pick<CheckpointReport, 'machine' | 'failed'>;
-  /** Captures the state right after the marker was applied. @throws if it cannot be captured as the marker requires. */
+  /**
+   * Takes a snapshot of the state right after the checkpoint marker entry was applied. @throws if no snapshot can be taken in the form
+   * that the marker requires.
+   */
   capture(marker: Marker, entry: Entry): Captured;
-  /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
+  /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: Distrust | null): void;
   tell(news: CheckpointNews): void;
 }
 
-/** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the turn. */
+/** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
 export class Checkpointer {
   readonly #parts: CheckpointerDeps;
   readonly #agreement: Agreement;
@@ -153,8 +156,8 @@ export class Checkpointer {
     }
     this.#checkpointsInLog.marker(marker, at);
     if (captured === null) return;
-    // A stored, agreed checkpoint need not be computed again. An unagreed one is recomputed, because it may come from an earlier process
-    // whose state has since been repaired.
+    // A stored, agreed checkpoint need not be computed again. A stored checkpoint that is not agreed is recomputed, because an earlier
+    // process may have built it from a wrong state that has since been repaired.
     const root = this.#kept.agreedAt(at);
     if (root !== null) this.#own = { at, root };
     if (root !== null || this.#quarantine.why !== null || this.#closed) captured.release();
@@ -202,21 +205,27 @@ export class Checkpointer {
     this.#parts.context.wake();
   }
 
-  /** Records that this node has no state. It requests a repair until this checkpoint or a newer one is installed. */
+  /**
+   * Records that this node has no state, because the checkpoint `anchor` could not be loaded. The node requests a repair until that
+   * checkpoint or a newer one is installed.
+   */
   lacks(anchor: Anchor, damage: SmaltiError): void {
     this.#quarantine.lacks(anchor, damage);
     this.#parts.context.wake();
   }
 
-  /** Releases captured states because memory is short. A later checkpoint, or a peer's, makes up for them. */
+  /**
+   * Releases the state snapshots held for checkpoints, because memory is short. A later checkpoint, or one fetched from a peer, makes up
+   * for them.
+   */
   spare(): void {
     this.#cutting.spare('there is not enough memory to hold the snapshot until it is written');
   }
 
-  /** Handles the end of a peer's bond. */
+  /** Handles the end of a peer's connection. */
   unbonded(member: MemberKey): void {
     const { open } = this.#checkpointsInLog;
-    // A voter's report stays valid after it disconnects.
+    // A voter's checkpoint report stays valid after the voter disconnects.
     if (open === null || !isVoter(open.configuration, member)) this.#parts.reports.forget(member);
   }
 
@@ -227,7 +236,7 @@ export class Checkpointer {
     const { newest } = this.#kept;
     const { newsAt, markerIndex } = this.#checkpointsInLog;
     if (newest !== null && newest.at.index >= newsAt) return Promise.resolve(newest);
-    // If the last marker will yield no checkpoint here, a new one is needed even though nothing has changed.
+    // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted = markerIndex < newsAt || this.#comes() ? newsAt : markerIndex + 1;
     const taken = this.#waiters.open(wanted as Index, signal);
     this.#parts.context.wake();
@@ -260,13 +269,13 @@ export class Checkpointer {
     };
   }
 
-  /** Does the work that is due. Called at the end of each turn. */
+  /** Does the work that is due. Called at the end of each event loop turn. */
   look(): void {
     if (this.#closed) return;
     const { context, reports } = this.#parts;
     const now = context.platform.clock.now();
     this.#compare();
-    // Start first, so that the report includes the new checkpoint's progress.
+    // Start chunking first, so that this node's report includes the new checkpoint's progress.
     this.#cutting.look();
     const report = this.#report();
     let inMs = reports.tell(now, report);
@@ -283,7 +292,7 @@ export class Checkpointer {
     this.#arm(now + inMs);
   }
 
-  /** Releases captured states, after which the store can be closed. */
+  /** Releases the state snapshots, after which the store can be closed. */
   close(why: SmaltiError): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -307,7 +316,7 @@ export class Checkpointer {
     });
   }
 
-  /** Detects divergence by comparing this node's root with the agreed root of the same marker. */
+  /** Detects divergence by comparing this node's root hash with the agreed root hash of the same checkpoint. */
   #compare(): void {
     const own = this.#own;
     if (own === null) return;
@@ -338,13 +347,13 @@ export class Checkpointer {
     };
   }
 
-  /** Returns true if the last marker is still open, or is agreed and its checkpoint is or will be stored here. */
+  /** Returns true if the last checkpoint still awaits agreement, or if it is agreed and is (or will be) stored on this node. */
   #comes(): boolean {
     const { open, agreed, markerIndex } = this.#checkpointsInLog;
     return open !== null || (agreed?.at.index === markerIndex && this.#works(agreed.at));
   }
 
-  /** Returns true if the checkpoint at this marker is stored here, or is being computed. */
+  /** Returns true if the checkpoint at log position `at` is stored on this node, or is being computed. */
   #works(at: Cursor): boolean {
     const { progress, waiting } = this.#cutting;
     return [this.#own?.at, progress?.at, waiting].some((each) => each != null && sameCursor(each, at));

@@ -14,12 +14,12 @@ import {
 } from '@smalti/core';
 import { configurationOf } from '../engine/log.ts';
 
-/** A marker whose outcome is not applied yet. */
+/** A checkpoint marker entry whose outcome is not applied yet. */
 export interface OpenMarker {
   readonly at: Cursor;
-  /** Null if this node cannot decode it. */
+  /** Null if this node cannot decode the checkpoint marker entry. */
   readonly marker: Marker | null;
-  /** The configuration at the marker, whose voters' reports count. */
+  /** The active configuration at the checkpoint marker entry. Only the reports of its voters count. */
   readonly configuration: Configuration;
 }
 
@@ -27,11 +27,11 @@ export interface OpenMarker {
 export interface CheckpointStart {
   readonly anchor: Anchor;
   readonly root: Pick<CheckpointHeader, 'time'>;
-  /** The entry that holds the configuration in force at the anchor. */
+  /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
 }
 
-/** The number of agreed roots to remember, besides those of the checkpoints that this replica is still computing. */
+/** The number of agreed root hashes to remember, besides those of the checkpoints that this replica is still computing. */
 const MAX_AGREED_ROOTS = 16;
 
 /** Entry kinds that do not justify a new checkpoint by themselves. */
@@ -43,14 +43,14 @@ const IDLE: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * The checkpoint state that follows from the applied entries alone. Replicas at the same index therefore agree on it, and a new leader
- * continues where the previous one stopped.
+ * Tracks the checkpoint markers and outcomes in the log. This state is derived from the applied entries alone, so replicas at the same
+ * index agree on it, and a new leader continues where the previous one stopped.
  */
 export class CheckpointsInLog {
   #configuration: Configuration | null;
   #open: OpenMarker | null = null;
   #marker: { readonly index: Index; readonly time: number };
-  /** Oldest first. */
+  /** The recent agreed checkpoints, oldest first. */
   #agreed: readonly Anchor[];
   #bytes = 0;
   #entries = 0;
@@ -65,37 +65,40 @@ export class CheckpointsInLog {
     this.#marker = { index: at.index, time: this.#time };
     this.#agreed = from === null ? [] : [from.anchor];
     this.#configuration = from === null ? null : configurationOf(from.configuration);
-    // The checkpoint was captured at a marker, so its outcome is still to be applied.
+    // The checkpoint holds the state at its marker entry, so the outcome entry, which comes later in the log, has yet to be applied.
     const configuration = this.#configuration;
     if (configuration !== null) this.#open = { at, marker: null, configuration };
   }
 
-  /** The marker without an outcome, or null. */
+  /** The checkpoint marker entry that has no outcome yet, or null. */
   get open(): OpenMarker | null {
     return this.#open;
   }
 
-  /** The index of the newest marker, or where applying started: 0 for the start of the log. */
+  /**
+   * The index of the newest checkpoint marker entry. If there is none, the index at which applying started, which is 0 for the start of
+   * the log.
+   */
   get markerIndex(): Index {
     return this.#marker.index;
   }
 
-  /** The group time of the newest marker, or of the starting point. */
+  /** The group time of the newest checkpoint marker entry, or of the point at which applying started. */
   get markerTime(): number {
     return this.#marker.time;
   }
 
-  /** The newest agreed root, with its marker. */
+  /** The root hash and log position of the newest agreed checkpoint. */
   get agreed(): Anchor | null {
     return this.#agreed.at(-1) ?? null;
   }
 
-  /** Returns the agreed root of a recent marker, or null. */
+  /** Returns the agreed root hash of a recent checkpoint, or null. */
   agreedAt(at: Cursor): PartName | null {
     return this.#agreed.find((anchor) => sameCursor(anchor.at, at))?.root ?? null;
   }
 
-  /** Bytes and entries since the newest marker. */
+  /** Bytes and entries since the newest checkpoint marker entry. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -127,7 +130,10 @@ export class CheckpointsInLog {
     this.#configuration = configurationOf(entry) ?? this.#configuration;
   }
 
-  /** Records an applied marker. It replaces any open marker, of which its writer cannot have known. */
+  /**
+   * Records an applied checkpoint marker entry. It replaces any open marker (one without an outcome), because the leader that wrote the
+   * new marker cannot have known of the open one.
+   */
   marker(marker: Marker | null, at: Cursor): void {
     this.#marker = { index: at.index, time: this.#time };
     this.#bytes = 0;
@@ -137,9 +143,9 @@ export class CheckpointsInLog {
   }
 
   /**
-   * Records an applied outcome.
-   * @param isNeeded returns true for the markers whose agreed roots must be remembered however old they are. A full pass can outlast any
-   * number of the majority's incremental checkpoints, and its root must still be compared.
+   * Records an applied checkpoint outcome entry.
+   * @param isNeeded returns true for the markers whose agreed root hashes must be remembered however old they are. While this node reads
+   * its whole state, the majority can finish any number of incremental checkpoints, and this node's root hash must still be compared.
    * @returns the marker that the outcome closes, or null if that marker is not open.
    */
   outcome(outcome: CheckpointOutcome, isNeeded: (at: Cursor) => boolean = () => false): OpenMarker | null {

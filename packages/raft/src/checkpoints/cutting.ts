@@ -23,9 +23,9 @@ export interface CuttingDeps {
   readonly bytesPerSecond: number;
   /** The first checkpoint in each period of this length, in group time, reads the whole state. */
   readonly fullEveryMs: number;
-  /** Returns true if an agreed checkpoint of this marker is on disk. It is never replaced. */
+  /** Returns true if an agreed checkpoint at `at` is on disk. Such a checkpoint is never replaced. */
   isKept(at: Cursor): boolean;
-  /** Returns true if this root is already known to be agreed. */
+  /** Returns true if this root hash is already known to be agreed. */
   isAgreed(at: Cursor, root: PartName): boolean;
   /** Called when the checkpoint is completely stored. */
   cut(at: Cursor, root: PartName): void;
@@ -40,12 +40,12 @@ export interface CuttingProgress {
   readonly bytes: number;
 }
 
-/** Parts are written once they reach this size. One batch is filled while another is written, which bounds the memory used. */
+/** Chunks are written once their batch reaches this size. One batch is filled while another is written, which bounds the memory used. */
 const BATCH_BYTES = 896 * 1024;
 /** The bytes chunked between two clock readings, and the maximum per event loop turn. */
 const STEP_BYTES = 2 * 1024;
 const TURN_BYTES = 128 * 1024;
-/** The time limit per turn, for state machines with expensive items. The current step and the store's own work add to it. */
+/** The time limit per event loop turn, for state machines with expensive items. The current step and the store's own work add to it. */
 const TURN_MS = 1;
 const LEASE_MS = 120_000;
 const RENEW_MS = 10_000;
@@ -54,7 +54,7 @@ const FULL_MS = 5_000;
 
 interface Job {
   readonly captured: Captured;
-  /** When it was captured. */
+  /** When the state snapshot was taken. */
   readonly since: number;
   bytes: number;
   over: boolean;
@@ -66,10 +66,10 @@ interface Job {
 }
 
 interface Base {
-  /** The checkpoint's marker. Its manifest protects the parts that the next checkpoint reuses. */
+  /** The log position of the checkpoint. Its manifest prevents garbage collection of the chunks that the next checkpoint reuses. */
   readonly at: Cursor;
   readonly cutter: CheckpointBase;
-  /** The period of `fullEveryMs` in which the whole state was last read. */
+  /** Group time is divided into intervals of `fullEveryMs`. This is the ordinal of the interval in which the whole state was last read. */
   readonly period: number;
 }
 
@@ -79,9 +79,9 @@ interface Pass extends CutCheckpoint {
 }
 
 /**
- * Splits captured states into parts (chunks) on disk, in the background. If the state machine's snapshots have spans, only what changed since
- * the last checkpoint is read. One state is processed at a time, and only the newest other one waits.
- * Every state is eventually released, whatever its result.
+ * Splits state snapshots into parts (chunks) on disk, in the background. If the state machine's snapshots have spans (ranges of items
+ * whose identity shows that they are unchanged), only the ranges that changed since the last checkpoint are read. One snapshot is
+ * processed at a time. If several are waiting, only the newest is kept. Every snapshot is eventually released, whatever its result.
  */
 export class Cutting {
   readonly #parts: CuttingDeps;
@@ -89,7 +89,7 @@ export class Cutting {
   #waiting: Job | null = null;
   /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
   #base: Base | null = null;
-  /** False once a full pass has contradicted an incremental one. */
+  /** False once reading the whole state has given a different result than an incremental pass. */
   #trustsSpans = true;
   #closed = false;
 
@@ -101,12 +101,12 @@ export class Cutting {
     return this.#job === null ? null : { at: this.#job.captured.at, bytes: this.#job.bytes };
   }
 
-  /** The marker of the waiting state, or null. */
+  /** The log position of the queued state snapshot, or null. */
   get waiting(): Cursor | null {
     return this.#waiting?.captured.at ?? null;
   }
 
-  /** Queues a captured state, replacing any that is waiting. Work starts at the next `look`. */
+  /** Queues a state snapshot, replacing any queued one. Work starts at the next `look`. */
   take(captured: Captured): void {
     if (this.#closed) {
       captured.release();
@@ -125,9 +125,9 @@ export class Cutting {
     this.#waiting = { captured, since, ...rest };
   }
 
-  /** Cancels the checkpoint at this marker, or all of them if `at` is null. */
+  /** Cancels the checkpoint at log position `at`, or all checkpoints if `at` is null. */
   drop(at: Cursor | null = null): void {
-    // The store may now collect that checkpoint's parts, so the next one cannot reuse them.
+    // The store may now garbage-collect that checkpoint's chunks, so the next checkpoint cannot reuse them.
     if (at !== null && this.#base !== null && sameCursor(this.#base.at, at)) this.#base = null;
     for (const job of [this.#waiting, this.#job]) {
       if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#end(job);
@@ -135,14 +135,14 @@ export class Cutting {
     this.look();
   }
 
-  /** Cancels all checkpoints because the state is wrong or was replaced. The next one reads the whole state. */
+  /** Cancels all checkpoints because the state is wrong or was replaced. The next checkpoint reads the whole state. */
   reset(): void {
     this.#base = null;
     this.#trustsSpans = true;
     this.drop();
   }
 
-  /** Gives up all captured states to free memory, because data that changed after a capture exists twice. */
+  /** Releases all state snapshots to free memory, because data that changed after a snapshot was taken exists twice. */
   spare(why: string): void {
     for (const job of [this.#waiting, this.#job]) {
       if (job === null) continue;
@@ -188,7 +188,8 @@ export class Cutting {
   *#work(job: Job): Steps<void> {
     const { store, context, fullEveryMs } = this.#parts;
     const { at, checkpoint } = job.captured;
-    // All replicas derive the period from the marker, so they read their whole states for the same checkpoint and vote on the results.
+    // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all read their whole state for
+    // the same checkpoint, and vote on the results.
     const period = Math.floor(checkpoint.header.time / fullEveryMs);
     for (let again = false; !job.over; again = true) {
       const pass = yield* this.#cut(job, period);
@@ -211,15 +212,15 @@ export class Cutting {
         this.#parts.cut(at, root);
         return;
       } catch (error) {
-        // A part is missing: a reused one was lost or collected, or the lease expired while this process was suspended. A full pass
-        // stores every part again.
+        // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
+        // full pass stores every chunk again.
         this.#base = null;
         if (again || (error as SmaltiError).code !== 'STORAGE_RANGE') throw error;
       }
     }
   }
 
-  /** Stores the parts of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
+  /** Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
   *#cut(job: Job, period: number): Steps<Pass | null> {
     const { context, store } = this.#parts;
     const now = context.platform.clock.now();

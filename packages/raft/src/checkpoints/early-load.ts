@@ -10,9 +10,9 @@ export interface EarlyLoadDeps extends Omit<LoadDeps, 'store'> {
 }
 
 /**
- * Loads a checkpoint while its parts are being fetched, so that they are read from memory and little work remains after the last one. Every
- * part is verified against its hash, so the result equals a load from the store. A failure is harmless: the installer then loads from the
- * store, and reports any error from there.
+ * Loads a checkpoint while its chunks are being fetched, so that they are read from memory and little work remains after the last one
+ * arrives. Every chunk is verified against its hash, so the result equals a load from the store. A failure is harmless: the installer
+ * then loads from the store, and reports any error from that load.
  */
 export class EarlyLoad {
   readonly anchor: Anchor;
@@ -33,7 +33,7 @@ export class EarlyLoad {
     });
   }
 
-  /** Receives parts that are being written to the store. */
+  /** Receives chunks that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void {
     this.#parts.came(parts);
   }
@@ -44,7 +44,8 @@ export class EarlyLoad {
   }
 
   /**
-   * Returns the result after all parts have arrived, or null if the checkpoint must be loaded from the store. This must be the last call.
+   * Returns the result after all chunks have arrived, or null if the checkpoint must be loaded from the store. This must be the last
+   * call.
    */
   *take(): Steps<Loaded | null> {
     this.#parts.end();

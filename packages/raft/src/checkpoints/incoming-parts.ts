@@ -8,16 +8,16 @@ import {
 } from '@smalti/core';
 import { Stint } from '@smalti/core/steps';
 
-/** The maximum bytes of parts held in memory for the reader. Further parts are read from the store. */
+/** The maximum bytes of chunks held in memory for the reader. Further chunks are read from the store. */
 const HELD_BYTES = 64 * 1024 * 1024;
-/** Limits reading per event loop turn, in milliseconds and in deliveries of parts. */
+/** Limits reading per event loop turn, in milliseconds and in deliveries of chunks. */
 const TURN = { ms: 4, most: 8 };
 
 type Answer = StoreCallback<Uint8Array | null>;
 
 /**
- * Serves the parts of a checkpoint to a reader while they are being fetched. Newly arrived parts come from memory and others from the
- * store, and a read of a missing part waits for it.
+ * Serves a checkpoint's chunks to a reader while they are being fetched. Newly arrived chunks come from memory, and the others from the
+ * store. A read of a missing chunk waits until the chunk arrives.
  */
 export class IncomingParts implements Pick<SnapshotStore, 'get'> {
   readonly #store: Pick<SnapshotStore, 'has' | 'get'>;
@@ -51,11 +51,11 @@ export class IncomingParts implements Pick<SnapshotStore, 'get'> {
     }
   }
 
-  /** Receives parts that are being written to the store. */
+  /** Receives chunks that are being written to the store. */
   came(parts: ReadonlyMap<PartName, Uint8Array>): void {
     if (this.#allCame) return;
     for (const [name, bytes] of parts) {
-      // An unverified buffer may be overwritten once it has been stored.
+      // Do not hold an unverified chunk in memory: its buffer may be overwritten once the chunk has been stored.
       if (!isVerified(name, bytes)) continue;
       const awaited = this.#awaited.get(name);
       if (awaited !== undefined) {
@@ -77,7 +77,7 @@ export class IncomingParts implements Pick<SnapshotStore, 'get'> {
     }
   }
 
-  /** Signals that no more parts will arrive, so a part that is not in the store is missing. */
+  /** Signals that no more chunks will arrive, so a chunk that is not in the store is missing. */
   end(): void {
     this.#allCame = true;
     this.stored();

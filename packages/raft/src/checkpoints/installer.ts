@@ -14,7 +14,7 @@ import { CheckpointReader } from './checkpoint-reader.ts';
 import { EarlyLoad } from './early-load.ts';
 import { type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
-/** How long parts stay leased for an install that makes no progress, in milliseconds. */
+/** How long chunks stay leased for an install that makes no progress, in milliseconds. */
 const LEASE_MS = 60_000;
 
 /** The dependencies of the installer. */
@@ -35,7 +35,7 @@ export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
  *
  * 1. Read and verify the whole checkpoint, mostly while it is being fetched. Nothing has changed yet.
  * 2. Mark it as agreed in the store. From here on, a restart loads it and finishes the install.
- * 3. Reset the log to its anchor, in one durable write.
+ * 3. Reset the log to the checkpoint's position, in one durable write.
  * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
@@ -49,7 +49,7 @@ export class Installer {
     this.#parts = parts;
   }
 
-  /** Starts loading a checkpoint while a session fetches its parts. */
+  /** Starts loading a checkpoint while a session fetches its chunks. */
   expect(anchor: Anchor): EarlyLoad | null {
     if (this.#closed || this.#busy) return null;
     this.#early?.stop();
@@ -58,9 +58,10 @@ export class Installer {
   }
 
   /**
-   * Starts an install for the session with this epoch, whose leader announced the anchor. Returns the reason for a refusal, or null. After
-   * null, `done` is called once unless the session ends first. A missing or damaged part gives `SYNC_REFUSED` with `details.part`; other
-   * errors are passed on. A refused install leaves the state unchanged.
+   * Starts an install for the sync session with this epoch. That session's leader announced the checkpoint. Returns the reason for a
+   * refusal, or null.
+   * If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives `SYNC_REFUSED` with
+   * `details.part`; other errors are passed on. A refused install leaves the state unchanged.
    */
   install(epoch: number, anchor: Anchor, done: (error: SmaltiError | null) => void): string | null {
     const refusal = this.#refusal(epoch, anchor);
@@ -164,7 +165,7 @@ function manifestOf({ anchor, root, bytes }: Loaded): Manifest {
   return { anchor: anchor.at, root: anchor.root, format: root.format.version, bytes, agreed: true };
 }
 
-/** Converts a missing or damaged part into a refusal that names it, so that the session can fetch it again. */
+/** Converts the error for a missing or damaged chunk into a refusal that names the chunk, so that the session can fetch it again. */
 function refused(error: SmaltiError): SmaltiError {
   const isOfParts = error.code === 'STORAGE_CORRUPT' || error.code === 'STORAGE_RANGE';
   if (!isOfParts) return error;

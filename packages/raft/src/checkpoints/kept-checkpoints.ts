@@ -13,8 +13,8 @@ import type { GroupContext } from '../group/context.ts';
 const AGAIN_MS = 5_000;
 
 /**
- * Manages the checkpoints on this node's disk: it marks agreed ones and deletes old ones. Two are kept, so that the older one and the log
- * can replace a damaged newest one.
+ * Manages the checkpoints on this node's disk: it flags checkpoints as agreed and deletes old ones. Two are kept, so that if the newest
+ * is damaged, the state can be rebuilt from the older one and the log.
  */
 export class KeptCheckpoints {
   readonly #store: SnapshotStore;
@@ -49,24 +49,27 @@ export class KeptCheckpoints {
     return newest === undefined ? null : { at: newest.anchor, root: newest.root };
   }
 
-  /** The second-newest agreed checkpoint, or null. The log after it is kept, so that a restart can use it if the newest is damaged. */
+  /**
+   * The second-newest agreed checkpoint, or null. The log after it is kept, so that a restart can use this checkpoint if the newest is
+   * damaged.
+   */
   get before(): Anchor | null {
     const [before, newest] = this.manifests.filter(({ agreed }) => agreed).slice(-2);
     return before === undefined || newest === undefined ? null : { at: before.anchor, root: before.root };
   }
 
-  /** Returns the root of the stored, agreed checkpoint at this marker, or null. */
+  /** Returns the root hash of the stored, agreed checkpoint at log position `at`, or null. */
   agreedAt(at: Cursor): PartName | null {
     return this.manifests.find(({ agreed, anchor }) => agreed && sameCursor(anchor, at))?.root ?? null;
   }
 
-  /** Records an agreed root. A stored checkpoint with that root will be marked as agreed. */
+  /** Records an agreed root hash. A stored checkpoint with that hash will be marked as agreed. */
   agreed(anchor: Anchor): void {
     this.#due = anchor;
     this.changed();
   }
 
-  /** Schedules the unagreed checkpoint at this marker for deletion. */
+  /** Schedules the unagreed checkpoint at log position `at` for deletion. */
   forget(at: Cursor): void {
     this.#useless.push(...this.manifests.filter(({ anchor, agreed }) => !agreed && sameCursor(anchor, at)));
     this.changed();
@@ -88,7 +91,7 @@ export class KeptCheckpoints {
       this.#newest(newest);
     }
     const mark = this.#marked();
-    // The agreed checkpoint may have been installed at the same marker since.
+    // An agreed checkpoint may have been installed at the same log position in the meantime.
     this.#useless = this.#useless.filter(({ anchor }) => this.agreedAt(anchor) === null);
     const old = mark === null ? (this.#useless.shift() ?? outdated(this.manifests)[0]) : undefined;
     if (mark !== null) this.#run(now, (done) => this.#store.commit({ ...mark, agreed: true }, done));

@@ -21,13 +21,13 @@ const SECTIONS: readonly string[] = Object.values(StateSection);
 export interface Loaded {
   readonly anchor: Anchor;
   readonly root: CheckpointRoot;
-  /** The total size of its parts, counting a part once per reference. */
+  /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
   readonly bytes: number;
   readonly born: Born;
-  /** The entry that holds the configuration in force at the anchor. */
+  /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
   readonly sessions: SessionTable;
-  /** The machine's state, to be installed and released. */
+  /** The state machine's snapshot. The caller must install it, and then release it. */
   readonly machine: Snapshot;
 }
 
@@ -45,7 +45,7 @@ export interface LoadDeps extends CheckpointReaderDeps {
  *
  * Throws the store's errors, and:
  *
- * - `STORAGE_CORRUPT` if a part is missing or damaged, with its name in `details.part`;
+ * - `STORAGE_CORRUPT` if a chunk is missing or damaged, with its name in `details.part`;
  * - `STORAGE_VERSION` if this release cannot read the checkpoint;
  * - `STORAGE_FOREIGN` if it belongs to another state machine;
  * - `MACHINE_FAILED` if the state machine rejects its items.
@@ -83,7 +83,10 @@ export function* birthSteps(reader: CheckpointReader): Steps<Born> {
   }
 }
 
-/** Rejects unknown sections, whose data would otherwise be lost, and other machines or unsupported versions. */
+/**
+ * Rejects a checkpoint with unknown sections, whose data would otherwise be lost. Also rejects a checkpoint from another state machine
+ * or with an unsupported version.
+ */
 function checkReadable(
   root: CheckpointRoot,
   machine: LoadDeps['machine'],

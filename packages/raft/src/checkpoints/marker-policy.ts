@@ -1,37 +1,37 @@
 import type { Index } from '@smalti/core';
 
-/** The thresholds at which a marker is due. */
+/** The thresholds at which a checkpoint marker entry is due. */
 export interface MarkerRules {
   readonly everyBytes: number;
   readonly everyEntries: number;
   readonly everyMs: number;
   readonly fullEveryMs: number;
-  /** The thresholds that have their defaults, and therefore grow with the state. */
+  /** Which thresholds were left at their defaults. These grow with the size of the state. */
   readonly scaled: { readonly bytes: boolean; readonly entries: boolean };
 }
 
-/** The inputs from which a leader schedules the next marker, while none is open. */
+/** The inputs from which a leader schedules the next checkpoint marker entry, while no checkpoint awaits agreement. */
 export interface MarkerView {
-  /** The index of the newest marker, or 0, and its group time. */
+  /** The index of the newest checkpoint marker entry, or 0, and its group time. */
   readonly markerIndex: Index;
   readonly markerTime: number;
   /** The index of the newest entry that may have changed the state. */
   readonly newsAt: Index;
-  /** The size of the log since the newest marker. */
+  /** The size of the log since the newest checkpoint marker entry. */
   readonly bytes: number;
   readonly entries: number;
   /** The size of the newest checkpoint, or 0. */
   readonly stateBytes: number;
   /** A member has requested a checkpoint at or after this index; 0 if none has. */
   readonly wanted: Index;
-  /** When this leader last wrote a marker, on its monotonic clock; null if never. */
+  /** When this leader last wrote a checkpoint marker entry, on its monotonic clock; null if never. */
   readonly wroteAt: number | null;
   readonly now: number;
   /** Group time now. */
   readonly groupTime: number;
 }
 
-/** The minimum interval between requested markers, in milliseconds. */
+/** The minimum interval between requested checkpoints, in milliseconds. */
 export const REQUEST_GAP_MS = 1_000;
 
 /**
@@ -41,9 +41,10 @@ export const REQUEST_GAP_MS = 1_000;
 const MIN_LOG_SHARE = 1 / 2;
 
 /**
- * Returns the milliseconds until a marker is due, or 0 if it is due now.
+ * Returns the milliseconds until a checkpoint marker entry is due, or 0 if it is due now.
  *
- * Requests are coalesced. Any number of concurrent requests cause one marker, and those that arrive while it is open cause one more.
+ * Requests are coalesced. Any number of concurrent requests cause one marker, and requests that arrive while that marker awaits agreement
+ * cause one more.
  */
 export function markerIn(rules: MarkerRules, view: MarkerView): number {
   const { markerIndex, newsAt, bytes, entries, wanted } = view;
@@ -51,7 +52,8 @@ export function markerIn(rules: MarkerRules, view: MarkerView): number {
   const isLogLong = bytes >= view.stateBytes * MIN_LOG_SHARE;
   if (hasChanged && bytes >= rules.everyBytes && (isLogLong || !rules.scaled.bytes)) return 0;
   if (hasChanged && entries >= rules.everyEntries && (isLogLong || !rules.scaled.entries)) return 0;
-  // Without changes a new checkpoint should equal the last one. It is taken only to find corrupt data, or for a member that lacks that one.
+  // Without changes a new checkpoint should equal the last one. In that case a checkpoint is taken only to find corrupt data, or for a
+  // member that lacks the last checkpoint.
   const everyMs = hasChanged ? Math.min(rules.everyMs, rules.fullEveryMs) : rules.fullEveryMs;
   const byTime = Math.max(0, view.markerTime + everyMs - view.groupTime);
   return wanted <= markerIndex ? byTime : Math.min(byTime, byRequestIn(view));

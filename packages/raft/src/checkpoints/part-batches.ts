@@ -1,7 +1,7 @@
 import { type CutPart, type PartMemory, type PartName, ReusedPartMemory } from '@smalti/core';
 import { run, type Steps } from '@smalti/core/steps';
 
-/** Collects new parts in one batch while the previous batch is being written, so that hashing and disk writes overlap. */
+/** Collects new chunks in one batch while the previous batch is being written, so that hashing and disk writes overlap. */
 export class PartBatches implements PartMemory {
   readonly #put: (parts: ReadonlyMap<PartName, Uint8Array>) => Steps<void>;
   #parts = new Map<PartName, Uint8Array>();
@@ -48,7 +48,7 @@ export class PartBatches implements PartMemory {
     });
   }
 
-  /** Writes the remaining parts, and waits until all are stored. */
+  /** Writes the remaining chunks, and waits until all are stored. */
   *finish(): Steps<void> {
     if (this.#bytes > 0) yield* this.write();
     yield* this.#settle();

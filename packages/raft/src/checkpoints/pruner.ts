@@ -9,17 +9,17 @@ export interface PrunerDeps {
   readonly driver: Pick<Driver, 'prune'>;
   readonly log: Pick<GroupLog, 'base' | 'bytes'>;
   readonly kept: Pick<KeptCheckpoints, 'newest' | 'before'>;
-  /** Returns the index up to which the sync strategies allow compaction, or null if all abstain. */
+  /** Returns the index up to which the sync strategies allow log compaction, or null if none has an opinion. */
   safeToPrune(): Index | null;
 }
 
-/** The interval at which the strategies are asked again, in milliseconds. */
+/** The interval at which the sync strategies are asked again how far the log may be compacted, in milliseconds. */
 const LOOK_MS = 5_000;
 
 /**
- * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the newest
- * is damaged), and a tail for slightly lagging followers. If all strategies abstain nothing is compacted, because the log is then the only
- * way to catch up.
+ * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the
+ * newest is damaged), and a tail for slightly lagging followers. If no strategy gives a compaction index, nothing is compacted, because
+ * the log is then the only way to catch up.
  */
 export class Pruner {
   readonly #keepBytes: number;
@@ -74,7 +74,7 @@ export class Pruner {
     return LOOK_MS;
   }
 
-  /** Returns the highest index that may be compacted, whatever the strategies allow. */
+  /** Returns the highest index that may be compacted, even if the sync strategies allow more. */
   #bound(): Index {
     const { newest: anchor, before } = this.#parts.kept;
     if (anchor === null || before === null) return 0 as Index;
@@ -96,7 +96,7 @@ export class Pruner {
   }
 }
 
-/** The initial bytes between samples, and the maximum number of samples. Beyond that, every second sample is dropped. */
+/** The initial bytes between samples, and the maximum number of samples. Beyond that maximum, every second sample is dropped. */
 const SAMPLE_GAP_BYTES = 64 * 1024;
 const MAX_SAMPLES = 1024;
 
@@ -120,15 +120,15 @@ export class LogLengths {
   /** Returns the latest sampled index that is at least `bytes` before `index`, or 0. */
   before(index: Index, bytes: number): Index {
     if (bytes === 0) return index;
-    // Measure from the sample before `index`. The entries between the two are kept in addition.
+    // Measure from the last sample at or before `index`. The entries between that sample and `index` are kept as well.
     const end = this.#marks.findLast((mark) => mark.index <= index);
     if (end === undefined) return 0 as Index;
     return this.#marks.findLast((mark) => mark.total <= end.total - bytes)?.index ?? (0 as Index);
   }
 
   /**
-   * Returns the bytes after `index`, or null if there are no samples or the log starts later. Entries from before this process started
-   * have no samples, and share the rest of the log's size evenly.
+   * Returns the bytes after `index`, or null if there are no samples or the log starts after `index`. Entries from before this process
+   * started have no samples, so the rest of the log's size is divided evenly among them.
    */
   after(index: Index, log: Pick<GroupLog, 'base' | 'bytes'>): number | null {
     if (this.#last === 0 || index < log.base.index) return null;

@@ -8,7 +8,7 @@ import type { SkipsInLog } from '../machine/skips-in-log.ts';
 export interface QuarantineDeps {
   readonly context: Pick<GroupContext, 'consensus' | 'note' | 'fail'>;
   readonly driver: Pick<Driver, 'repair'>;
-  /** Provides agreed checkpoints from entries that cannot be applied yet. */
+  /** Finds agreed checkpoints in log entries that cannot be applied yet. */
   readonly skipsInLog: Pick<SkipsInLog, 'newestAgreed'>;
   /** Stops reads, commands and leadership on this node, while replication and voting continue. Null resumes them. */
   enter(why: Distrust | null): void;
@@ -18,10 +18,10 @@ export interface QuarantineDeps {
 const REPAIR_MS = 5_000;
 
 /**
- * Handles a state that differs from the majority's: the node stops answering from it and requests a repair.
+ * Handles a state that differs from the majority's: the node stops answering calls from that state and requests a repair.
  *
  * The quarantine need not survive a restart. A restart replays the log from an agreed checkpoint or from the first entry, which should give
- * the agreed state. If it does not, the same marker reveals that again.
+ * the agreed state. If the state still differs, the same checkpoint marker entry reveals the divergence again.
  */
 export class Quarantine {
   readonly #span: number;
@@ -29,7 +29,7 @@ export class Quarantine {
   #why: SmaltiError | null = null;
   /** The number of checkpoints agreed since the last divergence; null if there was none. */
   #since: number | null = null;
-  /** The marker of the last checkpoint counted. */
+  /** The log index of the last checkpoint counted. */
   #counted = 0 as Index;
   /** The checkpoint that this node failed to load at startup. */
   #lacking: Anchor | null = null;
@@ -46,14 +46,14 @@ export class Quarantine {
     return this.#why;
   }
 
-  /** Counts an agreed checkpoint. Outcomes that are applied again after an install are ignored. */
+  /** Counts an agreed checkpoint. Checkpoint outcome entries that are applied again after a checkpoint install are ignored. */
   agreed({ index }: Cursor): void {
     if (index <= this.#counted) return;
     this.#counted = index;
     if (this.#since !== null) this.#since += 1;
   }
 
-  /** Handles a divergence from the agreed root at this marker. */
+  /** Called when this node's root hash differs from the agreed root hash of a checkpoint. */
   diverged(agreed: Anchor, own: PartName): void {
     if (this.#why !== null) return;
     if (this.#since !== null && this.#since <= this.#span) {
@@ -70,7 +70,10 @@ export class Quarantine {
     this.#enter({ at: agreed.at, damage: null });
   }
 
-  /** Handles a start without state. The unreadable checkpoint, or a newer one, must be installed. */
+  /**
+   * Called when the node starts without state because its checkpoint is unreadable. That checkpoint, or a newer one, must then be
+   * installed.
+   */
   lacks(anchor: Anchor, damage: SmaltiError): void {
     this.#lacking = anchor;
     this.#enter({ at: anchor.at, damage });

@@ -19,18 +19,19 @@ function isSameFailure(a: EntryName | null, b: EntryName | null): boolean {
   return a === null || b === null ? a === b : sameEntry(a, b);
 }
 
-/** A member's report, and whether it arrived over the current bond. */
+/** A member's report, and whether it arrived over the current bond (peer connection). */
 interface ReceivedReport {
   readonly report: CheckpointReport;
   isPresent: boolean;
 }
 
 /**
- * The reports that members send to their leader: the supported checkpoint format, the computed root, the supported machine version and any
+ * The reports that members send to their leader: the supported checkpoint format, the computed root hash, the supported machine version and any
  * state machine failure.
  *
- * A report describes a state, not an event. It is sent in each new term, on each new bond, on every change, and repeatedly while it awaits
- * an outcome, so a lost message does no harm. Further progress is no change: it travels with the repeats.
+ * A report describes a state, not an event. It is sent in each new term, on each new connection, on every change, and repeatedly while a
+ * checkpoint awaits its outcome, so a lost message does no harm. Further progress alone does not count as a change; the next repeated
+ * report carries the progress.
  */
 export class Reports {
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
@@ -49,13 +50,13 @@ export class Reports {
     this.#everyMs = everyMs;
   }
 
-  /** Handles a new bond with the member. */
+  /** Handles a new connection to the member. */
   bonded(member: MemberKey): void {
     if (member === this.#to) this.#said = null;
     this.unbonded(member);
   }
 
-  /** Marks the member's report as outdated, because it may return with another program. */
+  /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
   unbonded(member: MemberKey): void {
     const told = this.#told.get(member);
     if (told !== undefined) told.isPresent = false;
@@ -104,14 +105,17 @@ export class Reports {
     return this.#told.get(member)?.report ?? null;
   }
 
-  /** Returns a member's latest report if it arrived over the current bond. An older one may come from another program. */
+  /**
+   * Returns a member's latest report if it arrived over the current connection. An older report may come from a different version of the
+   * program.
+   */
   present(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
     const told = this.#told.get(member);
     return told?.isPresent === true ? told.report : null;
   }
 
-  /** Returns the roots reported for this marker. */
+  /** Returns the root hashes reported for the checkpoint at index `marker`. */
   of(marker: Index): ReadonlyMap<MemberKey, PartName> {
     this.#forgetOtherTerms();
     const roots = new Map<MemberKey, PartName>();

@@ -24,8 +24,8 @@ export type Restored =
   /** A checkpoint, and the log after it. */
   | { readonly type: 'checkpoint'; readonly loaded: Loaded }
   /**
-   * The log was compacted, and no checkpoint that covers the gap is readable. The node replicates and votes, but applies nothing until it
-   * has fetched the anchor from its peers.
+   * The log was compacted, and no checkpoint that covers the compacted entries is readable. The node replicates and votes, but applies
+   * nothing until it has fetched the checkpoint `anchor` from its peers.
    */
   | { readonly type: 'needs-state'; readonly born: Born; readonly anchor: Anchor; readonly why: SmaltiError };
 
@@ -35,7 +35,7 @@ export function bornOf(restored: Restored): Born | null {
   return restored.type === 'needs-state' ? restored.born : null;
 }
 
-/** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker. */
+/** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker entry. */
 export function lastStampOf(
   log: GroupLog,
   restored: Restored,
@@ -104,8 +104,9 @@ function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
 }
 
 /**
- * Loads a checkpoint, and rebuilds its genesis part if that is damaged. All checkpoints share this part, and a sole voter has no peer to
- * fetch it from. It is rebuilt from entry 1 in the log or in the node's record.
+ * Loads a checkpoint, and rebuilds the chunk that holds the genesis entry if that chunk is damaged. All checkpoints share this chunk,
+ * and a sole voter has no peer to fetch it from. The chunk is rebuilt from entry 1, taken from the log or from the node's stored genesis
+ * entries.
  */
 function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
   const load = (): Steps<Loaded> => loadSteps(readerOf(parts, anchor), anchor, parts.machine);
@@ -118,7 +119,7 @@ function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
   return yield* load();
 }
 
-/** @returns false if nothing was repaired: another part is damaged, entry 1 is unavailable, or the disk is full. */
+/** @returns false if nothing was repaired: another chunk is damaged, entry 1 is unavailable, or the disk is full. */
 function* putBirth(parts: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
   const born = keptBirth(parts);
   if (born === null) return false;
@@ -147,7 +148,7 @@ function foreignClusterError({ configurations }: GroupLog, { at }: Anchor, born:
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
 
-/** Deletes damaged checkpoints, so that they cannot justify compaction. They are recomputed when their markers are replayed. */
+/** Deletes damaged checkpoints, so that they cannot justify compaction. They are recomputed when their marker entries are replayed. */
 function* forget(store: SnapshotStore, damaged: readonly Manifest[]): Steps<void> {
   for (const { anchor } of damaged) yield* call<void>((done) => store.drop(anchor, done));
 }
@@ -170,7 +171,10 @@ function* needsState(parts: RestoreDeps, damage: SmaltiError | null): Steps<Rest
   return { type: 'needs-state', born, anchor: anchorOf(newest), why };
 }
 
-/** Finds entry 1 in any readable source. Checkpoints come first, because only they reveal that they belong to another cluster. */
+/**
+ * Finds entry 1 in any readable source. Checkpoints are tried first, because only a checkpoint's own copy of entry 1 can reveal that the
+ * checkpoint belongs to another cluster.
+ */
 function* findBirth(parts: RestoreDeps, manifests: readonly Manifest[]): Steps<Born | null> {
   for (const manifest of manifests) {
     try {
@@ -182,7 +186,7 @@ function* findBirth(parts: RestoreDeps, manifests: readonly Manifest[]): Steps<B
   return keptBirth(parts);
 }
 
-/** Returns entry 1 from the log or the node's record, or null. */
+/** Returns entry 1 from the log or from the node's stored genesis entries, or null. */
 function keptBirth({ log: { configurations }, births, hasher }: RestoreDeps): Born | null {
   const [first] = configurations;
   if (first?.index === 1) return openBirth(first.frame, hasher);
@@ -190,7 +194,7 @@ function keptBirth({ log: { configurations }, births, hasher }: RestoreDeps): Bo
   for (const frame of births) {
     try {
       const born = openBirth(frame, hasher);
-      // Each group on this node is a separate cluster, so only the right genesis entry verifies this log.
+      // Each group on this node is a separate cluster, so this log's checksums match only the genesis entry of its own cluster.
       if (configurations.every((entry) => born.framer.verify(entry))) return born;
     } catch (error) {
       // This genesis entry belongs to another group, and was written by a later release.
@@ -200,7 +204,10 @@ function keptBirth({ log: { configurations }, births, hasher }: RestoreDeps): Bo
   return null;
 }
 
-/** Resets the log to the anchor unless it already holds that entry, and records that the anchor is committed. */
+/**
+ * Resets the log to the checkpoint's position unless the log already holds the entry at that position. Then records that the entry is
+ * committed.
+ */
 function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Steps<void> {
   const { hardState } = log;
   const holds = log.termAt(at.index) === at.term;

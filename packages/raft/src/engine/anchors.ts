@@ -3,7 +3,10 @@ import { sendCatchUp } from './catch-up.ts';
 import { raiseCommit } from './commit.ts';
 import type { Core } from './core.ts';
 
-/* Tracks this node's newest agreed checkpoint (its anchor). It bounds log compaction, and a leader announces it to lagging followers. */
+/*
+ * Tracks this node's newest agreed checkpoint (its anchor). The anchor bounds log compaction, and a leader announces the anchor to
+ * lagging followers.
+ */
 
 /** Records the newest agreed checkpoint that is completely stored on this node. */
 export function takeAnchor(core: Core, anchor: Anchor): void {
@@ -18,20 +21,23 @@ export function takeAnchor(core: Core, anchor: Anchor): void {
   resendCatchUp(core, () => true);
 }
 
-/** Sends a new catch-up request to the selected followers, because the anchor or the log's base has changed. */
+/**
+ * Sends a new catch-up request to the selected followers, because the anchor (the newest agreed checkpoint) or the log's base has
+ * changed.
+ */
 function resendCatchUp(core: Core, whom: (match: Index) => boolean): void {
   if (core.role !== 'leader') return;
   for (const [key, progress] of core.peers) {
     const { catchUp, match } = progress;
-    // A follower that has reached its target is about to report that.
+    // Skip a follower that has reached its catch-up target, because it is about to report that it has finished.
     const isBusy = progress.mode === 'catch-up' && catchUp !== null && match < catchUp.position;
     if (isBusy && progress.bonded && whom(match)) sendCatchUp(core, key, progress, catchUp.anchored);
   }
 }
 
 /**
- * Compacts the log up to `through`, but never beyond the commit index or the anchor. A follower that lacks earlier entries can then install
- * that checkpoint.
+ * Compacts the log up to `through`, but never beyond the commit index or the newest agreed checkpoint. A follower that lacks earlier
+ * entries can then install that checkpoint.
  */
 export function prune(core: Core, through: Index): void {
   const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;

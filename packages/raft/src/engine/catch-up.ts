@@ -10,7 +10,7 @@ import { MAX_TERM_ROWS } from './term-table.ts';
  */
 
 /**
- * Asks a follower to fetch committed entries. Called when the next entry for it is committed and not in memory.
+ * Asks a follower to fetch committed entries. Called when the follower's next entry is committed and not in memory.
  *
  * @param anchored true if the follower is known to be behind our log's base. The term table then starts at the checkpoint.
  */
@@ -19,13 +19,14 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   const anchor = announcedAnchor(core);
   const holdsBase = progress.match >= log.base.index;
   const bridge = anchored && !holdsBase ? anchor : null;
-  // The table starts at the follower's match index, which is at least its commit index. Terms below our base are unknown.
+  // The term table starts at the follower's match index, which is at least the follower's commit index. Terms below our base are
+  // unknown.
   const since = bridge?.at ?? cursorAt(core, Math.max(progress.match, log.base.index) as Index);
   const { rows, through } = log.termRows((since.index + 1) as Index, MAX_TERM_ROWS);
   // Any entry after the end of our log will be of this term.
   if (rows.length === 0) rows.push({ first: (since.index + 1) as Index, term: core.term });
   const most = Math.min(core.commit, through ?? Number.POSITIVE_INFINITY);
-  // The target never moves back, and is never before a checkpoint that must be installed.
+  // The catch-up target never moves back, and is never before a checkpoint that must be installed.
   const least = Math.max(progress.catchUp?.position ?? 0, holdsBase ? 0 : (anchor?.at.index ?? 0));
   const reached = Math.min(most, Math.max(log.windowFirst - 1, least)) as Index;
   const position = cursorAt(core, reached);
@@ -52,7 +53,7 @@ export function sendCatchUp(core: Core, to: MemberKey, progress: Progress, ancho
   });
 }
 
-/** Returns the checkpoint to announce, which must be committed and continued by our log. */
+/** Returns the checkpoint to announce, which must be committed. Our log must hold the entries that follow it. */
 function announcedAnchor(core: Core): Anchor | null {
   const { anchor } = core;
   if (anchor === null || anchor.at.index > core.commit) return null;
@@ -60,8 +61,8 @@ function announcedAnchor(core: Core): Anchor | null {
 }
 
 /**
- * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries can follow its log. It does so
- * only once per request; otherwise every reply would trigger a new one.
+ * Returns true if a rejection shows that the follower is behind our log's base, so that none of our entries can be appended to the
+ * follower's log. Returns true only once per catch-up request; otherwise every reply would trigger a new request.
  */
 export function lacksBase(core: Core, progress: Progress, refused: Index, session: number): boolean {
   const { catchUp } = progress;
@@ -77,12 +78,12 @@ function cursorAt(core: Core, index: Index): Cursor {
   return { index, term };
 }
 
-/** Handles the session ticket in a follower's reply. Returns true while the follower is still catching up. */
+/** Handles the ticket (the id of a catch-up request) in a follower's reply. Returns true while the follower is still catching up. */
 export function settleCatchUp(progress: Progress, session: number): boolean {
   const { catchUp } = progress;
   if (progress.mode !== 'catch-up' || catchUp === null) return false;
   if (session === catchUp.ticket || progress.match < catchUp.position) return true;
-  // The follower has the entries streamed in the meantime, or a heartbeat reply will show that it lacks them.
+  // Either the follower has the entries that were streamed in the meantime, or a heartbeat reply will show that the follower lacks them.
   progress.mode = 'replicate';
   progress.catchUp = null;
   return false;

@@ -15,11 +15,12 @@ export function advanceCommit(core: Core): void {
   const reached = Math.min(quorumIndex(core.log.configuration, matchOf), durable) as Index;
   if (reached < core.termStart || reached <= core.commit) return;
   setCommit(core, reached);
-  // An entry of this term is committed, so our log holds every committed entry, whatever we lost earlier.
+  // An entry of this term is committed, so our log holds every committed entry, including any that this node lost earlier. The node is
+  // therefore no longer in doubt.
   if (core.doubt) endDoubt(core);
 }
 
-/** Advances a follower's commit index to the leader's, as far as its log is verified and on disk. */
+/** Advances a follower's commit index towards the leader's, as far as the follower's log is verified and on disk. */
 export function followCommit(core: Core): void {
   const index = Math.min(core.told, core.verified, core.disk.durable) as Index;
   raiseCommit(core, index);
@@ -41,7 +42,7 @@ export function raiseCommit(core: Core, index: Index): void {
 
 function setCommit(core: Core, index: Index): void {
   core.commit = index;
-  // If the entry has already left the in-memory window, the previous, slightly older stamp is kept.
+  // If the entry has already left the in-memory window, the previous, slightly older timestamp is kept.
   core.committedStamp = Math.max(core.committedStamp, core.log.get(index)?.stamp ?? 0);
   core.effects.push({ type: 'commit', index });
 }

@@ -7,20 +7,23 @@ import type { TermTable } from './term-table.ts';
 interface Kept {
   readonly after: Cursor;
   entries: Entry[];
-  /** Their size in memory. */
+  /** The size of the buffered entries in memory. */
   bytes: number;
 }
 
 /** The sync session of a follower that is catching up or repairing its state. */
 export interface Session {
-  /** Numbers this engine's sessions. A request with another epoch is refused. */
+  /** The ordinal of this sync session within the engine. A request with another epoch is refused. */
   readonly epoch: number;
   /** The leader's id for its catch-up request; 0 once that leader is gone. */
   ticket: number;
-  /** The term in which the table was received. Only that term's leader can raise the ceiling. */
+  /**
+   * The term in which the term table was received. Only that term's leader can raise `ceiling`, the highest index that the session may
+   * append.
+   */
   term: Term;
   table: TermTable;
-  /** The start of the newest leader's table. That leader's log does not hold earlier entries. */
+  /** The index at which the newest leader's term table starts. That leader's log does not hold earlier entries. */
   since: Index;
   ceiling: Index;
   position: Cursor;
@@ -29,13 +32,16 @@ export interface Session {
   kept: Kept | null;
   /** The checkpoints that may be installed, oldest first. */
   anchors: readonly Anchor[];
-  /** True while the state is damaged, whatever the log holds. Installing a checkpoint clears it. */
+  /** True while the state machine's state is damaged, even if the log is complete. Installing a checkpoint clears this flag. */
   repairs: boolean;
-  /** True if a leader reported missing entries. Otherwise the session only repairs the state, and replication owns the end of the log. */
+  /**
+   * True if a leader reported missing entries. Otherwise the session only repairs the state, and normal replication keeps appending to
+   * the log.
+   */
   lacks: boolean;
 }
 
-/** A reference point for group time, which was `time` when the monotonic clock read `at`. */
+/** A reference point: group time was `time` when the monotonic clock read `at`. */
 export interface Pace {
   readonly time: number;
   readonly at: number;
@@ -47,9 +53,9 @@ export interface Clocks {
   readonly peers: Map<MemberKey, number | null>;
   /** This node's clock at its last step as leader. */
   own: number;
-  /** The cached offset that a majority has reached, with the inputs from which it was computed. */
+  /** Caches the highest wall clock offset that a majority of the voters has reached, with the inputs from which that offset was computed. */
   majority: { readonly ahead: number; readonly own: number; readonly of: Configuration } | null;
-  /** When the peers' clocks were last requested because this node's is ahead. */
+  /** When this node last requested the peers' clocks because its own clock was ahead. */
   askedAt: number;
   /** When this node last received group time from a leader, or announced it as leader. */
   toldAt: number;
@@ -62,9 +68,9 @@ export function newClocks(): Clocks {
 
 /** A leader lease, which allows reads without a heartbeat round. */
 export interface Lease {
-  /** The start of the newest round that a quorum has answered. */
+  /** The start of the newest heartbeat round that a quorum has answered. */
   readonly since: number;
-  /** The configuration of that quorum. */
+  /** The configuration of the quorum that answered the heartbeat round. */
   readonly configuration: Configuration;
   readonly term: Term;
 }
@@ -78,17 +84,20 @@ export interface Fresh {
 
 /** The data from which a node bounds the staleness of its state; see `freshness.ts`. */
 export interface Freshness {
-  /** The newest known bound, from any term. */
+  /** The newest known staleness bound, from any term. */
   newest: Fresh | null;
   /** The term to which the rounds below belong. */
   term: Term;
-  /** Leader only: the rounds that no quorum has answered yet. */
+  /** Leader only: the heartbeat rounds that no quorum has answered yet. */
   begun: { readonly round: number; readonly at: number; readonly index: Index }[];
-  /** Leader only: the newest round that a quorum answered and that began after a commit in this term; or 0. */
+  /** Leader only: the newest heartbeat round that a quorum has answered, or 0. Only rounds that began after a commit in this term count. */
   confirmed: number;
-  /** Follower only: when this node first answered each recent round. */
+  /** Follower only: when this node first answered each recent heartbeat round. */
   answered: { readonly round: number; readonly at: number }[];
-  /** Follower only: for each round, when this node sent a reply that the leader had before the round began. */
+  /**
+   * Follower only: a lower bound on the start time of each heartbeat round. It is the time at which this node sent a reply that the
+   * leader received before the round began.
+   */
   since: { readonly round: number; readonly at: number }[];
 }
 
@@ -96,13 +105,16 @@ export function newFreshness(): Freshness {
   return { newest: null, term: 0 as Term, begun: [], confirmed: 0, answered: [], since: [] };
 }
 
-/** A leader's writes since the first slow one. The window ends early if their mean is not slow. */
+/**
+ * A measurement window over a leader's disk writes, which starts with the first slow write. The window ends early if the mean write
+ * duration is not slow.
+ */
 export interface DiskWindow {
   readonly since: number;
   writes: number;
   totalMs: number;
   slowWrites: number;
-  /** How many of the slow writes each follower acknowledged much sooner. */
+  /** For each follower: the number of slow writes that it acknowledged much sooner than the leader's disk completed them. */
   readonly fastAcks: Map<MemberKey, number>;
 }
 
@@ -110,16 +122,16 @@ export function newDiskWindow(since: number): DiskWindow {
   return { since, writes: 0, totalMs: 0, slowWrites: 0, fastAcks: new Map() };
 }
 
-/** How punctual a leader's periodic heartbeats were, and the replies to them. */
+/** Measures how punctual a leader's periodic heartbeats and the followers' replies were. */
 export interface LoopWindow {
   readonly since: number;
   lateBeats: number;
   /** The total delay of the late heartbeats. */
   blockedMs: number;
   rounds: number;
-  /** The latest of these rounds, and when it was sent. */
+  /** The latest heartbeat round that is being timed, and when it was sent. */
   round: { readonly number: number; readonly at: number } | null;
-  /** By follower: its wall clock in each reply, minus the time of sending. */
+  /** For each follower: the follower's wall clock in each reply, minus the time at which the heartbeat was sent. */
   readonly replyDelays: Map<MemberKey, number[]>;
 }
 
@@ -129,19 +141,22 @@ export function newLoopWindow(since: number): LoopWindow {
 
 /** The measurements by which a leader detects that it is slow: see `slow-leader.ts`. */
 export interface Slowness {
-  /** The write that is being timed, by its last entry. */
+  /** The write that is being timed, identified by the index of its last entry. */
   write: { readonly index: Index; readonly at: number } | null;
-  /** How long each follower took to acknowledge that write. */
+  /** How long each follower took to acknowledge the write that is being timed. */
   readonly ackMs: Map<MemberKey, number>;
   disk: DiskWindow | null;
   loop: LoopWindow;
   /** When a heartbeat was last late by half an election timeout. */
   pausedAt: number;
-  /** Set if this node got that term by a transfer, until its event loop has been healthy for a window. */
+  /**
+   * Set if this node became the leader of `term` by a leadership transfer. Cleared once the node's event loop has been healthy for a
+   * measurement window.
+   */
   successor: { readonly term: Term; readonly holdUntil: number } | null;
-  /** This node starts no transfer for slowness before this time, in any term. */
+  /** This node starts no leadership transfer for slowness before this time, even in a later term. */
   cooldownUntil: number;
-  /** What the status shows, and until when. */
+  /** The description of the slowness that the status shows, and until when it is shown. */
   finding: { readonly text: string; readonly until: number } | null;
 }
 

@@ -42,19 +42,22 @@ export interface EngineOptions {
   readonly maxInflightBytes: number;
   readonly windowBytes: number;
   /**
-   * How long a leader delays a new commit index so that it can travel with entries, unless a caller on the follower is waiting for it.
-   * Default 0: it is sent immediately.
+   * How long a leader delays a new commit index in order to piggyback it on the next entries. There is no delay if a caller on the
+   * follower is waiting. Default 0: the commit index is sent immediately.
    */
   readonly commitDelayMs?: number;
   /** Triples the election timeout. */
   readonly reluctant?: boolean;
-  /** For this long after the start, this node's votes are doubtful while any voter is not connected. Default 0. */
+  /**
+   * For this long after the start, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. Default
+   * 0.
+   */
   readonly awaitVotersMs?: number;
   /** True if no other node can lead or have a longer log. The node then campaigns immediately. */
   readonly isAlone?: boolean;
   /** True if the log is known to be current. The node then campaigns immediately if the log lists it as the only member. */
   readonly trustsLog?: boolean;
-  /** True if the state machine has leases, so that jumps of group time must be logged. */
+  /** True if the state machine has leases, in which case jumps of group time must be logged. */
   readonly logsTimeJumps?: boolean;
 }
 
@@ -69,12 +72,15 @@ export interface Recovered {
 /** A write that was submitted and has not completed. */
 export interface PendingWrite {
   readonly seq: number;
-  /** The index of its last entry, or 0. */
+  /** The index of the write's last entry, or 0. */
   readonly last: Index;
-  /** Its completion proves durability only up to this index. Every later truncation lowers it. */
+  /**
+   * The write's completion proves durability only up to this index. If the log is truncated while the write is pending, this index is
+   * lowered.
+   */
   vouches: Index;
   readonly at: number;
-  /** The committed index that this write makes the log's base, or 0. */
+  /** If this write installs a checkpoint: the committed index that becomes the log's base. Otherwise 0. */
   readonly installs: Index;
 }
 
@@ -98,14 +104,17 @@ export interface Core {
   term: Term;
   vote: MemberKey | null;
   doubt: boolean;
-  /** While this node is in doubt: the peers that reported a rollback of its data directory. */
+  /** While this node is in doubt (may have lost acknowledged entries): the peers that reported a rollback of its data directory. */
   readonly witnesses: Set<MemberKey>;
-  /** Until this time, this node's votes are doubtful while any voter is not connected. */
+  /** Until this time, this node's votes are marked as doubtful (see `doubt.ts`) while any voter is not connected. */
   readonly awaitsVotersUntil: number;
   commit: Index;
   lastStamp: number;
   pace: Pace;
-  /** The highest stamp that the next entry may have without a logged jump, and when that was so. */
+  /**
+   * The highest timestamp that the next entry may have without logging a time jump, as of the given monotonic time. The limit rises as
+   * time passes.
+   */
   stampCeiling: Pace;
   readonly clocks: Clocks;
   /** Leader only: the group time of the newest committed entry. Valid once an entry of this term is committed. */
@@ -129,10 +138,10 @@ export interface Core {
     /** Entries up to here are on disk. */
     durable: Index;
     durableSeq: number;
-    /** The write that holds the newest term and vote. No message is sent before it is on disk. */
+    /** The sequence number of the write that holds the newest term and vote. No message is sent before that write is on disk. */
     hardSeq: number;
     hardDirty: boolean;
-    /** True if the doubt flag or the commit index needs a write of its own. */
+    /** True if the doubt flag (possible log loss) or the commit index has changed and needs a separate disk write. */
     softDirty: boolean;
     staged: { truncateFrom: Index | null; entries: import('@smalti/core').Entry[] };
     full: boolean;
@@ -147,9 +156,9 @@ export interface Core {
 
   /** Follower only: our log is known to match the leader's up to here. */
   verified: Index;
-  /** Follower only: the highest commit index that this leader sent for our log. */
+  /** Follower only: the highest commit index that the current leader has sent for the entries in our log. */
   told: Index;
-  /** Follower only: this leader's highest commit index, which may be beyond our log. */
+  /** Follower only: the current leader's highest commit index, which may be beyond our log. */
   announced: Index;
   acked: Index;
   ackOwed: boolean;
@@ -161,19 +170,22 @@ export interface Core {
 
   /** Leader only: the replication progress of each peer. */
   peers: Map<MemberKey, Progress>;
-  /** The index of our first entry in this term. Older entries are not committed by counting, and reads wait until it is committed. */
+  /**
+   * The index of our first entry in this term. Older entries are not committed by counting replicas, and reads wait until this first
+   * entry is committed.
+   */
   termStart: Index;
   heartbeatAt: number;
   /** Leader only: when delayed messages are sent to observers, or infinity if there are none. */
   observersAt: number;
-  /** Leader only: when the commit index is sent on its own if no append has carried it, or infinity if followers have it. */
+  /** Leader only: when to send the commit index on its own, unless an append carries it first. Infinity if the followers already have it. */
   commitAt: number;
   round: number;
   memo: { next: Index; message: Append } | null;
   tickets: number;
   reads: {
     waiting: WaitingRead[];
-    /** The round in flight, and the index that its reads will get. */
+    /** The heartbeat round in flight, and the read index for the reads that it confirms. */
     asked: { round: number; at: number; index: Index; stamp: number; reads: WaitingRead[] } | null;
     /** Follower only: the unanswered ReadIndex requests, with the time of each. */
     remote: Map<number, number>;
@@ -183,7 +195,7 @@ export interface Core {
   lease: Lease | null;
   /** The last term in which leases were disabled, or 0. */
   leaseEndedIn: Term;
-  /** True if this node would be a poor leader, so that it waits longer before it campaigns. */
+  /** True if this node would be a poor leader, in which case it waits longer before it campaigns. */
   reluctant: boolean;
   /** True while this node must not campaign. */
   suspended: boolean;
@@ -237,7 +249,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     role: 'follower',
     leader: null,
     electionAt: 0,
-    // With leases on, assume that a leader was heard just before the restart.
+    // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
     leaderHeardAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
@@ -315,29 +327,30 @@ export function note(core: Core, level: 'info' | 'warn', text: string): void {
 }
 
 /**
- * Returns true if the removal notice overrides the newest configuration in our log. That configuration is either no later than the one in
- * the notice, or of an earlier term, in which case the leader would have it if it were valid.
+ * Returns true if the removal notice overrides the newest configuration in our log. The notice wins if our configuration is no later
+ * than the one in the notice, or is from an earlier term. In the second case our configuration cannot be valid, or the leader would have
+ * it too.
  */
 export function outweighs({ at, term }: Removal, log: EngineLog): boolean {
   const { configurationIndex } = log;
   return configurationIndex <= at || (log.termAt(configurationIndex) ?? term) < term;
 }
 
-/** Returns true if this node received a removal notice and no later configuration includes it. */
+/** Returns true if this node received a removal notice and no later configuration includes this node. */
 export function isRemoved({ removed, log }: Core): boolean {
   return removed !== null && outweighs(removed, log);
 }
 
 /**
- * Returns true if this id and incarnation is a voter and has not been removed. A voter that an uncommitted configuration drops may still be
- * needed to commit it (Thesis §4.2.2).
+ * Returns true if this node, with its current incarnation, is a voter and has not been removed. A voter that an uncommitted
+ * configuration drops may still be needed to commit that configuration (Thesis §4.2.2).
  */
 export function isSelfVoter(core: Core): boolean {
   if (isRemoved(core)) return false;
   return core.log.since(core.commit).some(({ configuration }) => isVoter(configuration, core.options.self));
 }
 
-/** Picks a random election timeout within the configured range, tripled for a reluctant node. */
+/** Picks a random election timeout within the configured range, tripled for a node that is reluctant to lead. */
 export function resetElectionTimer(core: Core, since = core.now): void {
   const { electionMinMs, electionMaxMs } = core.options;
   const drawn = electionMinMs + core.random.next() * (electionMaxMs - electionMinMs);
@@ -345,8 +358,8 @@ export function resetElectionTimer(core: Core, since = core.now): void {
 }
 
 /*
- * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could otherwise make a deadline due
- * without ever passing it.
+ * Compare times by adding, as `nextDeadline` does, and never by subtracting. Floating-point rounding could otherwise fire the timer for
+ * a deadline that never counts as passed.
  */
 
 /** Returns true if the oldest write has been pending for `diskStallMs`. */

@@ -3,16 +3,18 @@ import { type Core, isAbsurd, note } from './core.ts';
 import { becomeFollower, stepDown } from './election.ts';
 
 /**
- * Puts this node in doubt because a peer has shown that its data directory was rolled back. Queued votes that are not marked as doubtful
+ * Puts this node in doubt (it may have lost acknowledged entries) because a peer has shown that its data directory was rolled back. Queued
+ * votes that are not marked as doubtful
  * are dropped.
  *
- * @param witness the peer, if it is in this group. Its vote is needed too, because the lost entries may have made it a voter.
- * @param term the peer's term. This node stops following earlier leaders, as it may have promised to do.
+ * @param witness the peer, if it is in this group. An election then needs that peer's vote too, because the lost entries may have made that
+ * peer a voter.
+ * @param term the peer's term. This node stops following earlier leaders, because it may have promised to do so before the rollback.
  */
 export function distrust(core: Core, witness: MemberKey | null, term: Term): void {
   if (!core.doubt) {
     core.doubt = true;
-    // Like a vote, the doubt must be on disk before any message is sent.
+    // Like a vote, the doubt flag (possible log loss) must be on disk before any message is sent.
     core.disk.hardDirty = true;
     note(
       core,

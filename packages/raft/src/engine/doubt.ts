@@ -13,22 +13,28 @@ export function isDoubtful(core: Core): boolean {
   return core.doubt || awaitsVoters(core);
 }
 
-/** Returns true shortly after the start while a voter is not connected. That voter may be about to report a rollback. */
+/**
+ * Returns true if this node has just started and a voter is not connected yet. That voter may be about to report that this node's data
+ * directory was rolled back.
+ */
 function awaitsVoters({ now, awaitsVotersUntil, log, bonded, options }: Core): boolean {
   if (now >= awaitsVotersUntil) return false;
   return !votersOf(log.configuration).every((voter) => voter === options.self || bonded.has(voter));
 }
 
-/** Returns the nodes that a candidate asks for votes. It needs all of them if it gets no quorum of undoubted votes. */
+/**
+ * Returns the nodes that a candidate asks for votes. Without a quorum of votes that are not marked as doubtful, the candidate needs the
+ * votes of all these nodes.
+ */
 export function neededBy({ log, witnesses }: Core): MemberKey[] {
   const needed = neededInDoubt(log.configuration);
   return witnesses.size === 0 ? needed : [...new Set([...needed, ...witnesses])];
 }
 
 /**
- * Returns true if this non-voter should campaign as a temporary leader: it rejected a candidate whose log was behind, and has heard no
- * leader since. That voter may have lost the entries, and cannot lead without them. A non-voting leader hands over as soon as a voter has
- * its whole log (Thesis §4.2.2).
+ * Returns true if this non-voter should campaign as a temporary leader: it rejected a candidate whose log was behind, and has heard from
+ * no leader since. That candidate may have lost entries that this node has, and cannot lead without them. A non-voting leader hands over
+ * as soon as a voter has the leader's whole log (Thesis §4.2.2).
  */
 export function standsIn({ rejectedPreVoteAt, leaderHeardAt }: Core): boolean {
   return rejectedPreVoteAt > leaderHeardAt;
@@ -36,7 +42,8 @@ export function standsIn({ rejectedPreVoteAt, leaderHeardAt }: Core): boolean {
 
 /** Records where the log of the leader of `term` ends. */
 export function hearLogEnd(core: Core, term: Term, logEnd: Index): void {
-  // Any entry that we lost is within the leader's log as it was at first contact. The doubt ends once we have committed that far.
+  // The leader's log at first contact covers any entry that this node lost. So this node is no longer in doubt once it has committed up
+  // to the end of that log.
   if (core.doubt && core.doubtEnds?.term !== term) core.doubtEnds = { term, index: logEnd };
 }
 

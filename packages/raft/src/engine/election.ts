@@ -13,7 +13,7 @@ import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { excuseJump } from './time-jumps.ts';
 import { isHeard, successors } from './transfer.ts';
 
-/** Becomes a follower in `term`, of `leader` if one is known (Raft §5.1). */
+/** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */
 export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
   const newTerm = term > core.term;
   if (newTerm) {
@@ -27,7 +27,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     core.role = 'follower';
     core.leader = leader;
     core.votes.clear();
-    // Entries that a session fetched, and those up to the log's base, are committed, so every leader has them.
+    // Entries that a sync session fetched, and those up to the log's base, are committed, so every leader has them.
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
     forgetKept(core);
@@ -56,7 +56,7 @@ export function suspend(core: Core, reason: string | null): void {
   if (reason !== null && core.role !== 'follower') stepDown(core, reason);
 }
 
-/** Steps down for lack of a quorum. That is no warning if the missing voters were stopped cleanly, as when the whole group stops. */
+/** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
 export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
   const isExplained = hasQuorum(core.log.configuration, (key) => isHeard(core, key) || hasDeparted(key));
@@ -64,7 +64,10 @@ export function loseQuorum(core: Core): void {
   else stepDown(core, 'no contact with a quorum of voters for an election timeout');
 }
 
-/** Steps down immediately. If a voter has this node's whole log, it is asked to campaign at once, which saves an election timeout. */
+/**
+ * Steps down immediately. If a voter has this node's whole log, that voter is asked to campaign at once, which saves an election
+ * timeout.
+ */
 export function handOver(core: Core, why: string): void {
   if (core.role === 'leader') {
     const ready = (key: MemberKey): boolean => (core.peers.get(key)?.match ?? 0) >= core.log.last.index;
@@ -168,8 +171,8 @@ export function handleVoteReply(core: Core, from: MemberKey, message: VoteReply)
 }
 
 /**
- * A candidate wins with a quorum of undoubted votes, or with all votes. A unanimous election cannot miss an entry that is still on any
- * disk, whichever nodes have lost data.
+ * A candidate wins with a quorum of votes that are not marked as doubtful, or with all votes. A unanimous election cannot miss an entry
+ * that is still on any disk, whichever nodes have lost data.
  */
 function countVotes(core: Core): void {
   const { configuration } = core.log;
@@ -198,12 +201,13 @@ function becomeLeader(core: Core): void {
   for (const key of trackedPeers(core)) newPeer(core, key);
   // Raft §8: commits and reads must wait for an entry of the new term.
   core.termStart = (core.log.last.index + 1) as Index;
-  // A sole voter has only its own clock, and so believes it about the time for which it was down. Its leases end during an outage.
+  // A sole voter has only its own clock, so it trusts that clock to measure how long the node was down. Leases in its state machine
+  // therefore expire during an outage.
   if (votersOf(core.log.configuration).length === 1) excuseJump(core, groupTime(core, core.now, core.wall));
   const stamp = nextStamp(core);
   const empty = { kind: EntryKind.empty, payload: new Uint8Array(0) };
   stageEntries(core, core.options.framer.seal([empty], (core.log.last.index + 1) as Index, core.term, stamp));
-  // This value is not used before that entry is committed.
+  // This value is not used before the first entry of this term is committed.
   core.committedStamp = stamp;
   core.heartbeatAt = core.now;
   broadcastAppends(core);

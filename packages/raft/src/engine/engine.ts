@@ -58,7 +58,7 @@ export class Engine {
     at: 0,
   };
 
-  /** The view, cached until the next step because it is read many times per turn. */
+  /** The view, cached until the next step because it is read many times per event loop turn. */
   #view: EngineView | null = null;
 
   constructor(options: EngineOptions, recovered: Recovered, now: number) {
@@ -80,8 +80,8 @@ export class Engine {
     core.effects = [];
     core.memo = null;
     const { role, term, leader } = core;
-    // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived on time
-    // and is only reported late.
+    // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived
+    // earlier, and is merely reported to the engine late.
     if (input.type === 'heard') heard(core, input.peer, input.at);
     else this.#deadlines();
     this.#take(input);
@@ -142,7 +142,7 @@ export class Engine {
     return this.#core.doubt;
   }
 
-  // These are read in every turn, so they avoid building the whole view.
+  // These getters are read in every event loop turn, so they avoid building the whole view.
 
   get role(): EngineRole {
     return this.#core.role;
@@ -172,7 +172,7 @@ export class Engine {
     return this.#core.log.last;
   }
 
-  /** Returns why the session may not install the checkpoint now, or null. */
+  /** Returns why the sync session may not install the checkpoint now, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
     return mayInstall(this.#core, epoch, anchor);
   }
@@ -304,7 +304,10 @@ export class Engine {
     this.#core.effects.push({ type: 'session-answer', refusal });
   }
 
-  /** Returns the stamp for a proposal that is about to be computed. The tick for a jump of group time is appended now, ahead of it. */
+  /**
+   * Returns the timestamp for a proposal that is about to be computed. If group time has jumped, the tick entry that records the jump is
+   * appended now, ahead of the proposal.
+   */
   #reserveStamp(): number | null {
     const core = this.#core;
     if (core.role !== 'leader' || core.transfer !== null) return null;
@@ -322,7 +325,7 @@ export class Engine {
     const first = (core.log.last.index + 1) as Index;
     const entries = core.options.framer.seal(drafts, first, core.term, stamp);
     stageEntries(core, entries);
-    // The commands were sent before the stamp was reserved, so the time that has passed since then is not a jump.
+    // The commands were sent before the timestamp was reserved, so the time that has passed since then is not a jump.
     if (reserved !== undefined) core.stampCeiling = stampCeiling;
     timeWrite(core);
     core.effects.push({ type: 'proposed', entries });
@@ -395,8 +398,8 @@ export class Engine {
   }
 
   /**
-   * Returns a lower bound on the latest time at which a quorum had been heard. The value only grows within one term and configuration, so
-   * it is recomputed only when it appears to have expired.
+   * Returns a lower bound on the latest time at which this leader had heard from a quorum. The value only grows within one term and
+   * configuration, so it is recomputed only when the cached value is old enough to fail the quorum check.
    */
   #quorumHeardAt(): number {
     const core = this.#core;

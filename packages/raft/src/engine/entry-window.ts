@@ -3,7 +3,10 @@ import { FrameQueue } from './frame-queue.ts';
 
 /** The memory that an entry needs in addition to its frame: the object and the typed array. */
 const OVERHEAD_BYTES = 256;
-/** The newest entries stay unpacked even if committed, up to this share of the window and at most `MAX_FRESH_BYTES`. */
+/**
+ * The newest entries stay objects, and are not packed into slabs, even if committed, up to this share of the window and at most
+ * `MAX_FRESH_BYTES`.
+ */
 const FRESH_SHARE = 1 / 128;
 const MAX_FRESH_BYTES = 256 * 1024;
 const MIN_SLAB_BYTES = 64;
@@ -15,7 +18,7 @@ export function bytesOf(entry: Entry): number {
 
 /**
  * Holds the end of the log in memory, up to a byte limit. Older committed entries are rarely read, so they are packed into reusable slabs.
- * As objects they would reach the old generation, and only a full garbage collection, which delays commands, would free them.
+ * As objects they would reach V8's old generation, and only a full garbage collection, which delays commands, would free them.
  *
  * Positions are relative to the first entry in the window.
  */
@@ -48,7 +51,7 @@ export class EntryWindow {
     if (this.#bytes > this.#limit) this.#trim();
   }
 
-  /** Packs older entries up to `commit`, which can never be truncated. */
+  /** Packs older entries up to `commit`. Committed entries can never be truncated. */
   pack(commit: Index): void {
     let count = 0;
     for (const entry of this.#fresh) {

@@ -112,14 +112,17 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
   takeAppend(core, { prev: position, entries, commit: leaderCommit });
 }
 
-/** Returns true if the announced checkpoint lies between the table's start and the target, so that it can bridge the gap. */
+/**
+ * Returns true if the announced checkpoint lies between the term table's start and the catch-up target, so that installing it can close
+ * the gap in the log.
+ */
 function bridges({ anchor, since, position }: CatchUp): boolean {
   return anchor !== null && anchor.at.index >= since.index && anchor.at.index <= position.index;
 }
 
 function faultOf(message: CatchUp, table: TermTable): string | null {
   const { since, position, leaderCommit, entries, term, anchor } = message;
-  // A follower that installs the checkpoint at the leader's base may have nothing to fetch after it.
+  // A follower that installs the checkpoint at the leader's base may have nothing to fetch after that checkpoint.
   const least = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
   if (message.ticket === 0) return 'it has no ticket';
   if (position.index < least || position.index > leaderCommit) {
@@ -158,7 +161,7 @@ export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat)
   });
 }
 
-/** Acknowledges durable entries at the end of a step, if the match index has grown or a reply is owed. */
+/** Acknowledges durable entries at the end of a step, if the match index has grown or the leader awaits a reply. */
 export function acknowledge(core: Core): void {
   if (core.role !== 'follower' || core.leader === null) return;
   const match = Math.min(core.verified, core.disk.durable) as Index;

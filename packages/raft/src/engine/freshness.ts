@@ -10,18 +10,22 @@ import { quorumValue } from './quorum.ts';
  * Bounds the staleness of a state by this node's clock alone. A bound is a time and an index: every write acknowledged anywhere before that
  * time is at or before that index.
  *
- * A leader gets a bound from each heartbeat round that a quorum answers. It was the leader when the round began, so its commit index was
+ * A leader gets a bound from each heartbeat round that a quorum answers. The answers prove that it was the leader when the round began, so
+ * its commit index was
  * current then (Thesis §6.4). A follower cannot use the time at which it received the heartbeat, because the round began earlier. It uses
- * the time of one of its own replies instead: a round that the leader began after receiving that reply began after the reply was sent, on
- * any clock. Each heartbeat therefore names the receiver's last reply before the round, and the newest confirmed round.
+ * the time of one of its own replies instead: if the leader received that reply before it began a round, then the round began after the
+ * reply was sent, on any clock. Each heartbeat therefore names the receiver's last reply before the round, and the newest confirmed round.
  */
 
-/** The number of rounds kept per list. More are pending only if replies stop, and the oldest is then the least useful. */
+/**
+ * The maximum number of heartbeat rounds kept in each list. More rounds are pending only if replies stop, and the oldest round is then
+ * the least useful.
+ */
 const MAX_KEPT_ROUNDS = 64;
 
 /**
- * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise take its second
- * reply to a round for its first, and underestimate its staleness.
+ * Round numbers restart in each term. Within a term the history must be kept: a follower that reconnects could otherwise mistake its
+ * second reply to a round for its first, and underestimate its staleness.
  */
 function roundsOf(core: Core): Freshness {
   if (core.freshness.term !== core.term) {
@@ -35,14 +39,14 @@ export function noteFresh(core: Core, at: number, index: Index): void {
   if (newest === null || at > newest.at) core.freshness.newest = { at, index };
 }
 
-/** Records the start of a round. The commit index may be stale until an entry of this term is committed (Raft §8). */
+/** Records the start of a heartbeat round. The commit index may be stale until an entry of this term is committed (Raft §8). */
 export function beginRound(core: Core): void {
   for (const progress of core.peers.values()) progress.roundBefore = progress.round;
   if (core.commit < core.termStart) return;
   keep(roundsOf(core).begun, { round: core.round, at: core.now, index: core.commit });
 }
 
-/** Confirms the rounds that a quorum has answered. Called after a follower's reply. */
+/** Confirms the heartbeat rounds that a quorum has answered. Called after a follower's reply. */
 export function confirmRounds(core: Core): void {
   const freshness = roundsOf(core);
   const oldest = freshness.begun[0];
@@ -80,10 +84,10 @@ export function hearRound(core: Core, message: Heartbeat): void {
   const known = since.findLast(({ round }) => round <= message.confirmed);
   if (known !== undefined) {
     freshness.since = since.filter(({ round }) => round > message.confirmed);
-    // The leader's current commit index is at least what it was when that round began.
+    // The leader's current commit index is at least what it was when the confirmed heartbeat round began.
     noteFresh(core, known.at, message.leaderCommit);
   }
-  // Record only the first reply to a round, because the leader may have used that one.
+  // Record only the first reply to a heartbeat round, because that may be the reply that the leader has counted.
   if (message.round > (answered.at(-1)?.round ?? 0)) keep(answered, { round: message.round, at: core.now });
 }
 

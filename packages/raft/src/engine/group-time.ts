@@ -4,17 +4,17 @@ import type { Pace } from './core-parts.ts';
 import { quorumValue, votersOf } from './quorum.ts';
 
 /*
- * Leaders stamp entries with group time, the only time that state machines see. It never goes back. It jumps ahead only as far as the wall
- * clocks of a majority of the voters, so one wrong clock has no effect. While those clocks are behind, it advances with the leader's
- * monotonic clock, so durations stay correct.
+ * Leaders stamp entries with group time, the only time that state machines see. Group time never goes back. It jumps ahead only as far
+ * as the wall clocks of a majority of the voters, so one wrong clock has no effect. While those clocks are behind, group time advances
+ * with the leader's monotonic clock, so durations stay correct.
  */
 
-/** Runs slower than the monotonic clock by more than typical drift, so that small gains do not accumulate across leaders. */
+/** Group time runs slower than the monotonic clock by more than typical drift, so that small gains do not accumulate across leaders. */
 const MONOTONIC_RATE = 1 - 1 / 8192;
 
 /** A change of this size between two steps is a clock jump, not drift. */
 const JUMP_MS = 100;
-/** A leader whose clock is `AHEAD_MS` ahead of group time requests its peers' clocks every `ASK_EVERY_MS`. */
+/** If a leader's clock is `AHEAD_MS` ahead of group time, the leader requests its peers' clocks every `ASK_EVERY_MS`. */
 const AHEAD_MS = 1_000;
 const ASK_EVERY_MS = 10_000;
 /** How long a leader's announcement of group time stays accurate enough. The estimate loses one second in about two hours. */
@@ -35,7 +35,7 @@ function ranTo({ time, at }: Pace, now: number): number {
   return time + (now - at) * MONOTONIC_RATE;
 }
 
-/** Records a voter's wall clock, or that the voter sends none. */
+/** Records a voter's wall clock, or that the voter sends no clock readings. */
 export function noteClock({ clocks, now }: Core, peer: MemberKey, wall: number | undefined): void {
   clocks.peers.set(peer, wall === undefined ? null : wall - now);
   clocks.majority = null;
@@ -46,7 +46,7 @@ export function forgetClock({ clocks }: Core, peer: MemberKey): void {
   if (clocks.peers.delete(peer)) clocks.majority = null;
 }
 
-/** Forgets all clocks at the start of an election. Voters send theirs with their votes. */
+/** Forgets all clocks at the start of an election. Voters send their clock readings with their votes. */
 export function forgetClocks({ clocks, now, wall }: Core): void {
   clocks.own = wall - now;
   clocks.peers.clear();
@@ -67,19 +67,26 @@ function majorityAhead({ clocks, log, options }: Core, own: number): number {
   const ahead = quorumValue(configuration, (key) => {
     if (key === options.self) return own;
     const told = clocks.peers.get(key);
-    // A peer that sends no clock is assumed to agree with the leader. One not heard since the election supports no jump.
+    // A peer that sends no clock is assumed to agree with the leader. A peer that has not been heard since the election does not count
+    // towards the majority that a time jump needs.
     return told === null ? own : (told ?? Number.NEGATIVE_INFINITY);
   });
   clocks.majority = { ahead, own, of: configuration };
   return ahead;
 }
 
-/** Leader only: true if every voter that has replied sends its clock. Otherwise group time may reflect only this node's error. */
+/**
+ * Leader only: true if every voter that has replied sends its clock. Otherwise group time may reflect only this node's clock, which may
+ * be wrong.
+ */
 export function isAgreed({ clocks, log }: Core): boolean {
   return votersOf(log.configuration).every((key) => clocks.peers.get(key) !== null);
 }
 
-/** Called by the leader once per round. Makes the current group time a lower bound, whatever the clocks report later. */
+/**
+ * Called by the leader once per heartbeat round. Makes the current group time a lower bound for all later group times, whatever the
+ * clocks report later.
+ */
 export function keepTime(core: Core): void {
   if (isAgreed(core)) hearTime(core, groupTime(core, core.now, core.wall));
 }
@@ -91,7 +98,7 @@ export function clockJumped({ clocks, now, wall }: Core): boolean {
   return Math.abs(clocks.own - before) > JUMP_MS;
 }
 
-/** Returns true if this node's clock is ahead, and a heartbeat round is due just to fetch the peers' clocks. */
+/** Returns true if this node's clock is ahead of group time, and a heartbeat round is due just to fetch the peers' clocks. */
 export function asksClocks(core: Core): boolean {
   const { clocks, now, wall } = core;
   if (now < clocks.askedAt + ASK_EVERY_MS || wall < groupTime(core, now, wall) + AHEAD_MS) return false;

@@ -40,7 +40,7 @@ function adopts(core: Core, from: MemberKey, message: Message): boolean {
   return true;
 }
 
-/** Answers a leader or candidate of a lower term, so that it learns ours. */
+/** Answers a leader or candidate of a lower term, so that it learns our term. */
 function answerStale(core: Core, from: MemberKey, message: Message): void {
   const term = core.term;
   switch (message.type) {

@@ -9,8 +9,8 @@ import { TermTable } from './term-table.ts';
 import { noteLastStamp } from './time-jumps.ts';
 
 /*
- * Installs checkpoints, which replace the log up to their marker. This file decides whether an install is allowed, and updates the log and
- * the disk bookkeeping. The group replaces the state itself.
+ * Installs checkpoints, which replace the log up to their marker entry. This file decides whether an install is allowed, and updates the
+ * log and the disk bookkeeping. The state machine's state is replaced by the group, not by the engine.
  */
 
 /** Returns why no checkpoint can be written now, or null. */
@@ -19,7 +19,7 @@ function refuseNow(core: Core): string | null {
   return core.disk.pending.some((write) => write.installs > 0) ? 'a checkpoint is being installed' : null;
 }
 
-/** Returns why the session may not install the checkpoint, or null. */
+/** Returns why the sync session may not install the checkpoint, or null. */
 export function mayInstall(core: Core, epoch: number, anchor: Anchor): string | null {
   const session = openUnder(core, epoch);
   if (typeof session === 'string') return session;
@@ -61,8 +61,8 @@ export function install(
 }
 
 /**
- * Opens a session to repair a damaged or diverged state, without a request from the leader. It ends once a checkpoint is installed. The log
- * is intact, so replication continues. Returns the reason for a refusal, or null.
+ * Opens a sync session to repair a damaged or diverged state, without a request from the leader. The session ends once a checkpoint is
+ * installed. The log is intact, so replication continues. Returns the reason for a refusal, or null.
  */
 export function beginRepair(core: Core, anchor: Anchor): string | null {
   const { log } = core;

@@ -14,14 +14,17 @@ import type { ConfigurationAt } from './log.ts';
 import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
 import type { Message } from './messages.ts';
 
-/** The metadata that a store has about a log without reading entries. The first configuration is the one in force at the base. */
+/**
+ * The metadata that a store can provide about a log without reading entries. The first configuration is the one that is active at the
+ * log's base.
+ */
 export type LogShape = LogExtent<ConfigurationAt>;
 
-/** An input to the engine. Its behaviour depends only on its options and the sequence of inputs. */
+/** An input to the engine. The engine's behaviour depends only on its options and the sequence of inputs. */
 export type Input =
   /** Time has passed. */
   | { readonly type: 'tick' }
-  /** This turn's inputs have been handled, so batched messages are sent now. */
+  /** The inputs of this event loop turn have been handled, so batched messages are sent now. */
   | { readonly type: 'turn-end' }
   | { readonly type: 'message'; readonly from: MemberKey; readonly message: Message }
   /** `writers` are the other members that wait for the results of these drafts. */
@@ -31,7 +34,7 @@ export type Input =
       readonly writers?: readonly MemberKey[];
       readonly position?: ProposalPosition | undefined;
     }
-  /** Asks for the stamp of a {@link ProposalPosition}. The answer is null if proposals are refused. */
+  /** Asks for the timestamp of a {@link ProposalPosition}. The answer is null if proposals are refused. */
   | { readonly type: 'stamp' }
   /** A strong read, with an id chosen by the caller. */
   | { readonly type: 'read'; readonly id: number }
@@ -40,21 +43,21 @@ export type Input =
   /** The write `seq` and all later writes failed because the disk is full. `shape` describes the remaining log. */
   | { readonly type: 'disk-full'; readonly seq: number; readonly shape: LogShape }
   | { readonly type: 'space-back' }
-  /** `pulses` is true if the bond's keepalives can replace heartbeats while the group is idle. */
+  /** `pulses` is true if the peer connection's keepalives can replace heartbeats while the group is idle. */
   | { readonly type: 'bonded'; readonly peer: MemberKey; readonly boot: string; readonly pulses?: boolean }
   /** `departed` is true if the peer announced a clean stop. */
   | { readonly type: 'unbonded'; readonly peer: MemberKey; readonly departed?: boolean }
   /** A keepalive arrived at time `at`, from our leader or from a quiescent follower. */
   | { readonly type: 'heard'; readonly peer: MemberKey; readonly at: number }
-  /** A peer rejected our keepalive: it is not quiescent under this leader. */
+  /** A peer rejected our keepalive: the peer is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
   /** Requests from the sync session with this epoch. `session-answer` replies in the same step. */
   | { readonly type: 'session-append'; readonly epoch: number; readonly entries: readonly Entry[] }
   | { readonly type: 'session-commit'; readonly epoch: number; readonly at: Cursor }
   | { readonly type: 'session-finish'; readonly epoch: number; readonly at: Cursor }
   /**
-   * A session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the entry in force there, and `stamp`
-   * is the group time.
+   * A sync session asks to reset the log to a checkpoint that is complete in the store. `configuration` is the active configuration
+   * entry at the checkpoint, and `stamp` is the group time.
    */
   | {
       readonly type: 'session-install';
@@ -67,13 +70,13 @@ export type Input =
   | { readonly type: 'repair'; readonly anchor: Anchor }
   /** The newest agreed checkpoint that is completely stored on this node. */
   | { readonly type: 'anchor'; readonly anchor: Anchor }
-  /** Allows compaction up to `through`, but never beyond the commit index or the anchor. */
+  /** Allows compaction up to `through`, but never beyond the commit index or the newest agreed checkpoint. */
   | { readonly type: 'prune'; readonly through: Index }
   /** The result of a `read-log` effect; null if the entries cannot be read. */
   | { readonly type: 'log-read'; readonly ticket: number; readonly entries: readonly Entry[] | null }
   /**
-   * A membership change. `change-answer` replies in the same step. `force` skips the risk checks. `asOf` is set if a node asks to be added
-   * itself: the configuration index at which it learned that it is not a member, or 0.
+   * A membership change. `change-answer` replies in the same step. `force` skips the risk checks. `asOf` is set if a node asks for its
+   * own addition. `asOf` is the configuration index at which the node learned that it is not a member, or 0.
    */
   | {
       readonly type: 'change';
@@ -83,7 +86,7 @@ export type Input =
     }
   /** Transfers leadership to the voter with this id or key, or to the best one if null. `transfer-answer` replies in the same step. */
   | { readonly type: 'transfer'; readonly to: string | null }
-  /** This node must step down. With `lasting`, as after a state machine failure, it also becomes reluctant to campaign. */
+  /** This node must step down. With `lasting`, as after a state machine failure, the node also becomes reluctant to campaign. */
   | { readonly type: 'step-down'; readonly reason: string; readonly lasting: boolean }
   /**
    * This node's data directory was rolled back. `witness` is the peer that reported it, or null if that peer is not in this group. `term`
@@ -115,7 +118,7 @@ export type Effect =
       readonly hardState: HardState;
       readonly configuration: Entry;
     }
-  /** Send a message, which may be lost. It never depends on a write that is not on disk. */
+  /** Send a message, which may be lost. The message never depends on a write that is not on disk. */
   | { readonly type: 'send'; readonly to: MemberKey; readonly message: Message }
   /** Entries up to here are committed and on this node's disk. */
   | { readonly type: 'commit'; readonly index: Index }
@@ -142,9 +145,12 @@ export type Effect =
       readonly ceiling: Index;
       readonly entries: readonly Entry[];
     }
-  /** The session's position or ceiling has risen, or another checkpoint may be installed. */
+  /**
+   * The session's target position or its ceiling (the highest index that it may append) has risen, or another checkpoint may be
+   * installed.
+   */
   | { readonly type: 'session-moved'; readonly epoch: number }
-  /** Entries from the leader, starting right after `position`, have been buffered. */
+  /** Entries from the leader, starting right after `position`, have been buffered until the sync session ends. */
   | {
       readonly type: 'session-buffered';
       readonly epoch: number;
@@ -156,11 +162,11 @@ export type Effect =
   /** The reason for a refusal, or null. */
   | { readonly type: 'session-answer'; readonly refusal: string | null }
   /**
-   * A refusal, or the index of the configuration entry. The change is complete when that entry is committed or, if it is joint, the next
-   * one.
+   * A refusal, or the index of the configuration entry. The change is complete when that entry is committed. For a joint configuration,
+   * it is complete when the next configuration entry is committed.
    */
   | { readonly type: 'change-answer'; readonly answer: ChangeRefusal | Index }
-  /** The reason for a refusal, or null if the transfer has begun. It has succeeded when this node no longer leads. */
+  /** The reason for a refusal, or null if the transfer has begun. The transfer has succeeded when this node no longer leads. */
   | { readonly type: 'transfer-answer'; readonly refusal: string | null }
   /** The newest configuration in the log has changed, or has been committed. */
   | {
@@ -181,12 +187,12 @@ export type Effect =
   | { readonly type: 'beat'; readonly to: MemberKey; readonly forMs: number }
   /** Follower only: accept this leader's keepalives as heartbeats until the role, the term or the leader changes. */
   | { readonly type: 'rest'; readonly under: MemberKey }
-  /** This node's doubt has ended: it has recovered every entry that it may have lost. */
+  /** This node is no longer in doubt: it has recovered every entry that it may have lost. */
   | { readonly type: 'sure' }
   /** A message for the operator. */
   | { readonly type: 'note'; readonly level: 'info' | 'warn'; readonly text: string };
 
-/** The reason why the engine ended a session. */
+/** The reason why the engine ended a sync session. */
 export type SessionEnd =
   /** This node was elected, so it has every committed entry. */
   | 'elected'
@@ -197,7 +203,10 @@ export type SessionEnd =
 
 export type EngineRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
-/** The last index and the group time on which a proposal was computed. The proposal is refused if the log has moved past either. */
+/**
+ * The last index and the group time that were assumed when a proposal was computed. The proposal is refused if the log has moved past
+ * either.
+ */
 export interface ProposalPosition {
   readonly after: Index;
   readonly stamp: number;

@@ -2,14 +2,14 @@ import type { Core } from './core.ts';
 
 /*
  * Leader leases (Thesis §6.4.1), which are off if `leaseMs` is 0. Each voter that answered a round heard the leader after the round began.
- * It rejects all other candidates for `electionMinMs` after that, whatever it receives and even if it restarts. No other leader can be
- * elected in that time, less an allowance for drift, so the leader can answer reads alone.
+ * The voter rejects all other candidates for `electionMinMs` after that, whatever it receives and even if it restarts. No other leader can
+ * be elected in that time. So for that time, minus an allowance for clock drift, the leader can answer reads alone.
  *
  * This is the only safety rule here that depends on clocks. The rates of the members' monotonic clocks must differ by no more than the
  * allowance over an election timeout, and no voter may have a lower `electionMinMs` or have leases off.
  */
 
-/** Renews the lease from the start time of a confirmed round. */
+/** Renews the lease from the start time of a confirmed heartbeat round. */
 export function renewLease(core: Core, since: number): void {
   const { term, leaseEndedIn } = core;
   if (core.options.leaseMs === 0 || leaseEndedIn === term) return;
@@ -20,18 +20,21 @@ export function renewLease(core: Core, since: number): void {
 export function holdsLease(core: Core): boolean {
   const { lease } = core;
   if (core.role !== 'leader' || lease === null || lease.term !== core.term) return false;
-  // A new configuration has different quorums, which may not have heard from this leader.
+  // A new configuration has different quorums, whose members may not have heard from this leader.
   if (lease.configuration !== core.log.configuration) return false;
   return core.now < lease.since + core.options.leaseMs;
 }
 
-/** Disables leases for the rest of this term, because voters do not honour them in a transfer election. Reads fall back to rounds. */
+/**
+ * Disables leases for the rest of this term, because voters do not honour them in an election that a leadership transfer starts. Reads
+ * fall back to heartbeat rounds.
+ */
 export function endLease(core: Core): void {
   core.lease = null;
   core.leaseEndedIn = core.term;
 }
 
-/** Returns true if a leader's lease may depend on this node, which must then not vote for another. */
+/** Returns true if a leader's lease may depend on this node, which must then not vote for another candidate. */
 export function isBoundByLease(core: Core): boolean {
   return core.options.leaseMs > 0 && core.now < core.leaderHeardAt + core.options.electionMinMs;
 }

@@ -32,8 +32,8 @@ export function configurationOf(entry: Entry): Configuration | null {
 }
 
 /**
- * The engine's view of the log: a table of terms, which is short because terms rarely change, every configuration, and a window of recent
- * entries. Other entries are read from the store on demand.
+ * The engine's view of the log. It holds a table of terms (short, because terms rarely change), every configuration, and a window of
+ * recent entries. Other entries are read from the store on demand.
  */
 export class EngineLog {
   readonly #index: LogIndex<ConfigurationAt>;
@@ -68,7 +68,7 @@ export class EngineLog {
     return this.#index.configurations.at(-1)?.index ?? (0 as Index);
   }
 
-  /** Returns the members of the newest configuration and, while that is uncommitted, of the previous one. */
+  /** Returns the members of the newest configuration and, while that configuration is uncommitted, also the members of the previous one. */
   membersSince(commit: Index): Member[] {
     const all = this.#index.configurations;
     const newest = all.at(-1);
@@ -89,7 +89,7 @@ export class EngineLog {
 
   /**
    * Returns true if a committed configuration includes the member. Entry 1 and the configuration at the base always count as committed.
-   * Older ones are lost with compaction, which is safe because a removed member receives no further entries.
+   * Older configurations are lost with compaction, which is safe because a removed member receives no further entries.
    */
   everNamed(key: MemberKey, commit: Index): boolean {
     const names = (configuration: Configuration): boolean =>
@@ -104,7 +104,7 @@ export class EngineLog {
     return this.#index.termAt(index);
   }
 
-  /** Returns the last entry at or before `from` whose term is at most `term`. A common prefix may end there. */
+  /** Returns the last entry at or before `from` whose term is at most `term`. That is the last entry at which two logs may still match. */
   lastAtMost(from: Index, term: Term): Cursor {
     let index = Math.min(from, this.last.index) as Index;
     while (index > this.base.index) {
@@ -155,9 +155,9 @@ export class EngineLog {
   }
 
   /**
-   * Makes `base` the log's base, with the configuration in force there. Later entries stay only if the log holds exactly that entry.
+   * Makes `base` the log's base, with the configuration that is active there. Later entries stay only if the log holds exactly that entry.
    *
-   * @returns whether the log held it.
+   * @returns whether the log held that entry.
    */
   resetTo(base: Cursor, inForce: ConfigurationAt): boolean {
     const { windowFirst } = this;

@@ -10,8 +10,8 @@ import {
 } from '@smalti/core';
 
 /**
- * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an id. An id means the learner
- * when promoting, the voter when demoting, and every member with that id when removing.
+ * One membership change. Several can be applied together, atomically. `node` is either `id@incarnation` or an id. Several members can
+ * share a bare id. It then means the learner when promoting, the voter when demoting, and all of them when removing.
  */
 export type MemberChange =
   /** Adds a learner. An existing member keeps its role, and gets the new address and preference. */
@@ -32,22 +32,22 @@ export type ConfigurationChange =
 export interface ChangeRefusal {
   readonly reason: ChangeRefusalReason | OwnRefusalReason;
   readonly text: string;
-  /** For a node's request about itself: the index of the committed configuration on which the refusal is based. */
+  /** For a node's request to be added: the index of the committed configuration on which the refusal is based. */
   readonly at?: Index;
 }
 
 /**
- * Reasons given only to a node that asks to be added itself.
+ * Reasons given only to a node that asks for its own addition.
  *
- * - `removed`: it was a member and has been removed.
+ * - `removed`: the node was a member and has been removed.
  * - `outdated`: another incarnation of its id has been added or removed since it last learned the membership.
- * - `running`: a live member has the same id. This ends when that member is stopped.
+ * - `running`: a live member has the same id. The refusals end when that member is stopped.
  */
 export type OwnRefusalReason = 'removed' | 'outdated' | 'running';
 
 /**
- * The reason why a membership change was refused. The first six are temporary, so the request is retried until its timeout. The others are
- * returned to the caller immediately.
+ * The reason why a membership change was refused. The first six reasons are temporary, so the request is retried until its timeout. The
+ * others are returned to the caller immediately.
  */
 export type ChangeRefusalReason =
   /** This node is not the leader. */
@@ -58,7 +58,7 @@ export type ChangeRefusalReason =
   | 'pending'
   /** A leadership transfer is in progress. */
   | 'transferring'
-  /** The change would remove the leader's vote, so it transfers leadership first. */
+  /** The change would remove the leader's vote, so the leader transfers leadership first. */
   | 'leader-leaves'
   /** A new voter is still too far behind. */
   | 'not-caught-up'
@@ -77,11 +77,11 @@ export type ChangeRefusalReason =
   | 'observer'
   /** Two running nodes have that id. Specify one as `ID@INCARNATION`, or use `--force` (`force: true`) to remove both. */
   | 'ambiguous'
-  /** The leader requires a ticket to join, and that of the node is missing or invalid, or does not grant its id. */
+  /** The leader requires a ticket to join. The node's ticket is missing or invalid, or does not allow joining under the node's id. */
   | 'ticket'
   /** The group would exceed the maximum number of members. */
   | 'too-many'
-  /** A voter is leaving, and no caught-up learner can take its vote. Start a replacement first, or lower `voters`. */
+  /** A voter is leaving, and no caught-up learner can replace it as a voter. Start a replacement first, or lower `voters`. */
   | 'no-replacement'
   /** A member runs release 0.2.0 or older, or has not been connected to this leader. Upgrade it, start it or remove it. */
   | 'older-member'
@@ -176,7 +176,7 @@ function inOrder(members: Members): Member[] {
   return [...members].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, member]) => member);
 }
 
-/** True if both have the same voters. */
+/** True if both configurations have the same voters. */
 export function sameVoters(a: Configuration, b: Configuration): boolean {
   const keys = new Set(a.voters.map(keyOf));
   return keys.size === b.voters.length && b.voters.every((member) => keys.has(keyOf(member)));
@@ -187,7 +187,7 @@ export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0;
 }
 
-/** Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target itself. */
+/** Returns the first configuration of a change: a joint one if the voters differ, and otherwise the target configuration itself. */
 export function entering(from: Configuration, target: Configuration): Configuration {
   return sameVoters(from, target) ? target : { ...target, outgoing: from.voters };
 }
@@ -197,7 +197,7 @@ export function leaving(joint: Configuration): Configuration {
   return { ...joint, outgoing: [] };
 }
 
-/** Returns true if both have the same members, with the same roles, addresses and preferences, and the same extension. */
+/** Returns true if both configurations have the same members, with the same roles, addresses and preferences, and the same extension. */
 export function sameMembership(a: Configuration, b: Configuration): boolean {
   const same = (one: readonly Member[], other: readonly Member[]): boolean => {
     const known = new Map(one.map((member) => [keyOf(member), member]));

@@ -3,12 +3,12 @@ import type { Core } from './core.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * A group may have dozens of read-only observers. Sending each one a message per batch, and another per commit, would cost the leader more
- * than its voters do. Their messages are therefore delayed briefly and sent together, with the same bytes for all. An observer that
- * requests strong reads or forwards commands is served immediately for a while, because a caller is waiting there.
+ * A group may have dozens of read-only observers. Sending each one a message per batch, and another per commit, would cost the leader
+ * more than serving its voters does. Messages to observers are therefore delayed briefly and sent together, with the same bytes for all.
+ * An observer that requests strong reads or forwards commands is served immediately for a while, because a caller is waiting there.
  */
 
-/** Observers are served at most this many times per heartbeat interval. */
+/** The leader sends messages to observers at most this many times per heartbeat interval. */
 const OBSERVER_SENDS_PER_HEARTBEAT = 4;
 
 /** Delays the messages to an observer. Returns false if they must be sent now. */
@@ -25,7 +25,10 @@ export function makeEager(core: Core, peer: MemberKey): void {
   if (progress !== undefined) progress.eagerUntil = core.now + core.options.heartbeatMs;
 }
 
-/** Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if it must be sent now. */
+/**
+ * Delays sending a new commit index. If the next append carries it, two messages are saved. Returns false if the commit index must be
+ * sent now.
+ */
 export function delaysCommit(core: Core, progress: Progress): boolean {
   const { commitDelayMs = 0 } = core.options;
   if (progress.paced || commitDelayMs === 0) return delaysSend(core, progress);

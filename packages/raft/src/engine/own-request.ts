@@ -4,11 +4,12 @@ import type { ChangeRefusal } from './membership.ts';
 
 /*
  * A node's request to be added may be delayed, duplicated or retried, and an operator may remove the node in the meantime. The request
- * therefore carries the configuration index at which the node knew that it was not a member. It is accepted only if no later configuration
- * has changed that id. A refusal carries the current index, with which the node can ask again. A stale request cannot contain that index.
+ * therefore carries the configuration index at which the node knew that it was not a member. The request is accepted only if no later
+ * configuration has changed the membership of that node id. A refusal carries the current index, with which the node can ask again. A
+ * stale request was sent before that refusal, so it cannot contain that index.
  */
 
-/** Returns why a node's own request, based on the configuration at `asOf`, is refused; or null. */
+/** Returns why a node's request to be added is refused, or null. The request is based on the configuration at index `asOf`. */
 export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRefusal | null {
   const { id } = member;
   const key = keyOf(member);
@@ -20,7 +21,7 @@ export function outdated(log: EngineLog, member: Member, asOf: Index): ChangeRef
   }
   const since = log.since(asOf);
   const first = since[0]?.index ?? at;
-  // History before the log's first configuration is unknown, unless that is entry 1.
+  // History before the log's first configuration is unknown, unless that configuration is entry 1.
   const isKnown = first <= Math.max(asOf, 1);
   const then = first <= asOf ? keysOf(since[0]?.configuration, id) : [];
   const isSame = since.every(({ configuration }) => keysOf(configuration, id).join() === then.join());

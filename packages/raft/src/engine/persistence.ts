@@ -7,7 +7,10 @@ import { type ConfigurationAt, EngineLog } from './log.ts';
 import { endSession } from './session-state.ts';
 import { noteLastStamp, sealJump } from './time-jumps.ts';
 
-/** The maximum number of messages that wait for the term and vote to reach the disk. A leader's never wait, so none carries entries. */
+/**
+ * The maximum number of messages that wait for the term and vote to reach the disk. A leader's messages never wait, so no waiting
+ * message carries entries.
+ */
 const MAX_WAITING = 1024;
 
 /** Appends entries to the log. They are written together at the end of this step. */
@@ -15,7 +18,7 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   if (entries.length === 0) return;
   core.log.append(entries);
   core.log.pack(core.commit);
-  // An append cached earlier in this step lacks these entries. Reusing it would loop forever without progress.
+  // An append message that was cached earlier in this step lacks these entries. Reusing that append would loop forever without progress.
   core.memo = null;
   for (const entry of entries) core.disk.staged.entries.push(entry);
   const last = entries.at(-1);
@@ -25,7 +28,7 @@ export function stageEntries(core: Core, entries: readonly Entry[]): void {
   noteLastStamp(core, last.stamp);
 }
 
-/** Leader only: returns the stamp for new entries. If group time has jumped, this first appends the tick that records the jump. */
+/** Leader only: returns the timestamp for new entries. If group time has jumped, this first appends the tick entry that records the jump. */
 export function nextStamp(core: Core): number {
   const stamp = groupTime(core, core.now, core.wall);
   const jump = sealJump(core, stamp);
@@ -53,7 +56,7 @@ export function stageTruncation(core: Core, from: Index): void {
  * whole log is dropped, because its uncommitted part conflicts with committed entries. Pending and completed writes then count only up to
  * `held`, which is known to be committed.
  *
- * @param entry the entry that holds the configuration in force at the base.
+ * @param entry the entry that holds the active configuration at the base.
  */
 export function stageReset(
   core: Core,
@@ -90,7 +93,8 @@ export function flushWrites(core: Core): void {
   const { disk } = core;
   const { truncateFrom, entries } = disk.staged;
   if (truncateFrom === null && entries.length === 0) {
-    // Do not retry a full disk just for the hard state. `space-back` triggers the write, and no message is sent before it.
+    // Do not retry a full disk just for the hard state. The `space-back` input triggers the write, and no message is sent before that
+    // write.
     if (disk.full || (!disk.hardDirty && !disk.softDirty)) return;
   }
   disk.seq += 1;
@@ -110,8 +114,8 @@ export function flushWrites(core: Core): void {
 }
 
 /**
- * Sends, in order, the messages whose term and vote are on disk. Call it after {@link flushWrites}. If a full disk prevents writing the
- * term and vote, the messages are dropped.
+ * Sends, in order, the queued messages for which the required term and vote are on disk. Call it after {@link flushWrites}. If a full
+ * disk prevents writing the term and vote, the messages are dropped.
  */
 export function flushOutbox(core: Core): void {
   const { disk, outbox } = core;
@@ -166,7 +170,7 @@ export function voidWrites(core: Core, seq: number, shape: LogShape): boolean {
   if (disk.hardSeq >= seq) disk.hardDirty = true;
   core.outbox = [];
   core.log = new EngineLog(shape, core.options.windowBytes);
-  // The stamp of the last entry on disk is not known here.
+  // The timestamp of the last entry on disk is not known here.
   noteLastStamp(core, 0);
   disk.durable = shape.last.index;
   disk.staged = { truncateFrom: null, entries: [] };

@@ -13,7 +13,10 @@ export interface Progress {
    * - `catch-up`: the follower fetches committed entries from peers, and later entries are pipelined as in `replicate`.
    */
   mode: 'probe' | 'replicate' | 'catch-up';
-  /** In `catch-up`: the request's ticket and target, the start of its term table, and whether the follower is behind our log's base. */
+  /**
+   * In `catch-up`: the catch-up request's id (`ticket`) and target, the start of its term table, and whether the follower is behind our
+   * log's base.
+   */
   catchUp: {
     readonly ticket: number;
     readonly position: Index;
@@ -23,8 +26,8 @@ export interface Progress {
   /** In `probe`: the last index that the probe in flight carries, or its `prev` index if it is empty. */
   asked: { readonly end: Index } | null;
   /**
-   * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only buffers
-   * them, and encoding them all at once would delay commands.
+   * In `catch-up`: true if committed entries remain to be sent, and the next append waits for a heartbeat reply. The follower only
+   * buffers these entries, and encoding them all at once would delay commands.
    */
   awaitsBeat: boolean;
   /** The last index and the size of each unacknowledged append. */
@@ -35,7 +38,7 @@ export interface Progress {
   /** Until this time messages are not delayed, because a caller is waiting on the peer. */
   eagerUntil: number;
   bonded: boolean;
-  /** True if its last bond ended because it stopped cleanly. */
+  /** True if the peer's last connection ended because the peer stopped cleanly. */
   departed: boolean;
   boot: string | null;
   /** When the last message from the peer arrived in this term. */
@@ -47,15 +50,16 @@ export interface Progress {
   /** The commit index last sent to the peer. */
   toldCommit: Index;
   /**
-   * The oldest unanswered heartbeat, and what had been sent before it. Those entries must have arrived by the time this heartbeat or a
-   * later one is answered. It is kept until then, because on a slow link the next heartbeat leaves before the reply arrives.
+   * The oldest unanswered heartbeat, and how far this leader had sent entries before that heartbeat. Those entries must have arrived by
+   * the time this heartbeat or a later one is answered. This record is kept until then, because on a slow link the next heartbeat leaves
+   * before the reply arrives.
    */
   beat: { readonly round: number; readonly next: Index; readonly asked: Progress['asked'] } | null;
-  /** True if the bond's keepalives can replace heartbeats. */
+  /** True if the peer connection's keepalives can replace heartbeats. */
   pulses: boolean;
   /** True while keepalives replace heartbeats, which requires the peer to be up to date. */
   resting: boolean;
-  /** The ticket of a pending disk read of old entries for this peer. */
+  /** The id (ticket) of a pending disk read of old entries for this peer. */
   reading: number | null;
 }
 
@@ -109,8 +113,8 @@ export function streamFrom(progress: Progress, next: Index): void {
 }
 
 /**
- * Counts sent entries as in flight, including their memory overhead. Unacknowledged entries then always fit into the window, however small
- * they are.
+ * Counts sent entries as in flight, including their memory overhead. Unacknowledged entries then always fit into the in-memory log
+ * window, however small they are.
  */
 export function noteInflight(progress: Progress, entries: readonly Entry[]): void {
   const last = entries.at(-1);

@@ -32,7 +32,7 @@ function reachedIn(members: readonly Member[], reachedBy: (key: MemberKey) => nu
   return values[majority(members.length) - 1] ?? Number.MAX_SAFE_INTEGER;
 }
 
-/** The highest value that a majority of the voters (of both configurations in a joint one) has reached. */
+/** The highest value that a majority of the voters has reached. A joint configuration needs a majority of both voter sets. */
 export function quorumValue(configuration: Configuration, reachedBy: (key: MemberKey) => number): number {
   return Math.min(reachedIn(configuration.voters, reachedBy), reachedIn(configuration.outgoing, reachedBy));
 }
@@ -54,9 +54,9 @@ export function isObserver(configuration: Configuration, key: MemberKey): boolea
 }
 
 /**
- * Returns the members whose votes make an election unanimous. A node in doubt may have lost a change of the voters. If there were several
- * voters before that change, another one has it and rejects the candidate. A sole voter may have been the only one to store it, so every
- * learner that could have been promoted must be asked too.
+ * Returns the members whose votes make an election unanimous. A node in doubt may have lost an entry that changed the voters. If there
+ * were several voters before that change, another voter has the entry and rejects the candidate. But if there was a sole voter, it may
+ * have been the only node to store the entry. In that case every learner that could have been promoted must be asked too.
  */
 export function neededInDoubt(configuration: Configuration): MemberKey[] {
   const voters = votersOf(configuration);

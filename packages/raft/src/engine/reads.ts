@@ -6,9 +6,9 @@ import type { ReadIndex, ReadIndexReply } from './messages.ts';
 import { hasQuorum } from './quorum.ts';
 
 /*
- * Linearizable reads by ReadIndex (Thesis §6.4). A read waits until a quorum answers a heartbeat round that began after the read arrived.
- * That proves that this node was still the leader, so its commit index was current. Clocks are not involved unless leases are on. One round
- * is in flight at a time, and reads that arrive meanwhile share the next.
+ * Linearizable reads by ReadIndex (Thesis §6.4). A read waits until a quorum answers a heartbeat round that began after the read
+ * arrived. That proves that this node was still the leader, so its commit index was current. Clocks are not involved unless leases are
+ * on. One round is in flight at a time, and reads that arrive meanwhile share the next round.
  */
 
 /** Handles a read that was requested on this node. */
@@ -33,7 +33,7 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
   const asked = core.reads.remote.get(message.id);
   if (from !== core.leader || asked === undefined) return;
   noteFresh(core, asked, message.index);
-  // The reply also covers earlier requests, which this one may have replaced in the send queue.
+  // The reply also covers earlier requests, because the answered request may have replaced them in the send queue.
   for (const id of core.reads.remote.keys()) {
     core.reads.remote.delete(id);
     core.effects.push({ type: 'read-ready', id, index: message.index, stamp: message.stamp });
@@ -42,8 +42,8 @@ export function handleReadIndexReply(core: Core, from: MemberKey, message: ReadI
 }
 
 /**
- * Assigns the waiting reads to the next round. Returns true if heartbeats must be sent for it. Reads wait until an entry of this term is
- * committed, because the commit index may be stale before then (Raft §8).
+ * Assigns the waiting reads to the next heartbeat round. Returns true if heartbeats must be sent for that round. Reads wait until an
+ * entry of this term is committed, because the commit index may be stale before then (Raft §8).
  */
 export function startRound(core: Core): boolean {
   const { reads } = core;
@@ -96,8 +96,8 @@ export function forgetReads(core: Core): void {
 }
 
 /**
- * Drops a follower's reads when its bond ends. Read ids restart with each process, so a late reply could be mistaken for the reply to a
- * newer read, and miss later commits.
+ * Drops a follower's reads when its connection ends. Read ids restart with each process, so a late reply could be mistaken for the reply
+ * to a newer read, and miss later commits.
  */
 export function forgetReadsOf(core: Core, peer: MemberKey): void {
   const { reads } = core;
@@ -106,7 +106,7 @@ export function forgetReadsOf(core: Core, peer: MemberKey): void {
   if (reads.asked !== null) reads.asked.reads = reads.asked.reads.filter(isKept);
 }
 
-/** Fails the reads that were sent to the leader, after its bond has ended. */
+/** Fails the reads that were sent to the leader, after the connection to it has ended. */
 export function forgetRemoteReads(core: Core): void {
   for (const id of core.reads.remote.keys()) core.effects.push({ type: 'read-failed', id });
   core.reads.remote.clear();

@@ -28,17 +28,17 @@ import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from './repl
 import { beginTransfer, isHeard } from './transfer.ts';
 
 /*
- * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader leaves
- * automatically once it is committed. Only one change is in progress at a time, and none starts before the leader has committed an entry of
- * its own term.
+ * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader
+ * automatically replaces with the final one once the joint configuration is committed. Only one change is in progress at a time, and
+ * none starts before the leader has committed an entry of its own term.
  */
 
 /** The maximum number of entries by which a learner may trail the commit index when it is promoted. */
 const MAX_LAG = 1_000;
 
 /**
- * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current one if nothing changes.
- * `asOf` is set if a node asks to be added itself; see `own-request.ts`.
+ * Starts a membership change. Returns a refusal or the index of the configuration entry, which is the current configuration's index if
+ * nothing changes. `asOf` is set if a node asks for its own addition; see `own-request.ts`.
  */
 export function change(
   core: Core,
@@ -73,7 +73,7 @@ export function change(
   return core.log.configurationIndex;
 }
 
-/** Refuses a node's own request if it is outdated, or if a running member has the same id. */
+/** Refuses a node's request to be added if the request is outdated, or if a running member has the same id. */
 function lateFor(core: Core, changes: readonly ConfigurationChange[], asOf: Index): ChangeRefusal | null {
   for (const wanted of changes) {
     if (wanted.type !== 'add') continue;
@@ -88,7 +88,8 @@ function unfitFor(from: Configuration, target: Configuration): ChangeRefusal | n
   const known = new Set(membersOf(from).map(keyOf));
   const stranger = target.voters.find((member) => !known.has(keyOf(member)));
   if (stranger !== undefined) {
-    // Otherwise a voter that lost this change would not know that it needs the new voter's vote.
+    // A new voter must be a learner first. Otherwise an existing voter that lost this configuration entry would not know that it needs
+    // the new voter's vote.
     return { reason: 'not-a-member', text: `${stranger.id} must be a learner before it becomes a voter` };
   }
   try {
@@ -135,7 +136,7 @@ function appendConfiguration(core: Core, configuration: Configuration): void {
   broadcastAppends(core);
 }
 
-/** Starts replicating to every member of the new configuration. Removed members are dropped once it is committed. */
+/** Starts replicating to every member of the new configuration. Removed members are dropped once that configuration is committed. */
 function adoptPeers(core: Core): void {
   for (const key of trackedPeers(core)) if (!core.peers.has(key)) newPeer(core, key);
   for (const [key, progress] of core.peers) progress.paced = isObserver(core.log.configuration, key);
@@ -160,12 +161,12 @@ export function settleConfiguration(core: Core): void {
     if (core.bonded.has(key)) sendRemoval(core, key);
   }
   if (isSelfVoter(core)) return;
-  // Announce the commit index before leaving, so that the change need not be committed again.
+  // Announce the commit index before this leader steps down, so that the next leader need not commit the change again.
   broadcastCommit(core, true);
   handOver(core, 'it is no longer a voter');
 }
 
-/** Sends a removal notice to connected non-members, which may have missed it. Called periodically. */
+/** Sends a removal notice to connected non-members, which may have missed their removal. Called periodically. */
 export function notifyRemoved(core: Core): void {
   if (core.settled !== core.log.configurationIndex) return;
   for (const key of core.bonded.keys()) if (!core.peers.has(key)) sendRemoval(core, key);
@@ -175,7 +176,7 @@ function sendRemoval(core: Core, to: MemberKey): void {
   send(core, to, { type: 'removed', term: core.term, at: core.log.configurationIndex });
 }
 
-/** Handles a removal notice. Only a former member accepts it; a node that was never a member keeps waiting to be added. */
+/** Handles a removal notice. Only a former member accepts the notice; a node that was never a member keeps waiting to be added. */
 export function handleRemoved(core: Core, { term, at }: Removed): void {
   if (!outweighs({ at, term }, core.log) || !core.log.everNamed(core.options.self, at)) return;
   const known = isRemoved(core);

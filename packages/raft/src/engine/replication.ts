@@ -29,8 +29,8 @@ import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
 import { pursueTransfer } from './transfer.ts';
 
 /**
- * Returns the peers to which a leader replicates: all members, including those that an uncommitted change removes, and connected nodes with
- * a member's id but a new incarnation. The latter have lost their disk, and count for no quorum.
+ * Returns the peers to which a leader replicates: all members, including those that an uncommitted change removes. It also returns
+ * connected nodes with a member's id but a new incarnation. Such nodes have lost their disk, and count for no quorum.
  */
 export function trackedPeers(core: Core): Set<MemberKey> {
   const members = core.log.membersSince(core.commit);
@@ -52,7 +52,10 @@ export function newPeer(core: Core, key: MemberKey): Progress {
   return progress;
 }
 
-/** Handles a new bond. A new boot nonce means that the peer may have lost entries, so its match index is reset. */
+/**
+ * Handles a new bond (peer connection). A new boot nonce means that the peer has restarted and may have lost entries, so its match index
+ * is reset.
+ */
 export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = false): void {
   core.bonded.set(peer, boot);
   if (pulses) core.pulsing.add(peer);
@@ -88,7 +91,7 @@ export function peerUnbonded(core: Core, peer: MemberKey, departed = false): voi
   probeFrom(progress, (progress.match + 1) as Index);
 }
 
-/** Drops the reads that were requested over a bond, in both directions. */
+/** Drops the reads that were requested over a peer connection, in both directions. */
 function forgetReadsWith(core: Core, peer: MemberKey): void {
   forgetReadsOf(core, peer);
   if (peer === core.leader) forgetRemoteReads(core);
@@ -96,7 +99,7 @@ function forgetReadsWith(core: Core, peer: MemberKey): void {
 
 /** Sends every follower its missing entries, within its limits. */
 export function broadcastAppends(core: Core): void {
-  // This runs in every turn, and `for...of` would allocate an array per peer.
+  // This runs in every event loop turn, and `for...of` would allocate an array per peer.
   core.peers.forEach((progress, key) => {
     sendAppends(core, key, progress);
   });
@@ -199,7 +202,7 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
   send(core, to, message);
 }
 
-/** Sends old entries that were read from disk to the follower that holds the ticket. */
+/** Sends old entries that were read from disk to the follower whose pending read has this ticket. */
 export function handleLogRead(core: Core, ticket: number, entries: readonly Entry[] | null): void {
   for (const [key, progress] of core.peers) {
     if (progress.reading !== ticket) continue;
@@ -234,7 +237,7 @@ export function handleAppendReply(core: Core, from: MemberKey, message: AppendRe
     const next = Math.min(prev, join.index + 1);
     probeFrom(progress, Math.max(next, progress.match + 1) as Index);
   } else {
-    // A lower match index acknowledges earlier writes, and does not answer the probe.
+    // A match index below the end of the probe acknowledges earlier writes, and does not answer the probe.
     const answered = message.match >= (progress.asked?.end ?? 0);
     if (progress.mode === 'probe' && answered) streamFrom(progress, (progress.match + 1) as Index);
   }
@@ -348,7 +351,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   progress.beat = null;
   progress.awaitsBeat = false;
   if (settleCatchUp(progress, message.session)) {
-    // The follower missed the request, or its session ended with a gap. Start again.
+    // The follower missed the catch-up request, or its sync session ended with a gap. Start again.
     if (message.session !== progress.catchUp?.ticket) probeFrom(progress, (progress.match + 1) as Index);
   } else if (progress.mode === 'probe') {
     const { asked } = progress;

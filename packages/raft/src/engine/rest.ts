@@ -4,14 +4,18 @@ import type { Heartbeat } from './messages.ts';
 import type { Progress } from './progress.ts';
 
 /*
- * Quiescence. In an idle group, the bonds' keepalives (pulses) replace heartbeats and their replies. A pulse means only "I still lead in
- * the agreed term", and its confirmation "I still follow you in it". Both stop when the term, role or leader changes. A follower becomes
- * quiescent (rests) only if it has the leader's whole log. Everything else needs messages: in particular, a pulse never confirms a read.
+ * Quiescence. In an idle group, the peer connections' keepalives (pulses) replace heartbeats and their replies. A pulse means only "I
+ * still lead in the agreed term", and its confirmation means "I still follow you in that term". Both stop when the term, role or leader
+ * changes. A follower becomes quiescent (rests) only if it has the leader's whole log. Everything else needs messages: in particular, a
+ * pulse never confirms a read.
  */
 
 /** A leader checks a quiescent group this many times per minimum election timeout. */
 const CHECKS_PER_TIMEOUT = 4 / 3;
-/** Pulses continue for this share of the minimum election timeout after a check, which is longer than the time between checks. */
+/**
+ * Pulses (keepalives) continue for this share of the minimum election timeout after the leader checks the quiescent group. That is
+ * longer than the time between checks.
+ */
 const PULSE_SHARE_OF_TIMEOUT = 9 / 10;
 
 /** Returns the milliseconds between a leader's checks of a quiescent group. */
@@ -35,14 +39,14 @@ function isSettled(core: Core, progress: Progress): boolean {
 
 /** Returns true if the next heartbeat should ask the follower to become quiescent. */
 export function mayRest(core: Core, progress: Progress): boolean {
-  // Leases need heartbeat rounds.
+  // Leader leases need heartbeat rounds, so a group with leases never becomes quiescent.
   return progress.pulses && core.options.leaseMs === 0 && isSettled(core, progress);
 }
 
-/** Returns true if pulses replace the heartbeat that is due, and extends them. */
+/** Returns true if pulses (keepalives) replace the heartbeat that is due. If so, it also extends the period during which pulses are sent. */
 export function rests(core: Core, to: MemberKey, progress: Progress): boolean {
   if (!progress.resting) return false;
-  // Unconfirmed pulses may be lost, or the follower may be stuck. Fall back to heartbeats to find out.
+  // If pulses (keepalives) go unconfirmed, either they are being lost or the follower is stuck. Fall back to heartbeats to find out.
   const confirmed = core.now < progress.heardAt + core.options.electionMinMs / 2;
   if (!confirmed || !isSettled(core, progress) || progress.beat !== null) {
     progress.resting = false;
@@ -75,7 +79,7 @@ export function agreesToRest(core: Core, message: Heartbeat): boolean {
   );
 }
 
-/** Records a pulse or its confirmation, with the time at which it arrived. */
+/** Records a pulse (keepalive) or its confirmation, with the time at which it arrived. */
 export function heard(core: Core, peer: MemberKey, at: number): void {
   if (core.role === 'leader') {
     const progress = core.peers.get(peer);
@@ -86,7 +90,7 @@ export function heard(core: Core, peer: MemberKey, at: number): void {
   }
 }
 
-/** Handles a rejected pulse. The follower may have another leader, so it is sent a heartbeat. */
+/** Handles a rejected pulse (keepalive). The follower may have another leader, so it is sent a heartbeat. */
 export function objected(core: Core, peer: MemberKey): void {
   const progress = core.peers.get(peer);
   if (core.role !== 'leader' || !progress?.resting) return;

@@ -3,7 +3,10 @@ import type { Core } from './core.ts';
 import type { Session } from './core-parts.ts';
 import type { SessionEnd } from './io.ts';
 
-/** This many announced checkpoints stay installable, so that new ones do not invalidate a download in progress. */
+/**
+ * The maximum number of announced checkpoints that a sync session may still install. Older ones stay installable so that a newer
+ * checkpoint does not invalidate a download in progress.
+ */
 const MAX_ANCHORS = 1_024;
 
 /** Allows the session to install a checkpoint. */
@@ -18,7 +21,10 @@ export function mustInstall(session: Session): boolean {
   return session.repairs || session.end.index < session.since;
 }
 
-/** Raises the ceiling to the leader's commit index, if the term table is open-ended and comes from this leader. */
+/**
+ * Raises the session's ceiling (the highest index that it may append) to the leader's commit index, if the term table is open-ended and
+ * comes from this leader.
+ */
 export function raiseCeiling(core: Core, term: Term, leaderCommit: Index): void {
   const { session } = core;
   if (session === null || session.term !== term || !session.table.isOpen) return;
@@ -34,7 +40,7 @@ export function forgetKept(core: Core): void {
   core.session.ticket = 0;
 }
 
-/** Ends the session because replication has closed the gap, unless the state still needs repair. */
+/** Ends the sync session because replication has closed the gap in the log, unless the state still needs repair. */
 export function endLack(core: Core): void {
   const { session } = core;
   if (session?.repairs !== true) {
@@ -46,7 +52,7 @@ export function endLack(core: Core): void {
   session.ticket = 0;
 }
 
-/** Ends the session, and returns the end of the log to replication. */
+/** Ends the session, so that normal replication appends to the log again. */
 export function endSession(core: Core, why: SessionEnd): void {
   const { session } = core;
   if (session === null) return;

@@ -38,16 +38,16 @@ function ceilingOf(message: CatchUp, table: TermTable): Index {
  * Opens or updates a session for a catch-up request. Returns false if no entries are missing any more, in which case the request's entries
  * can be appended as usual.
  *
- * @param joins true if `since` is in our log. Otherwise the table cannot show how far our log matches the leader's.
+ * @param joins true if `since` is in our log. Otherwise the term table cannot show how far our log matches the leader's.
  */
 export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, joins: boolean): boolean {
   const end = joins ? commonEnd(core, table, ceilingOf(message, table)) : heldEnd(core);
   if (end.index > core.verified) core.verified = end.index;
   const old = core.session;
-  // The gap may have been closed in the meantime.
+  // The gap in the log may have been closed in the meantime.
   if (old?.lacks !== true && end.index >= message.position.index) return false;
   if (old === null) {
-    // Fetched entries could not be stored. The leader repeats its request until there is space.
+    // The disk is full, so fetched entries could not be stored anyway. The leader repeats its request until there is space.
     if (core.disk.full) return true;
     core.session = newSession(core, message, table, end);
   } else {
@@ -57,7 +57,8 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
     old.since = message.since.index;
     old.lacks = true;
     old.ceiling = Math.max(old.ceiling, ceilingOf(message, table)) as Index;
-    // A target beyond every table is unreachable, so adopt the new one. The leader will ask again from there.
+    // If no term table covers the old catch-up target, the session cannot reach it, so adopt the new target. The leader will send
+    // another request from there.
     const isTold = old.table.termAt(old.position.index) !== undefined;
     if (message.position.index > old.position.index || !isTold) old.position = message.position;
     if (end.index > old.end.index) old.end = end;
@@ -74,10 +75,10 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
   return true;
 }
 
-/** Merges a new table with the session's. Entries that the older table showed as committed stay committed. */
+/** Merges a new term table with the session's table. Entries that the older table showed as committed stay committed. */
 function tableWith(session: Session, table: TermTable): TermTable {
   const older = session.table.upTo(session.ceiling);
-  // The new table was cut off before the entries already fetched, so it says nothing about the next ones.
+  // The new term table ends before the entries already fetched, so it does not cover the entries to fetch next.
   const isBehind = older.since.index > table.through && session.end.index > table.through;
   return isBehind ? older : table.over(older);
 }
@@ -90,8 +91,8 @@ function heldEnd(core: Core): Cursor {
 }
 
 /**
- * Returns the last entry on which our log and the table agree. A matching index and term proves that all earlier entries match too. The
- * caller has checked that `since` is in our log.
+ * Returns the last entry on which our log and the term table agree. A matching index and term proves that all earlier entries match too.
+ * The caller has checked that `since` is in our log.
  */
 function commonEnd(core: Core, table: TermTable, ceiling: Index): Cursor {
   const { log } = core;
@@ -128,8 +129,8 @@ function keep(core: Core, session: Session, prev: Cursor, entries: readonly Entr
 }
 
 /**
- * Handles an append during a session. Returns false if it matches our log and must be processed as usual. If it then also adds entries,
- * replication has closed the gap, and the session stops fetching.
+ * Handles an append during a session. Returns false if the append matches our log and must be processed as usual. If such an append also
+ * adds entries, replication has closed the gap, and the session stops fetching.
  */
 export function appendInSession(core: Core, from: MemberKey, message: Append, joins: boolean): boolean {
   const { session } = core;

@@ -8,32 +8,33 @@ import { beginTransfer, isHeard } from './transfer.ts';
  * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
  * its followers over a window, from messages that it exchanges anyway. A needless transfer is worse than a late one, hence:
  * - the followers must have been fast in the same window, and must form a quorum without the leader;
- * - a node tries at most once per cooldown;
- * - load follows leadership, so a successor does not blame its own event loop until it has led well, or for a long time.
+ * - a node attempts a transfer at most once per cooldown;
+ * - the slowness may come from the load of leading, which moves to the successor. So a successor does not transfer leadership for a slow
+ * event loop until its loop has once been healthy while leading, or until it has led for a long time.
  */
 
-/** A write or a heartbeat is slow from this delay on, with the default election timeout. */
+/** A write or a heartbeat counts as slow if it is delayed by at least this much. The value applies with the default election timeout. */
 const SLOW_MS = 100;
 /** The shortest windows over which the disk and the event loop are judged. */
 const DISK_WINDOW_MS = 5_000;
 const LOOP_WINDOW_MS = 10_000;
-/** A window needs this many slow samples. */
+/** A measurement window counts as slow only if it has this many slow samples. */
 const MIN_SLOW_SAMPLES = 5;
 /** A follower is fast if it acknowledges a write this many times sooner than the leader's disk. */
 const MIN_SPEEDUP = 4;
-/** A follower must be fast in this share of the samples. */
+/** A follower counts as fast only if it was fast in this share of the samples. */
 const MIN_FAST_SHARE = 0.8;
 /** An event loop is slow if it is blocked for this share of a window, and healthy below `MAX_HEALTHY_BLOCKED_SHARE`. */
 const MIN_SLOW_BLOCKED_SHARE = 1 / 3;
 const MAX_HEALTHY_BLOCKED_SHARE = 1 / 20;
-/** Two long pauses count together within this many of the longest election timeouts. */
+/** Two long event loop pauses count as related if they occur within this multiple of the maximum election timeout. */
 const PAUSES_TOGETHER = 10;
-/** The time between two transfers by one node. The status shows the reason for as long. */
+/** The minimum time between two leadership transfers by one node. The status shows the reason for the same length of time. */
 const COOLDOWN_MS = 60_000;
-/** How long a successor whose event loop has never been healthy keeps leading. */
+/** After a leadership transfer, the new leader keeps leading for this long even if its event loop has never been healthy. */
 const SUCCESSOR_HOLD_MS = 600_000;
 
-/** The times above grow with an election timeout that is longer than the default. They never shrink with it. */
+/** The durations above are scaled up if the election timeout is longer than this default. They are never scaled down. */
 const DEFAULT_ELECTION_MIN_MS = 1_000;
 
 function scaled(core: Core, ms: number): number {
@@ -52,7 +53,7 @@ export function noteSuccession(core: Core): void {
   core.slowness.successor = { term: core.term, holdUntil: core.now + scaled(core, SUCCESSOR_HOLD_MS) };
 }
 
-/** Returns why this node was recently found to be a slow leader, and what it did; or null. */
+/** Returns why this node was recently found to be a slow leader, and what it did about that; or null. */
 export function slownessOf({ slowness: { finding }, now }: Core): string | null {
   return finding !== null && now < finding.until ? finding.text : null;
 }
@@ -71,7 +72,7 @@ export function timeAck({ slowness: { write, ackMs }, now }: Core, from: MemberK
   if (write !== null && match >= write.index && !ackMs.has(from)) ackMs.set(from, now - write.at);
 }
 
-/** Called when a write of the leader has completed. Judges the disk once a window is full. */
+/** Called when a write of the leader has completed. Once a measurement window is complete, decides whether the disk is slow. */
 export function checkDisk(core: Core): void {
   const { slowness, now } = core;
   const { write } = slowness;
@@ -96,7 +97,7 @@ export function checkDisk(core: Core): void {
   if (meanMs < slowMs || !isFull) return;
   const fast = [...window.fastAcks].filter(([, count]) => count >= MIN_FAST_SHARE * window.slowWrites);
   const reason = `its disk is slow: writes took ${Math.round(meanMs)} ms on average`;
-  // If no follower is faster, the disks are alike, or the delay is not the disk's.
+  // If no follower is faster, either the disks are equally slow or the disk is not the cause of the delay.
   if (fast.length > 0) stepAside(core, reason, new Set(fast.map(([key]) => key)));
 }
 
@@ -110,7 +111,7 @@ export function timeRound({ slowness: { loop }, round, now }: Core): void {
 
 /**
  * Records how late a follower first answered the round that is being timed. The time of arrival would include this node's own delay, so
- * the follower's clock is used. Its offset is unknown, but constant: only the differences between samples count.
+ * the follower's clock is used. That clock's offset is unknown, but constant: only the differences between samples count.
  */
 export function timeHeartbeatReply(
   { slowness: { loop } }: Core,
@@ -124,7 +125,10 @@ export function timeHeartbeatReply(
   loop.replyDelays.set(from, delays);
 }
 
-/** Called when heartbeats are due, with the time by which they are late. Judges the event loop once a window is full. */
+/**
+ * Called when heartbeats are due, with the time by which they are late. Once a measurement window is complete, decides whether the event
+ * loop is slow.
+ */
 export function checkEventLoop(core: Core, lateMs: number): void {
   const { slowness, now } = core;
   const window = slowness.loop;
@@ -156,7 +160,10 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
   return responsive;
 }
 
-/** A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot wait for a window. */
+/**
+ * A leader that pauses for half an election timeout twice in a short while is about to be deposed, and cannot wait for a whole
+ * measurement window.
+ */
 function checkPause(core: Core, lateMs: number): void {
   const { slowness, options, now } = core;
   if (lateMs < options.electionMinMs / 2) return;
@@ -177,7 +184,7 @@ function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {
 /**
  * Transfers leadership to one of the `fast` followers if that is likely to help, and records the reason for the status.
  *
- * @param mayBeLoad true if the slowness may have come with the leadership.
+ * @param mayBeLoad true if the slowness may be caused by the load of leading.
  */
 function stepAside(core: Core, reason: string, fast: ReadonlySet<MemberKey>, mayBeLoad = false): void {
   const { slowness, transfer, now } = core;

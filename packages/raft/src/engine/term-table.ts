@@ -20,7 +20,7 @@ export class TermTable {
     this.through = through;
   }
 
-  /** True if the last row is open-ended: everything that its leader commits later has that term. */
+  /** True if the last row is open-ended: every entry that the announcing leader commits later has that row's term. */
   get isOpen(): boolean {
     return this.through === Number.POSITIVE_INFINITY;
   }
@@ -45,7 +45,7 @@ export class TermTable {
     return next === undefined ? this.through : next.first - 1;
   }
 
-  /** Returns this table cut off at `through`. If that index is committed, the result holds under any leader. */
+  /** Returns this table cut off at `through`. If that index is committed, the result is valid under any leader. */
   upTo(through: Index): TermTable {
     if (through >= this.through) return this;
     return new TermTable(

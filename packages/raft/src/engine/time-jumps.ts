@@ -3,16 +3,17 @@ import type { Core } from './core.ts';
 
 /*
  * Group time can advance faster than real time: when clocks are corrected, or when a voter with a correct clock reconnects. A lease would
- * then end while its holder still relies on it. So a leader logs every such jump in a tick, and state machines leave it out of their leases.
+ * then end while its holder still relies on it. So a leader logs every such jump in a tick entry, and state machines do not count the jump
+ * against their leases.
  *
  * Invariant, for any two entries and any wall clocks:
  *   later stamp - earlier stamp - the jumps logged in between <= MAX_RATE * the real time between their creation + SLACK_MS
  * It holds across leaders because a node measures from the moment at which it appended an entry, which is after the entry was created.
  */
 
-/** The rate at which group time may gain on the monotonic clock without a logged jump. Lease holders allow for 10 %. */
+/** The rate at which group time may advance, relative to the monotonic clock, without a logged jump. Lease holders allow for 10 %. */
 const MAX_RATE = 1 + 1 / 64;
-/** Absorbs the rounding of stamps, and small corrections from the peers' clocks. */
+/** Absorbs the rounding of timestamps, and small corrections from the peers' clocks. */
 const SLACK_MS = 4;
 const PAYLOAD_BYTES = 8;
 
@@ -20,24 +21,25 @@ function ceilingOf({ stampCeiling: { time, at }, now }: Core): number {
   return time + (now - at) * MAX_RATE;
 }
 
-/** Records the stamp of the log's last entry, or a lower bound of it. */
+/** Records the timestamp of the log's last entry, or a lower bound of it. */
 export function noteLastStamp(core: Core, stamp: number): void {
-  // The leader has checked its own stamps against the ceiling, so it keeps the slack that they have left.
+  // A leader has already checked its own timestamps against `stampCeiling`, so the new ceiling keeps only the slack that those
+  // timestamps left unused.
   const time = core.role === 'leader' ? Math.min(ceilingOf(core), stamp + SLACK_MS) : stamp;
   core.stampCeiling = { time, at: core.now };
 }
 
-/** Lets the next entry have this stamp without a logged jump. */
+/** Lets the next entry have this timestamp without logging a time jump. */
 export function excuseJump(core: Core, stamp: number): void {
   core.stampCeiling = { time: stamp + SLACK_MS, at: core.now };
 }
 
-/** Leader only: returns the tick that must precede an entry with this stamp, or null if group time has not jumped. */
+/** Leader only: returns the tick entry that must precede an entry with this timestamp, or null if group time has not jumped. */
 export function sealJump(core: Core, stamp: number): Entry | null {
   const ceiling = ceilingOf(core);
   if (stamp <= ceiling) return null;
   excuseJump(core, stamp);
-  // The genesis entry has no stamp, and no lease exists before the first entry that has one.
+  // The genesis entry has no timestamp, and no lease exists before the first entry that has one.
   if (!core.options.logsTimeJumps || core.lastStamp === 0) return null;
   const payload = new Uint8Array(PAYLOAD_BYTES);
   writeSafeInteger(new DataView(payload.buffer), 0, Math.ceil(stamp + SLACK_MS - ceiling));

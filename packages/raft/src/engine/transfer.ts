@@ -4,8 +4,8 @@ import { endLease } from './lease.ts';
 import { isNamed } from './membership.ts';
 
 /*
- * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has its whole log, and asks it to
- * campaign immediately. If that takes longer than an election timeout, the leader carries on.
+ * Leadership transfer (Thesis §3.10). The leader stops accepting proposals, waits until the successor has the leader's whole log, and
+ * asks the successor to campaign immediately. If that takes longer than an election timeout, the leader abandons the transfer.
  */
 
 /** Returns true if the member is this node, or is connected and has answered within the minimum election timeout. */
@@ -67,7 +67,7 @@ export function pursueTransfer(core: Core): void {
   const progress = core.peers.get(transfer.to);
   if (progress === undefined || progress.match < core.log.last.index) return;
   transfer.told = true;
-  // Voters ignore the lease in a transfer election.
+  // Voters ignore the lease in an election that a leadership transfer starts.
   endLease(core);
   send(core, transfer.to, { type: 'timeout-now', term: core.term });
 }

@@ -18,10 +18,10 @@ export interface EngineView {
   readonly last: Cursor;
   readonly durable: Index;
   readonly doubt: boolean;
-  /** While this node is in doubt: the members that must all vote for its own vote to count. */
+  /** While this node is in doubt (may have lost acknowledged entries): the members that must all vote before this node's own vote counts. */
   readonly neededInDoubt: readonly MemberKey[];
   readonly full: boolean;
-  /** Why this node was recently found to be a slow leader, and what it did; or null. */
+  /** Why this node was recently found to be a slow leader, and what it did about that; or null. */
   readonly slowness: string | null;
   readonly configuration: Configuration;
   /** The index of the configuration's entry. */
@@ -58,9 +58,9 @@ export interface PeerView {
   readonly inflightBytes: number;
   /** When the peer was last heard in this term, or else when tracking began, on the engine's monotonic clock. */
   readonly heardAt: number;
-  /** True if it is bonded and has answered within the shortest election timeout. */
+  /** True if the peer is connected and has answered within the shortest election timeout. */
   readonly heard: boolean;
-  /** True if its last bond ended because it stopped cleanly. */
+  /** True if the peer's last connection ended because the peer stopped cleanly. */
   readonly departed?: boolean;
 }
 
@@ -133,7 +133,7 @@ export function sessionOf(core: Core): SessionView | null {
     const termAt = (index: Index): Term | undefined => (index > ceiling ? undefined : table.termAt(index));
     return { ...common, ceiling, end, termAt };
   }
-  // In a repair session, the log keeps growing through replication.
+  // In a sync session that only repairs the state, the log keeps growing through replication.
   const { commit, log } = core;
   const term = log.termAt(commit);
   const end = term === undefined ? session.end : { index: commit, term };

@@ -41,7 +41,7 @@ export interface Born {
 /** The delay before writing the genesis entry is retried on a full disk, in milliseconds. */
 const AGAIN_MS = 1_000;
 
-/** The other dependencies of {@link Birth}. */
+/** The dependencies of {@link Birth}, besides the group context. */
 export interface BirthDeps {
   /** True if this node may bootstrap a cluster. */
   readonly founds: boolean;
@@ -79,7 +79,8 @@ export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
  * uninitialized, and then writes entry 1. The others copy that entry before they take part.
  *
  * A node cannot distinguish a new directory from a disk that failed to mount. If it belonged to a cluster, that cluster's members still
- * dial its address. It therefore listens long enough for them before it bootstraps, and an existing cluster always overrides its options.
+ * dial its address. Before it bootstraps, the node therefore listens long enough for those members to reach it. An existing cluster always
+ * overrides the node's options.
  */
 export class Birth {
   readonly #options: RuntimeOptions;
@@ -105,7 +106,7 @@ export class Birth {
     this.#listensUntil = options.platform.clock.now() + options.listenMs;
   }
 
-  /** The reason why this node has not bootstrapped yet; null if it is not meant to. */
+  /** The reason why this node has not bootstrapped yet; null if it is not meant to bootstrap. */
   get founding(): FoundingStatus | null {
     const founding = this.#founding;
     if (founding === null || founding.missing !== null || !this.#isUnlisted) return founding;
@@ -115,7 +116,7 @@ export class Birth {
     };
   }
 
-  /** Bootstraps if the conditions are met. Called whenever a bond starts or ends. */
+  /** Bootstraps if the conditions are met. Called whenever a peer connection starts or ends. */
   check(): void {
     const { preference, bootstrap, named, platform, listenMs } = this.#options;
     const { self } = this.#context;
@@ -175,7 +176,7 @@ export class Birth {
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
-    // The stamp is 0: group time starts with the first leader, which has heard a quorum of clocks.
+    // The timestamp is 0, because group time starts with the first leader, which knows the clocks of a quorum.
     const [entry] = framer.seal([draft], 1 as Index, 1 as Term, 0);
     if (entry !== undefined) this.#write({ genesis, entry, framer });
   }
@@ -205,7 +206,7 @@ export class Birth {
       return;
     }
     if (this.#options.holds(genesis.cluster)) {
-      // With the same incarnation and an empty log, this node would be counted for entries that it lacks.
+      // If this node rejoined with the same incarnation and an empty log, the group would count it as holding entries that it lacks.
       const text =
         `the directory of ${memberId(self)} already has the log of cluster ${genesis.cluster}, as group ` +
         `${genesis.group}, which none of the given keys matches: add the key that it was bootstrapped with, or ` +
@@ -261,7 +262,7 @@ export class Birth {
     });
   }
 
-  /** Retries the write, because peers do not resend the entry on an existing bond. */
+  /** Retries writing the genesis entry, because peers do not resend that entry on an existing connection. */
   #later(error: SmaltiError): void {
     this.#context.note('warn', `cannot write the genesis entry: ${error.message}`);
     this.#again(AGAIN_MS, () => {

@@ -71,7 +71,7 @@ export class DiscoveredAddresses {
       typeof each === 'string' && each !== '' && isAddress(each);
     if (!Array.isArray(found) || !found.every(isValid))
       throw new TypeError('its result is not a list of addresses');
-    // Sorting makes all nodes keep the same ones.
+    // Sort before truncating, so that all nodes keep the same addresses.
     return [...new Set(found)].sort().slice(0, MAX_DISCOVERED_ADDRESSES);
   }
 

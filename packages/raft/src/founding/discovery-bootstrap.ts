@@ -29,7 +29,7 @@ type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
 /** The number of initial voters if the option `voters` is not given. */
 const DEFAULT_VOTERS = 3;
 
-/** The other dependencies of {@link DiscoveryBootstrap}. */
+/** The dependencies of {@link DiscoveryBootstrap}, besides the group context. */
 export interface DiscoveryDeps {
   readonly bonds: Bonds;
   readonly presences: Presences;
@@ -41,9 +41,9 @@ export interface DiscoveryDeps {
   accept(bond: Bond, body: BirthBody): void;
 }
 
-/** A call of `init` in progress. */
+/** A call of `init` in progress, which is the operator's permission to bootstrap. */
 interface Permission {
-  /** The discovered nodes to which the permission is bound; null until they first agree. */
+  /** The set of discovered nodes that this permission applies to; null until the discovered nodes first agree on who they are. */
   nodes: string | null;
   resolve(cluster: ClusterId): void;
   reject(error: SmaltiError): void;
@@ -58,8 +58,9 @@ interface Offer {
 /**
  * Finds an uninitialized node's cluster through discovery, or bootstraps one.
  *
- * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that receives `init` announces it
- * in its presence, together with the nodes that it sees. Only the lowest of those nodes writes the genesis entry, however many nodes
+ * Discovery cannot prove that no cluster exists, so bootstrap needs the operator's permission. The node that receives `init` announces the
+ * permission in its presence message, together with the nodes that it sees. Only the node that sorts lowest among them writes the genesis entry,
+ * however many nodes
  * receive `init`.
  */
 export class DiscoveryBootstrap {
@@ -67,13 +68,13 @@ export class DiscoveryBootstrap {
   readonly #context: Context;
   readonly #deps: DiscoveryDeps;
   readonly #found: DiscoveredAddresses;
-  /** Repeats the checks while this node is uninitialized, because a dial that reaches a known node causes no event. */
+  /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
   readonly #retry: Retry;
   readonly #permissions = new Set<Permission>();
   readonly #offers = new Map<Bond, Offer>();
   /** The discovered addresses whose dial has failed at least once. */
   readonly #refused = new Set<string>();
-  /** The time until which the choice of a cluster waits for the outstanding dials; null until a peer offers one. */
+  /** The deadline for choosing a cluster while dials are outstanding; null until a peer offers a cluster. */
   #chooseBy: number | null = null;
   #hasChosen = false;
   #why = '';
@@ -131,7 +132,7 @@ export class DiscoveryBootstrap {
     this.#deps.accept(first[0], first[1].body);
   }
 
-  /** Returns this node's bootstrap decision, and announces what it sees to its peers. */
+  /** Returns this node's bootstrap decision, and announces to its peers which nodes it has discovered. */
   founding(): Founding {
     const nodes = this.#survey();
     const discovered = typeof nodes === 'string' ? [] : [...nodes.keys()].sort();
@@ -206,7 +207,7 @@ export class DiscoveryBootstrap {
     const nodes = new Map<MemberKey, string>();
     for (const address of addresses) {
       const key = this.#deps.nodeAt(address);
-      // The node that does not answer may be the one that holds the cluster.
+      // The node that does not answer may be the one that already belongs to a cluster.
       if (key === null)
         return `the discovered node at ${address} has not answered, or refuses the connection`;
       nodes.set(key, address);
@@ -233,9 +234,12 @@ export class DiscoveryBootstrap {
       : null;
   }
 
-  /** Binds new permissions to the nodes once they agree, and ends those that were bound to other nodes. */
+  /**
+   * Binds new bootstrap permissions (`init` calls) to the discovered nodes once those nodes agree. Ends the permissions that were bound
+   * to a different set of nodes.
+   */
   #isPermitted(nodes: string, agree: boolean): boolean {
-    // With a cluster in sight, the calls resolve when this node has joined it.
+    // If a connected peer already belongs to a cluster, the `init` calls resolve when this node has joined that cluster.
     if (this.#clusters().length > 0) {
       for (const permission of this.#permissions) permission.nodes ??= '';
       return false;

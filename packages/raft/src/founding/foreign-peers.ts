@@ -7,7 +7,7 @@ import type { RuntimeOptions } from '../group/runtime-options.ts';
 type Options = Pick<RuntimeOptions, 'named' | 'identity' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
 
-/** The other dependencies of {@link ForeignPeers}. */
+/** The dependencies of {@link ForeignPeers}, besides the group context. */
 export interface ForeignPeersDeps {
   nodeAt(address: string): MemberKey | null;
   /** Stops this node from leading, or lets it lead again if `reason` is null. */
@@ -15,12 +15,12 @@ export interface ForeignPeersDeps {
 }
 
 /**
- * Detects configured peers that belong to another cluster. Processes that each once ran alone are separate clusters of one, and would all
+ * Detects configured peers that belong to another cluster. Processes that each started out alone are separate single-node clusters, and would all
  * grant the same lock. A node that is a quorum by itself therefore probes its peers before it campaigns. Any other node only raises an
- * alarm, because the stranger may sit at a reused address.
+ * alarm, because the foreign peer may just be at a reused address.
  *
- * `WRONG_CLUSTER` is not authenticated. It counts only in answer to this node's own dial, and stops the node only at startup. Later it
- * suspends the node for as long as the refusals continue.
+ * `WRONG_CLUSTER` is not authenticated. So that refusal counts only in answer to this node's own dial, and stops the node only at startup. After
+ * startup, the refusal suspends the node for as long as the refusals continue.
  */
 export class ForeignPeers {
   readonly #options: Options;
@@ -49,7 +49,7 @@ export class ForeignPeers {
     return this.#suspension;
   }
 
-  /** Describes a configured peer of another cluster, or is null. */
+  /** A description of a configured peer that belongs to another cluster, or null. */
   get alarm(): string | null {
     const foreign = [...this.#refusals.values()].find(({ code }) => code === 'WRONG_CLUSTER');
     return foreign === undefined ? null : `the peer at ${foreign.address} belongs to another cluster`;
@@ -71,7 +71,7 @@ export class ForeignPeers {
     this.check();
   }
 
-  /** Called whenever a bond starts or ends. */
+  /** Called whenever a peer connection starts or ends. */
   check(): void {
     if (!this.#hasBegun) return;
     const unconnected = this.#addresses.filter((address) => this.#deps.nodeAt(address) === null);

@@ -5,16 +5,16 @@ export interface Founder {
   readonly id: PeerId;
   readonly incarnation: Member['incarnation'];
   readonly preference: Preference;
-  /** True if it has the `bootstrap` option, and not only a list of peers. */
+  /** True if the node has the `bootstrap` option, and not only a list of peers. */
   readonly bootstrap: boolean;
-  /** The initial members, including itself, with their addresses. */
+  /** The initial members, including the node itself, with their addresses. */
   readonly named: ReadonlyMap<PeerId, string>;
 }
 
 /** A connected peer. */
 export interface Met {
   readonly peer: PeerIdentity;
-  /** The sorted ids of the initial members that it lists; null if it does not report them. */
+  /** The sorted ids of the initial members that the peer lists; null if the peer does not report them. */
   readonly founders: readonly string[] | null;
 }
 
@@ -28,9 +28,10 @@ export type Founding =
   | { readonly type: 'born'; readonly why: string };
 
 /**
- * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that it lists must be connected and
- * uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several or none have it, they
- * must list the same ids, and the lowest id is selected.
+ * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that the selected node lists must be
+ * connected and
+ * uninitialized. If exactly one node has `bootstrap`, that node is selected, whatever the others list. If several nodes or none have that
+ * option, the nodes must list the same ids, and the lowest id is selected.
  *
  * No agreement protocol is needed. The genesis entry names each member's incarnation, and a node belongs to only one cluster. If changing
  * flags produce two genesis entries for the same nodes, at most one gets a quorum.
@@ -65,7 +66,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   return { type: 'waits', missing, why: `waiting for ${first.id}, which bootstraps the cluster` };
 }
 
-/** Describes connected peers that want to bootstrap but are not listed. They may be the missing ones under other ids. */
+/** Describes connected peers that want to bootstrap but are not listed. They may be the missing peers under other ids. */
 function strangersAmong({ named }: Founder, met: readonly Met[]): string {
   const strangers = met.filter(({ peer, founders }) => !named.has(peer.id) && founders?.length);
   if (strangers.length === 0) return '';
@@ -92,7 +93,7 @@ function disagreement(
 
 function membersOf({ id: self, incarnation, preference, named }: Founder, met: readonly Met[]): Member[] {
   return [...named].map(([id, address]) => {
-    // The initial members all vote. An observer requests its role as soon as there is a leader.
+    // The initial members all vote. A node configured as an observer asks for that role as soon as there is a leader.
     if (id === self) {
       return { id, incarnation, address, preference: preference === 'observer' ? 'normal' : preference };
     }

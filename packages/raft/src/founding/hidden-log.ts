@@ -4,12 +4,15 @@ import { isRecipeOf, type Recipe } from '../marks/mark-record.ts';
 
 const REPLAY = 'smalti/log-replay/1';
 const SNAPSHOT = 'smalti/snapshot-sync/1';
-/** The usual strategies of directories that an earlier release wrote, which recorded no recipe. */
+/**
+ * The usual combinations of sync strategies, tried for directories that earlier releases wrote. Those releases did not record how the
+ * group id was derived.
+ */
 const USUAL_STRATEGIES = [[REPLAY], [SNAPSHOT], [REPLAY, SNAPSHOT]].flatMap((each) => [
   each,
   [`smalti/auto-sync/1(${each.join(' ')})`],
 ]);
-/** Subsets are tried of at most this many strategies. */
+/** To recognize a stored group id, all subsets of at most this many sync strategies are tried. */
 const MAX_GUESSED_STRATEGIES = 8;
 
 /** Describes the contents of a store, and how the node derives group ids. */
@@ -21,11 +24,12 @@ export interface StoredGroups {
 }
 
 /**
- * Call this before a group starts with an empty log. A log is found by its group id, so a program that changes its strategies would start
- * an empty group beside its data. The stored log is never adopted, because the program may really want a second group.
+ * Call this before a group starts with an empty log. A log is found by its group id, so a program that changes its sync strategies would
+ * get a new id, and start an empty group beside its existing data. The stored log is never adopted, because the program may really want a
+ * second group.
  *
  * @param slot the id under which the new log would be stored.
- * @returns a stored group that may be this one with another machine signature or unknown strategies, or null.
+ * @returns a stored group that may be the same group with another machine signature or unknown strategies, or null.
  * @throws SmaltiError `STORAGE_FOREIGN` if a stored group differs only in its strategies.
  */
 export function refuseHiddenLog(join: GroupNames, slot: GroupId, stored: StoredGroups): GroupId | null {

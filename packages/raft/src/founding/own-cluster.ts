@@ -25,7 +25,7 @@ import { ForeignPeers } from './foreign-peers.ts';
 
 type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 
-/** The other dependencies of {@link OwnCluster}. */
+/** The dependencies of {@link OwnCluster}, besides the group context. */
 export interface OwnClusterDeps {
   readonly bonds: Bonds;
   readonly wire: PeerWire;
@@ -36,7 +36,7 @@ export interface OwnClusterDeps {
   dial(addresses: readonly string[]): void;
   /** Stops this node from leading, or lets it lead again if `reason` is null. */
   suspend(reason: string | null): void;
-  /** The oldest supported machine version, with which a cluster bootstrapped here starts. */
+  /** The oldest state machine version that this node supports. A cluster that this node bootstraps starts at that version. */
   readonly oldestVersion: number;
   /** Returns the initial members that the peer lists, or null if it does not report them. */
   foundersOf(bond: Bond): readonly string[] | null;
@@ -79,7 +79,7 @@ export class OwnCluster {
           });
   }
 
-  /** A node with `cluster` or `join` never bootstraps. A node without other peers does so only with `bootstrap`. */
+  /** A node with `cluster` or `join` never bootstraps. A node without other peers bootstraps only with `bootstrap`. */
   get #founds(): boolean {
     const { bootstrap, cluster, contacts, named, identity } = this.#options;
     if (cluster !== null || contacts.length > 0 || !named.has(identity.node)) return false;
@@ -91,8 +91,8 @@ export class OwnCluster {
   }
 
   /**
-   * True if this process bootstrapped the cluster as its only member. After a restart, the directory could be an old copy that lacks later
-   * members.
+   * True if this process bootstrapped the cluster as its only member. It is false after a restart, because the directory could be an old
+   * copy that lacks later members.
    */
   get isFoundedAlone(): boolean {
     return this.#isFoundedAlone;
@@ -102,7 +102,7 @@ export class OwnCluster {
     return this.#born?.genesis.group ?? (this.#options.groups[0] as GroupId);
   }
 
-  /** The sorted ids with which this node would bootstrap, including its own. Empty once it belongs to a cluster. */
+  /** The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it belongs to a cluster. */
   get founders(): readonly string[] {
     return this.#born === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
   }
@@ -113,10 +113,10 @@ export class OwnCluster {
   }
 
   /**
-   * Called once, before any bond exists.
+   * Called once, before any peer connection exists.
    *
    * @param restored the genesis entry if it was found outside the log, or null.
-   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if it is another cluster's.
+   * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the log belongs to another cluster.
    */
   start(restored: Born | null): void {
     const { log, bootstrap } = this.#options;
@@ -144,7 +144,7 @@ export class OwnCluster {
     this.check();
   }
 
-  /** Called whenever a bond starts or ends, or a peer's presence changes. */
+  /** Called whenever a peer connection starts or ends, or a peer's presence changes. */
   check(): void {
     this.foreignPeers.check();
     if (this.#birth === null) return;
@@ -181,7 +181,7 @@ export class OwnCluster {
     this.#birth?.received(bond.peer.id, bond.group, entry, member);
   }
 
-  /** Sends the genesis entry to an uninitialized peer, which accepts it if it is a member or wants to join. */
+  /** Sends the genesis entry to an uninitialized peer. The peer accepts the entry if the peer is a member or wants to join. */
   tell(bond: Bond): void {
     const born = this.#born;
     if (born === null || bond.peer.cluster !== null) return;

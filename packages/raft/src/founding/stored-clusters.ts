@@ -10,17 +10,18 @@ import {
 import { settled } from '../group/settled.ts';
 
 /**
- * Records which clusters a store has logs of. A log is found by a group id that is derived from the keys, so changed keys hide it. The node
- * must not then act as uninitialized: under its old incarnation, it would be counted for entries that it lacks.
+ * Records the clusters whose logs a store holds. A log is found by a group id that is derived from the keys, so changing the keys hides
+ * the log. The node must not then act as uninitialized: under its old incarnation, the group would count it as holding entries that it
+ * lacks.
  */
 export class StoredClusters {
   readonly #store: LogStore;
   readonly #hasher: Hasher;
-  /** These are functions because an open group may learn its cluster later. */
+  /** The values are functions because an open group may learn its cluster later. */
   readonly #joined = new Map<GroupId, () => ClusterId | null>();
   /**
-   * A configuration entry of each other log, or null for an empty log. A compacted log may lack the genesis entry, which names the cluster,
-   * but the checksum of every entry covers the cluster id.
+   * One configuration entry from each log that is not open, or null for an empty log. A compacted log may lack the genesis entry, which
+   * names the cluster. But any entry identifies its cluster, because its checksum covers the cluster id.
    */
   readonly #samples = new Map<GroupId, Entry | null>();
 

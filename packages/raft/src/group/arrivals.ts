@@ -22,7 +22,7 @@ type MemberBody = Exclude<
   }
 >;
 
-/** Handles the start and end of bonds, and routes incoming messages to the group's components. */
+/** Handles the start and end of bonds (peer connections), and routes incoming messages to the group's components. */
 export class Arrivals implements BondEvents {
   readonly #group: GroupComponents;
 
@@ -35,7 +35,7 @@ export class Arrivals implements BondEvents {
     if (!this.#group.greetings.greet(bond)) this.#met(bond);
   }
 
-  /** Registers a peer once its greeting has arrived. */
+  /** Registers a peer once its hello message has arrived. */
   #met(bond: Bond): void {
     const { bonds, nodeState, proposals, platform, marks, memory, membership, events, ownCluster } =
       this.#group;
@@ -44,7 +44,7 @@ export class Arrivals implements BondEvents {
     memory.tell(bond);
     this.#group.presences.bonded(bond, this.#group.greetings.isEphemeral(bond));
     this.#group.topics.bonded(bond);
-    // The end of an older bond that this one replaces may never be reported.
+    // This connection may replace an older one whose end is never reported.
     if (key === nodeState.followed) this.#group.leaderLost();
     membership.bonded(key);
     proposals.forget(key);
@@ -73,7 +73,7 @@ export class Arrivals implements BondEvents {
     const key = keyOfBond(bond);
     const was = bonds.remove(bond);
     this.#group.questions.left(bond);
-    // If another bond with the peer exists, the peer has not rejected this process.
+    // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
       this.#group.fail(startedTwice(bond.peer.id, reason.detail));
     if (!was) return;
@@ -138,7 +138,7 @@ export class Arrivals implements BondEvents {
     const { bonds, forwarding, proposals, membership, wire, sync, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {
-      // A late forward from an older bond would arrive after the commands resent over the current one.
+      // Commands forwarded late over an older connection would arrive after the commands that were resent over the current connection.
       if (bonds.get(from) !== bond) return;
       proposals.receive(from, body.term, body.id, body.envelopes);
     } else if (body.type === 'forward-reply') {
@@ -148,7 +148,7 @@ export class Arrivals implements BondEvents {
     } else if (body.type === 'sync-offers') {
       sync?.offered(bond.peer.id, body.offers, body.ask);
     } else if (body.type === 'checkpoint-report') {
-      // A late report from an older bond may come from another program.
+      // A late report from an older connection may come from a different version of the program.
       if (bonds.get(from) === bond) replica?.reported(from, body);
     } else {
       try {

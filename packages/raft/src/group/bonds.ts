@@ -12,12 +12,12 @@ import type { Input } from '../engine/io.ts';
 /** How many refusals are remembered for `status`. */
 const MAX_REFUSALS = 16;
 
-/** A group's bonds by member key, and its recently refused connections. */
+/** A group's bonds (peer connections) by member key, and its recently refused connections. */
 export class Bonds {
   readonly #bonds = new Map<MemberKey, Bond>();
-  /** Oldest first. */
+  /** The recently refused connections, oldest first. */
   #refusals: readonly RefusalStatus[] = [];
-  /** Cached in order of connection. Each change produces a new array. */
+  /** A cache of the connected peers, in order of connection. Each change produces a new array. */
   #peers: readonly PeerIdentity[] | null = null;
   #byId: readonly PeerIdentity[] | null = null;
 
@@ -55,14 +55,14 @@ export class Bonds {
     return this.#peers;
   }
 
-  /** The peers sorted by id, with only the most recently connected one for each id. */
+  /** The peers sorted by id, with only the most recently connected peer for each id. */
   get byId(): readonly PeerIdentity[] {
     const last = (): PeerIdentity[] => [...new Map(this.peers.map((peer) => [peer.id, peer])).values()];
     this.#byId ??= last().sort((a, b) => (a.id < b.id ? -1 : 1));
     return this.#byId;
   }
 
-  /** Returns the most recent bond with this id. */
+  /** Returns the most recent bond (peer connection) with the peer of this id. */
   of(id: PeerId): Bond | undefined {
     return this.entries().findLast(([, bond]) => bond.peer.id === id)?.[1];
   }
@@ -90,7 +90,7 @@ function isOf({ claimed, address }: Refusal, peer: PeerIdentity): boolean {
   return peer.id === claimed || peer.address === address;
 }
 
-/** Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a new one each time. */
+/** Returns true if two refusals have the same reason and node. Ports are ignored, because a node dials from a new port each time. */
 function isSame(one: Refusal, other: Refusal): boolean {
   if (one.code !== other.code || one.detail !== other.detail || one.claimed !== other.claimed) return false;
   return one.address === other.address || (one.claimed !== null && hostOf(one) === hostOf(other));
@@ -100,7 +100,7 @@ function hostOf({ address }: Refusal): string {
   return address.slice(0, Math.max(0, address.lastIndexOf(':')));
 }
 
-/** Returns the engine input for a new bond. */
+/** Returns the engine input for a new bond (peer connection). */
 export function bondedOf(bond: Bond): Input {
   const { boot } = bond.peer;
   return { type: 'bonded', peer: keyOfBond(bond), boot, pulses: bond.pulse !== undefined };

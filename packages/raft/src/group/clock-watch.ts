@@ -1,6 +1,6 @@
 import type { ClockStatus } from '../api/status.ts';
 
-/** A difference this large cannot come from latency or drift, so a clock is or was wrong. */
+/** A difference this large between the wall clock and group time cannot come from latency or drift, so a clock is or was wrong. */
 const FAR_MS = 10_000;
 /** The interval between checks, in milliseconds. */
 const LOOK_MS = 1_000;
@@ -15,7 +15,7 @@ export class ClockWatch {
     this.#note = note;
   }
 
-  /** Called at the end of a turn, with the monotonic time. */
+  /** Called at the end of each event loop turn, with the monotonic time. */
   look(now: number, clock: () => ClockStatus): void {
     if (now < this.#nextAt) return;
     this.#nextAt = now + LOOK_MS;

@@ -36,7 +36,7 @@ import type { RuntimeOptions } from './runtime-options.ts';
 
 /**
  * All components of a group on this node, for the few files that need most of them: message routing, engine events and shutdown. A
- * component itself takes a {@link GroupContext} and the few others that it needs.
+ * component itself takes a {@link GroupContext} and the few other components that it needs.
  */
 export interface GroupComponents extends GroupContext {
   readonly options: RuntimeOptions;
@@ -64,7 +64,7 @@ export interface GroupComponents extends GroupContext {
   readonly watches: Watches;
   readonly age: Age;
   readonly endings: GroupEndings;
-  /** Null while this node is uninitialized, as is `sync`. */
+  /** This field and `sync` are null while this node is uninitialized. */
   readonly replica: ReplicaComponents | null;
   /** The host of the sync strategies. */
   sync: SyncHost | null;
@@ -72,7 +72,7 @@ export interface GroupComponents extends GroupContext {
   ageMs(): number | null;
   /** Resends the commands that were sent to the previous leader, because they may be lost. */
   leaderLost(): void;
-  /** Retries the forwards and reads that were held back. */
+  /** Retries the forwarded commands and reads that were held back. */
   release(): void;
 }
 
@@ -81,17 +81,20 @@ export interface ReplicaComponents {
   readonly born: Born;
   readonly driver: Driver;
   readonly applier: Applier;
-  /** Null if this node keeps no checkpoints of the group, as is `installer`. */
+  /** This field and `installer` are null if this node keeps no checkpoints of the group. */
   readonly checkpoints: Checkpointer | null;
   readonly installer: Installer | null;
   readonly skips: CommandSkipper;
-  /** Leader only: returns the members that keep a newer machine version from coming into force. */
+  /** Leader only: returns the members that keep a newer machine version from becoming active. */
   versionBlockers(): readonly MemberKey[];
   bonded(peer: MemberKey): void;
   unbonded(peer: MemberKey): void;
   /** Receives a peer's report on its checkpoints and state machine. */
   reported(from: MemberKey, report: CheckpointReport): void;
-  /** @param bonded returns whether the message's bond still exists. A read that waits for a tick is dropped otherwise. */
+  /**
+   * @param bonded returns whether the connection that carried the message still exists. If it does not, a read that waits for a tick
+   * entry is dropped.
+   */
   receive(from: MemberKey, message: Message, bonded: () => boolean): void;
   close(why: SmaltiError): void;
 }
@@ -104,6 +107,6 @@ export interface GroupEndings {
   leave(at: Index): void;
   /** Stops applying. This node keeps replicating and voting, but steps down, because another node may be able to apply. */
   machineFailed(cause: unknown, at: Cursor): void;
-  /** Quarantines the state, or ends the quarantine if null. This node keeps replicating and voting. */
+  /** Quarantines the state, or ends the quarantine if `distrust` is null. This node keeps replicating and voting. */
   quarantine(distrust: Distrust | null): void;
 }

@@ -39,7 +39,8 @@ export interface Consensus {
   /**
    * Starts a membership change. Returns a refusal, or the index of the configuration entry.
    *
-   * @param asOf set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0.
+   * @param asOf set if a node asks for its own addition. Its value is the configuration index at which the node learned that it is not a
+   * member, or 0.
    */
   change(changes: readonly ConfigurationChange[], force: boolean, asOf?: Index): ChangeRefusal | Index;
   /** Starts a leadership transfer to this voter, or to the best one if null. Returns the reason for a refusal, or null. */
@@ -64,7 +65,10 @@ export const BLANK: Consensus = {
   transfer: () => NO_MEMBER,
 };
 
-/** The services that all components of a group share: consensus and I/O, but no other component. Each takes a `Pick` of what it uses. */
+/**
+ * The services that all components of a group share: consensus and I/O, but no other component. Each component takes a `Pick` of what it
+ * uses.
+ */
 export interface GroupContext {
   /** This node's member key. */
   readonly self: MemberKey;

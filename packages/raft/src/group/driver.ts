@@ -30,12 +30,15 @@ import type { Consensus } from './context.ts';
 import { Pulses } from './pulses.ts';
 import { Retry } from './retry.ts';
 
-/** Even an idle group is checked within this many maximum election timeouts. */
+/** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
 const QUIET_TIMEOUTS = 4;
-/** The pulses per minimum election timeout while a group is quiescent. Several may be lost without causing an election. */
+/**
+ * The number of pulses (keepalives) per minimum election timeout while a group is quiescent. Several may be lost without causing an
+ * election.
+ */
 const PULSES_PER_TIMEOUT = 6;
 
-/** The interval at which a full disk is probed for free space, and the amount requested. */
+/** The interval at which a full disk is probed for free space, and the number of bytes that each probe requests. */
 const PROBE_MS = 1_000;
 const PROBE_BYTES = 64 * 1024;
 
@@ -68,10 +71,10 @@ export type DriverEvent =
 
 /** The driver's interface to its group. */
 export interface DriverPort {
-  /** Called during an engine step. Anything that needs another step must wait for the end of the turn. */
+  /** Called during an engine step. Anything that needs another step must wait for the end of the event loop turn. */
   tell(event: DriverEvent): void;
   send(to: MemberKey, message: Message): void;
-  /** Returns the keepalive of the bond with this peer, or null. */
+  /** Returns the keepalive of the connection to this peer, or null. */
   pulseOf(peer: MemberKey): BondPulse | null;
   /** Stops the node with a fatal error. */
   fail(error: SmaltiError): void;
@@ -103,11 +106,11 @@ export class Driver implements Consensus {
   /** Probes a full disk for free space. */
   readonly #probe: Retry;
   #proposing = 0;
-  /** True if the current timer tick has had no effect except extending pulses. */
+  /** True if the current timer tick has had no effect except extending the pulses (keepalives). */
   #quiet = false;
   /** The engine's answer to the request in the current step. */
   #answer: unknown = null;
-  /** The callback for the current step's log reset, called once that is durable. */
+  /** The callback for the current step's log reset, called once the reset is durable. */
   #resetDone: StoreCallback | null = null;
   #last: Cursor;
   #closed = false;
@@ -238,7 +241,7 @@ export class Driver implements Consensus {
     let under: MemberKey | null = null;
     for (const effect of effects) {
       if (effect.type !== 'beat') this.#quiet = false;
-      // Handle this last, because a `role` effect for a new leader must first end the previous quiescence.
+      // Handle the `rest` (quiescence) effect last, because a `role` effect for a new leader must first end the previous quiescence.
       if (effect.type === 'rest') under = effect.under;
       else this.#run(effect);
     }
@@ -258,7 +261,10 @@ export class Driver implements Consensus {
     return this.#ask<readonly Entry[] | null>({ type: 'propose', drafts, writers, position }, null);
   }
 
-  /** Returns the stamp for a proposal with a position, or null if proposals are refused. It may append a tick. */
+  /**
+   * Returns the timestamp for a proposal that carries a `ProposalPosition`, or null if proposals are refused. The call may append a tick
+   * entry.
+   */
   reserveStamp(): number | null {
     return this.#ask<number | null>({ type: 'stamp' }, null);
   }
@@ -295,7 +301,7 @@ export class Driver implements Consensus {
     return this.#engine.durable;
   }
 
-  /** Passes a session's request to the engine. Returns the reason for a refusal, or null. */
+  /** Passes a sync session's request to the engine. Returns the reason for a refusal, or null. */
   ask(request: SyncSessionRequest): string | null {
     return this.#ask<string | null>(request, STOPPED);
   }
@@ -317,7 +323,7 @@ export class Driver implements Consensus {
     });
   }
 
-  /** Returns why the session may not install the checkpoint, or null. */
+  /** Returns why the sync session may not install the checkpoint, or null. */
   mayInstall(epoch: number, anchor: Anchor): string | null {
     return this.#closed ? STOPPED : this.#engine.mayInstall(epoch, anchor);
   }
@@ -325,9 +331,9 @@ export class Driver implements Consensus {
   /**
    * Resets the log to a checkpoint that is complete and marked as agreed in the store. Returns the reason for a refusal, or null.
    *
-   * @param configuration the configuration entry in force at the anchor.
-   * @param stamp the group time at the anchor.
-   * @param done called when the reset has failed, or is durable and the anchor is committed.
+   * @param configuration the active configuration entry at the checkpoint.
+   * @param stamp the group time at the checkpoint.
+   * @param done called when the reset has failed, or is durable and the checkpoint's entry is committed.
    */
   install(
     epoch: number,
@@ -356,7 +362,7 @@ export class Driver implements Consensus {
     return this.#ask<string | null>({ type: 'transfer', to }, STOPPED);
   }
 
-  /** Sets the timer for the engine's next deadline. Called at the end of each turn. */
+  /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
   arm(): void {
     if (this.#closed) return;
     const at = this.#pulses.look(this.#engine.nextDeadline());
@@ -368,7 +374,7 @@ export class Driver implements Consensus {
       this.#timerAt = Number.POSITIVE_INFINITY;
       this.#quiet = true;
       this.step({ type: 'tick' });
-      // A routine check of a quiescent group need not wake its other components.
+      // A routine check of a quiescent group need not wake the group's other components.
       if (!this.#quiet) this.#port.wake();
       this.arm();
     });
@@ -460,7 +466,7 @@ export class Driver implements Consensus {
     this.#port.wake();
   }
 
-  /** Reports a truncation, even if the same step appends as many entries again. */
+  /** Reports a truncation, even if the same step appends enough entries to restore the log's length. */
   #cut(index: Index): void {
     const term = this.#engine.termAt(index);
     if (term === undefined) return;

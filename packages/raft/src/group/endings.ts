@@ -79,7 +79,7 @@ export class Endings implements GroupEndings {
     if (health.over) return;
     this.#isRemoved = true;
     const isIntended = this.#group.membership.removed(at);
-    // A node that has left in order to close ends as closed.
+    // If this node left the group as part of `close()`, the group ends as closed rather than as removed.
     if (isIntended && this.#closing !== null) return;
     const why = removed(at);
     health.leave(why);

@@ -3,12 +3,12 @@ import type { Greeting } from '@smalti/wire';
 import type { GroupMarks } from '../marks/group-marks.ts';
 import type { PeerWire } from './peer-wire.ts';
 
-/** The first group protocol version that has greetings. */
+/** The first group protocol version that has greetings (hello messages). */
 const GREETING_SINCE = 2;
 
 /**
- * Exchanges the hello message with which both sides open every bond. Until a peer's greeting arrives, nothing else is sent to it or
- * accepted from it.
+ * Exchanges the greeting (hello message) with which both sides open every peer connection. Until a peer's greeting arrives, nothing else
+ * is sent to that peer or accepted from it.
  */
 export class Greetings {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
@@ -47,10 +47,14 @@ export class Greetings {
     return true;
   }
 
-  /** @returns false if the peer has already sent a greeting, or runs another state machine, which ends the bond. */
+  /**
+   * @returns false if the peer has already sent a greeting, or if it runs another state machine. In the second case, the connection is
+   * closed.
+   */
   received(bond: Bond, greeting: Greeting): boolean {
     if (this.#heard.has(bond)) return false;
-    // The group id covers the signature, but the `group` option overrides the id.
+    // Compare the state machines explicitly. The derived group id includes the machine's signature, but the `group` option overrides
+    // that id.
     const { machine = this.#machine } = greeting;
     if (machine !== this.#machine) {
       bond.close(
@@ -63,7 +67,7 @@ export class Greetings {
     return true;
   }
 
-  /** Returns true if the peer has sent its greeting, or never will. */
+  /** Returns true if the peer has sent its greeting (hello message), or never will. */
   areOver(bond: Bond): boolean {
     return bond.protocol < GREETING_SINCE || this.#heard.has(bond);
   }

@@ -32,7 +32,7 @@ import { statusOf } from '../status/status.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
 
-/** The error codes that settle a command's outcome without a result. */
+/** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
 
 /** The public API of a group. */

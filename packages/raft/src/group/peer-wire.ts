@@ -29,10 +29,10 @@ const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set([
   'topic-batch',
 ]);
 
-/** A newer message of these types supersedes older ones that are still queued for the same peer. */
+/** A newer message of these types supersedes older messages of the same type that are still queued for the same peer. */
 const TOPICS: ReadonlySet<Message['type']> = new Set(['heartbeat', 'heartbeat-reply', 'read-index']);
 
-/** Encodes and decodes the group's messages on bonds. */
+/** Encodes and decodes the group's messages on bonds (peer connections). */
 export class PeerWire {
   readonly #bonds: Bonds;
   #tag = 0;
@@ -73,7 +73,10 @@ export class PeerWire {
     bond.send('control', this.#encoded.bytes, TOPICS.has(message.type) ? message.type : undefined);
   }
 
-  /** Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another cluster, closes the bond. */
+  /**
+   * Decodes a peer's message, or returns null if it must be ignored. A malformed message, or one from another cluster, closes the
+   * connection.
+   */
   open(bond: Bond, bytes: Uint8Array): GroupMessage | null {
     try {
       const { cluster, body } = decodeMessage(bytes);
@@ -90,7 +93,7 @@ export class PeerWire {
     return null;
   }
 
-  /** Closes the bond after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
+  /** Closes the connection after a malformed message. @throws the error itself unless it is a {@link DecodeError}. */
   nonsense(bond: Bond, error: unknown): void {
     if (!(error instanceof DecodeError)) throw error;
     bond.close('BAD_MESSAGE', `${bond.peer.id} sent an invalid group message: ${error.message}`);

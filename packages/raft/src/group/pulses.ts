@@ -1,6 +1,6 @@
 import type { BondPulse, Clock, MemberKey } from '@smalti/core';
 
-/** The time at which a peer's pulse or confirmation arrived. */
+/** The time at which a peer's pulse (keepalive), or its confirmation of our pulse, arrived. */
 export interface Heard {
   readonly peer: MemberKey;
   readonly at: number;
@@ -12,14 +12,14 @@ interface Rest {
   told: number;
 }
 
-/** The granularity of timers in quiescent groups, as a share of the pulse interval. */
+/** The granularity of timers in quiescent groups, as a share of the pulse (keepalive) interval. */
 const TIMER_GRAIN_SHARE = 1 / 2;
 
 const NOTHING: readonly Heard[] = [];
 
 /**
- * Manages the bond keepalives (pulses) that replace heartbeats in a quiescent group. The engine learns of them only just before each step,
- * so an idle group costs nothing except its periodic checks.
+ * Manages the connection keepalives (pulses) that replace heartbeats in a quiescent group. The engine learns of them only just before
+ * each step, so an idle group costs nothing except its periodic checks.
  */
 export class Pulses {
   readonly #clock: Clock;
@@ -32,7 +32,7 @@ export class Pulses {
 
   /**
    * @param everyMs the interval between pulses.
-   * @param confirmMs how long the transport confirms pulses without any action by this group. It must exceed the group's longest idle time.
+   * @param confirmMs how long the transport confirms pulses without any action by this group. This time must exceed the group's longest idle time.
    */
   constructor(
     clock: Clock,
@@ -47,7 +47,7 @@ export class Pulses {
     this.#pulseOf = pulseOf;
   }
 
-  /** Leader only: replaces heartbeats to this follower with pulses. */
+  /** Leader only: replaces heartbeats to this follower with pulses (keepalives). */
   beat(to: MemberKey, forMs: number): void {
     const pulse = this.#pulseOf(to);
     if (pulse === null) return;
@@ -56,7 +56,7 @@ export class Pulses {
     pulse.beat(this.#everyMs, now + forMs);
   }
 
-  /** Follower only: accepts this leader's pulses as heartbeats. */
+  /** Follower only: accepts this leader's pulses (keepalives) as heartbeats. */
   rest(under: MemberKey): void {
     const pulse = this.#pulseOf(under);
     if (pulse === null) return;
@@ -74,8 +74,8 @@ export class Pulses {
   }
 
   /**
-   * Returns the timer for a deadline. In a quiescent group it is rounded up, so that many groups wake together: waking costs more than the
-   * work. A deadline before the next pulse is left as it is.
+   * Returns the time at which the timer for a deadline should fire. In a quiescent group the time is rounded up, so that many groups
+   * wake together: waking the process costs more than the check itself. A deadline before the next pulse is left as it is.
    */
   look(dueMs: number): number {
     if (this.#under === null && this.#beating.size === 0) return dueMs;
@@ -84,7 +84,7 @@ export class Pulses {
     return Math.max(dueMs, Math.ceil(dueMs / this.#grainMs) * this.#grainMs);
   }
 
-  /** Returns the pulses and confirmations that have arrived since the last call. */
+  /** Returns the pulses (keepalives) and confirmations that have arrived since the last call. */
   news(): readonly Heard[] {
     if (this.#under !== null) {
       const { leader, rest } = this.#under;

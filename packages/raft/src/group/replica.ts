@@ -24,13 +24,13 @@ import type { GroupComponents, ReplicaComponents } from './components.ts';
 import { Driver, type DriverEvent } from './driver.ts';
 import { Retry } from './retry.ts';
 
-/** The share of the heartbeat interval for which a new commit index waits to travel with entries. */
+/** The share of the heartbeat interval for which a leader delays a new commit index, in order to piggyback it on entries. */
 const COMMIT_DELAY = 1 / 20;
 
 /** The interval at which possibly lost messages are repeated, in heartbeats. */
 const REPEAT_BEATS = 4;
 
-/** The components of a node that belongs to a cluster: the engine with its driver, and those that apply committed entries. */
+/** The components of a node that belongs to a cluster: the engine with its driver, and the components that apply committed entries. */
 export class Replica implements ReplicaComponents {
   readonly born: Born;
   readonly driver: Driver;
@@ -162,7 +162,7 @@ export class Replica implements ReplicaComponents {
       applier: this.applier,
       installed: (loaded) => {
         this.checkpoints?.installed(loaded);
-        // The install may have skipped the entries of pending commands, so resend them.
+        // The installed checkpoint may cover the entries of pending commands, so resend them.
         group.leaderLost();
         group.release();
       },
@@ -170,7 +170,10 @@ export class Replica implements ReplicaComponents {
     });
   }
 
-  /** Handles a driver event. It arrives during an engine step, so anything that may need another step waits for the end of the turn. */
+  /**
+   * Handles a driver event. It arrives during an engine step, so anything that may need another step waits for the end of the event loop
+   * turn.
+   */
   #told(event: DriverEvent): void {
     const group = this.#group;
     const { scheduler } = group.platform;
@@ -248,13 +251,13 @@ export class Replica implements ReplicaComponents {
     this.#group.endings.machineFailed(cause, at);
   }
 
-  /** Returns the state machine's fields of this node's report. */
+  /** Returns the fields of this node's report to the leader that describe the state machine. */
   #about(): Pick<CheckpointReport, 'machine' | 'failed'> {
     const { version, failure } = this.applier;
     return { machine: version.known.newest, failed: failure?.command ?? null };
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   look(): void {
     const { clock } = this.#group.platform;
     this.#clockWatch.look(clock.now(), () => this.driver.clock);
@@ -290,15 +293,15 @@ export class Replica implements ReplicaComponents {
 
   receive(from: MemberKey, message: Message, bonded: () => boolean): void {
     const step = (): void => this.driver.step({ type: 'message', from, message });
-    // The request is dropped. The follower times out and asks again.
+    // Drop ReadIndex requests while a skip entry is uncommitted. The follower times out and asks again.
     if (message.type === 'read-index' && this.skips.holdsReads) return;
     if (message.type !== 'read-index') step();
     else this.#ticker.read(() => bonded() && step());
   }
 
   /**
-   * Installs the restored state, and applies the entries known to be committed once the log has been searched for skips. Called once, after
-   * the other components have been connected to this replica.
+   * Installs the restored state and searches the log for skip entries. It then applies the entries that are known to be committed.
+   * Called once, after the other components have been connected to this replica.
    */
   begin(restored: Restored): void {
     const { options, platform } = this.#group;
@@ -310,7 +313,7 @@ export class Replica implements ReplicaComponents {
       this.applier.resume();
     }
     if (restored.type === 'needs-state') this.checkpoints?.lacks(restored.anchor, restored.why);
-    // Publish the stored commit index now, because the search may take a while.
+    // Publish the stored commit index now, because the search for skip entries may take a while.
     this.#reportCommitted(this.driver.commit);
     this.#skipsInLog.search({ ...platform, log: options.log }, this.applier.at.index, (error) => {
       if (error !== null) this.#group.fail(error);

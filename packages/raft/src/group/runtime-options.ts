@@ -29,7 +29,7 @@ export interface RuntimeOptions {
   readonly platform: Platform;
   readonly transport: Transport;
   readonly log: GroupLog;
-  /** The rollback marks of the node's data directory. */
+  /** The generation marks that detect a rollback of the node's data directory. */
   readonly marks: DirectoryMarks;
   readonly machine: AnyStateMachine;
   readonly preparer?: CommandPreparer<unknown> | undefined;
@@ -41,11 +41,11 @@ export interface RuntimeOptions {
   readonly groups: readonly GroupId[];
   readonly named: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
-  /** True if the program set `leadAloneAtOnce`, and names no other node. */
+  /** True if the program set `leadAloneAtOnce`, and its options list no other node. */
   readonly leadsAloneAtOnce?: boolean;
   /** How long an uninitialized node listens before it bootstraps, in milliseconds. */
   readonly listenMs: number;
-  /** Addresses of members to dial, in addition to `named`. */
+  /** Addresses of members to dial, in addition to those in `named`. */
   readonly contacts: readonly string[];
   /** True if this node may join a cluster of which it is not a member. */
   readonly joins: boolean;

@@ -224,14 +224,14 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.endings.fail(error);
   }
 
-  /** Schedules the end-of-turn work, at most once per turn. */
+  /** Schedules the end-of-turn work, at most once per event loop turn. */
   wake(): void {
     if (this.#turnDue || this.health.over) return;
     this.#turnDue = true;
     this.platform.scheduler.endOfTurn(() => this.#turn());
   }
 
-  /** Resends this node's pending commands, and refuses the queued forwards so that followers resend theirs. */
+  /** Resends this node's pending commands, and refuses the queued forwarded commands so that the followers resend them. */
   leaderLost(): void {
     this.forwarding.leaderLost();
     this.proposals.leaderLost();
@@ -313,7 +313,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     const { replica, health } = this;
     if (replica === null || health.over) return;
     const { driver } = replica;
-    // Flush reads first, so that a tick for a read precedes the commands sent after that read.
+    // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
     if (driver.leads) this.backlog.look(driver.last.index, driver.commit);
     this.admission.turn();

@@ -47,13 +47,16 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 import { VersionInForce } from './version-in-force.ts';
 import type { Watches } from './watches.ts';
 
-/** The time limit for applying per turn, in milliseconds, and the bytes read at once. */
+/** The time limit for applying per event loop turn, in milliseconds, and the maximum bytes of entries read at once. */
 const SLICE_MS = 8;
 const READ_BYTES = 1024 * 1024;
-/** The rest of a batch of expensive entries is left for a later turn after this time, so that heartbeats go on. */
+/**
+ * After this many milliseconds, the rest of a batch of expensive entries is left for a later event loop turn, so that heartbeats are not
+ * delayed.
+ */
 const MAX_BATCH_MS = 50;
 
-/** The starting point for applying: the last applied entry and the client sessions there. */
+/** The starting point for applying: the last applied entry and the client sessions as of that entry. */
 export interface AppliedState {
   readonly at: Cursor;
   readonly sessions: SessionTable;
@@ -62,7 +65,7 @@ export interface AppliedState {
 /** Describes where a state machine failed. */
 export interface MachineFailure {
   readonly at: Cursor;
-  /** The entry with the failing command; null if the cause is another, such as an outdated program. */
+  /** The entry with the failing command; null if the failure has another cause, such as an outdated program. */
   readonly command: EntryName | null;
 }
 
@@ -80,7 +83,7 @@ export interface ApplierDeps {
   /** Provides the committed entries that are in memory. */
   readonly driver: Pick<Driver, 'recent'>;
   readonly log: Pick<GroupLog, 'read'>;
-  /** Called when a sync strategy's entry is applied. It does not change the state machine. */
+  /** Called when a sync strategy's entry is applied. Such an entry does not change the state machine. */
   fed(payload: Uint8Array, at: Cursor): void;
   /** Called right after an entry is applied, before the next one. */
   passed(entry: Entry): void;
@@ -94,7 +97,7 @@ export interface ApplierDeps {
 
 /** Applies each committed entry once, in order. The applier, and not the state machine, tracks the applied index. */
 export class Applier {
-  /** The machine version in force at the applied index. */
+  /** The active state machine version at the applied index. */
   readonly version: VersionInForce;
   readonly #parts: ApplierDeps;
   readonly #machine: AnyStateMachine;
@@ -174,9 +177,9 @@ export class Applier {
   }
 
   /**
-   * Replaces the state with a checkpoint. If it is older than the applied index, later entries are applied again. Requests whose entries
-   * were skipped settle from its session table, or as unknown. Applying must be paused and stays paused, so that other components learn of
-   * the checkpoint before any later entry is applied.
+   * Replaces the state with a checkpoint. If the checkpoint is older than the applied index, later entries are applied again. Requests
+   * whose entries the checkpoint covers settle from the checkpoint's session table, or as unknown. Applying must be paused and stays
+   * paused, so that other components learn of the checkpoint before any later entry is applied.
    */
   install({ anchor: { at }, root, sessions, machine: snapshot }: Loaded): void {
     const machine = this.#machine;
@@ -255,7 +258,7 @@ export class Applier {
   /**
    * Returns false if applying must stop for now.
    *
-   * @param read true if the entries come from the store, and need verifying. Those in memory were created here or verified on arrival.
+   * @param read true if the entries come from the store, and need verifying. Entries in memory were created here or verified on arrival.
    */
   #applyAll(entries: readonly Entry[], read: boolean): boolean {
     const end = this.#clock.now() + MAX_BATCH_MS;
@@ -341,7 +344,7 @@ export class Applier {
     return true;
   }
 
-  /** Discards an unfinished run if this entry does not continue it. Every replica does the same. */
+  /** Discards an unfinished atomic run if this entry does not continue it. Every replica does the same. */
   #interrupt(part: Part | null, entry: Entry): void {
     const interrupted = this.#runs.interrupt(part, entry);
     if (interrupted === null) return;
@@ -388,7 +391,7 @@ export class Applier {
     // The position must be updated before callers are notified, because a callback may query the state machine.
     const at = { index: last.index, term: last.term };
     let results: readonly unknown[];
-    // An unsupported machine version is not the command's fault, so it must not be skippable.
+    // An unsupported machine version is not the command's fault, so the command must not become skippable.
     let begun = false;
     try {
       const contexts = this.#contextsOf(run.length, last);
@@ -437,7 +440,7 @@ export class Applier {
     return part.origin === this.#waiting.origin ? this.#waiting.fed(part.request) : undefined;
   }
 
-  // Most runs have one command, for which extra allocations would cost as much as applying it.
+  // Most atomic runs have one command, and extra allocations would cost as much as applying that command.
 
   #contextsOf(length: number, last: Entry): ApplyContext[] {
     if (length === 1) return [this.contextOf(last.index, last)];
@@ -450,7 +453,10 @@ export class Applier {
     return run.map(({ command }) => decodeTrusted(commands, command));
   }
 
-  /** Returns the context in which an entry after the applied index is applied, unless the version changes before it. */
+  /**
+   * Returns the context in which a later, unapplied entry will be applied, assuming that the machine version does not change before that
+   * entry.
+   */
   contextOf(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
     const { group, network } = this.#parts.names;
     const { now: version, known } = this.version;

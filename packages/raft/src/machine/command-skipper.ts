@@ -25,26 +25,26 @@ import type { SkipAt, SkipsInLog } from './skips-in-log.ts';
 
 type SkipContext = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'propose'>;
 
-/** A caller that waits for a skip to be committed. */
+/** A caller that waits for a skip entry to be committed. */
 interface Waiter {
   readonly skip: SkipAt;
   readonly settle: (error: SmaltiError | null) => void;
 }
 
 /**
- * Skips commands on request. A replica that applied a skipped command would diverge. The leader therefore writes a skip only after every
- * member has reported, over its current bond, that its state machine failed at exactly that entry. An unreachable member may have applied
- * it, and must be removed first.
+ * Skips commands on request. A replica that applied a skipped command would diverge. The leader therefore writes a skip entry only after
+ * every member has reported, over its current connection, that its state machine failed at exactly that entry. An unreachable member may
+ * have applied the command, and must be removed first.
  */
 export class CommandSkipper {
   readonly #skipsInLog: SkipsInLog;
   readonly #context: SkipContext;
   readonly #applier: { readonly failure: MachineFailure | null };
   readonly #reports: Pick<Reports, 'present'>;
-  /** Called when a skip is committed. */
+  /** Called when a skip entry is committed. */
   readonly #onSkipped: (skipped: SkippedCommand) => void;
   readonly #waiters = new Set<Waiter>();
-  /** The index of the last skip that was reported as committed. */
+  /** The index of the last skip entry that was reported as committed. */
   #shown = 0;
   #closed: SmaltiError | null = null;
 
@@ -63,14 +63,14 @@ export class CommandSkipper {
   }
 
   /**
-   * True while this leader has an uncommitted skip. A member that has restarted with a fixed program may not have the skip yet and could
-   * apply the command, so its reads are not confirmed until the skip is committed.
+   * True while this leader has an uncommitted skip entry. A member that has restarted with a corrected program may not have that entry
+   * yet, and could apply the command. So the leader confirms no follower's reads until the skip entry is committed.
    */
   get holdsReads(): boolean {
     return this.#skipsInLog.isOpen && this.#context.consensus.leads;
   }
 
-  /** The commands that committed entries in this node's log skip. */
+  /** The commands that are skipped according to the committed entries in this node's log. */
   get skipped(): readonly SkippedCommand[] {
     return this.#skipsInLog.committed.map(shown);
   }
@@ -83,7 +83,7 @@ export class CommandSkipper {
     return { at, skippable: command !== null, skippedBy: skip?.at ?? null };
   }
 
-  /** Reports the skips committed up to `index`, and settles their waiters. */
+  /** Reports the skip entries committed up to `index`, and settles their waiters. */
   committed(index: Index): void {
     for (const each of this.#skipsInLog.committed) {
       if (each.at.index <= this.#shown) continue;
@@ -130,7 +130,7 @@ export class CommandSkipper {
     for (const { settle } of [...this.#waiters]) settle(why);
   }
 
-  /** Proposes the skip. Returns the reason for a refusal, or null. */
+  /** Proposes the skip entry. Returns the reason for a refusal, or null. */
   #write(index: Index, reason: string): SmaltiError | null {
     const entry = this.#check(index);
     if (entry instanceof SmaltiError) return entry;

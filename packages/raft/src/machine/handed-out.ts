@@ -22,7 +22,7 @@ function isShareable(value: unknown): boolean {
 }
 
 /**
- * Returns command results for callers. They share no mutable data with the state, and equal what a retry would return.
+ * Returns command results for callers. The results share no mutable data with the state, and equal what a retry would return.
  *
  * @param bytes the encoded results that the session stores.
  * @throws any error from the codec.

@@ -1,9 +1,9 @@
 import type { Cursor, Entry, PlainCommand, SessionCommand } from '@smalti/core';
 
-/** A command, or a part of an atomic run. */
+/** A standalone command, or one command of an atomic run. */
 export type Part = PlainCommand | SessionCommand;
 
-/** A run that began and will never be complete. */
+/** An atomic run that began and will never be complete. */
 export interface Interrupted {
   readonly first: Part;
   readonly at: Cursor;
@@ -22,7 +22,7 @@ export class RunAssembly {
   #parts: Part[] = [];
   #start: Cursor | null = null;
 
-  /** Adds a part of a multi-part run. @returns the whole run if this was its last part. */
+  /** Adds one command of an atomic run that has several. @returns the whole run if this was its last command. */
   add(part: Part, entry: Entry): readonly Part[] | null {
     const [before] = this.#parts;
     if (before === undefined) {

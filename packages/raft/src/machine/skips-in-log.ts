@@ -18,10 +18,10 @@ import {
 } from '@smalti/core';
 import type { Consensus } from '../group/context.ts';
 
-/** The bytes read at once. */
+/** The number of bytes of log entries to read in one batch. */
 const READ_BYTES = 1024 * 1024;
 
-/** A skip and the position of its entry. */
+/** A skip (an instruction not to apply one command), and the log position of the skip entry that records it. */
 export interface SkipAt {
   readonly at: Cursor;
   readonly skip: Skip;
@@ -32,7 +32,10 @@ interface AgreedAt {
   readonly at: Cursor;
   readonly marker: Index;
   readonly root: PartName;
-  /** False if another marker came before the outcome, which is then ignored when applied. */
+  /**
+   * False if another checkpoint marker entry lies between this checkpoint's marker and its outcome entry. Applying the outcome entry
+   * then has no effect.
+   */
   readonly counts: boolean;
 }
 
@@ -43,9 +46,9 @@ export interface LogSearchDeps {
 }
 
 /**
- * Indexes the skips in the log. A skip comes after the entry that it names, so a replica must know every skip in its log before it applies
- * that entry. An uncommitted skip may still be truncated, so applying waits for it. This class also indexes agreed checkpoints beyond the
- * applied index.
+ * Indexes the skip entries in the log. A skip entry comes after the entry that it skips, so a replica must know every skip in its log
+ * before it applies that entry. An uncommitted skip may still be truncated, so applying waits until it is committed. This class also
+ * indexes agreed checkpoints beyond the applied index.
  */
 export class SkipsInLog {
   readonly #consensus: Pick<Consensus, 'termAt' | 'commit'>;
@@ -55,9 +58,9 @@ export class SkipsInLog {
   #agreed: AgreedAt[] = [];
   #lastMarker = 0 as Index;
   #complete = false;
-  /** The index after which applying started. The state up to there is the majority's. */
+  /** The index after which applying started. The state up to that index matches the majority's. */
   #appliedFrom = 0 as Index;
-  /** The entries that this replica has skipped since then. */
+  /** The entries that this replica has skipped since `#appliedFrom`. */
   readonly #passedOver = new Set<Index>();
 
   constructor(consensus: Pick<Consensus, 'termAt' | 'commit'>) {
@@ -75,7 +78,7 @@ export class SkipsInLog {
    * @param done called with a fatal read error or null; synchronously if there is nothing to read.
    */
   search(parts: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
-    // The log's base may be a checkpoint's marker.
+    // The log's base may be a checkpoint marker entry.
     this.#lastMarker = parts.log.base.index;
     // Entry 1 is the genesis entry.
     this.#read(parts, Math.max(after, 1), parts.log.last.index, done);
@@ -105,7 +108,10 @@ export class SkipsInLog {
     }
   }
 
-  /** Returns the committed skip for an entry that is about to be applied, `wait` if the skip is uncommitted, or null. */
+  /**
+   * Looks up the skip for an entry that is about to be applied. Returns the skip if it is committed, `wait` if it is uncommitted, and
+   * null if there is none.
+   */
   look(entry: Entry): SkipAt | 'wait' | null {
     const name = nameOfEntry(entry);
     const found = this.#skips.find((each) => this.#holds(each) && sameEntry(each.skip.entry, name));
@@ -125,7 +131,7 @@ export class SkipsInLog {
   }
 
   /**
-   * Checks, when a skip entry is applied, that this replica skipped the entry it names.
+   * Checks, when a skip entry is applied, that this replica skipped the entry that the skip entry refers to.
    *
    * @throws SmaltiError `DIVERGED` if that entry was applied, or DecodeError if the skip cannot be decoded.
    */
@@ -158,14 +164,14 @@ export class SkipsInLog {
     return this.#skips.some((each) => each.at.index > end && this.#holds(each));
   }
 
-  /** Returns an agreed marker at or after `index`, or null. A majority has applied everything up to that marker. */
+  /** Returns the index of an agreed checkpoint at or after `index`, or null. A majority has applied everything up to that checkpoint. */
   agreedFrom(index: Index): Index | null {
     return this.#agreed.find((each) => each.marker >= index && this.#holds(each))?.marker ?? null;
   }
 
   /**
-   * The newest agreed checkpoint according to the log, or null. A node without state cannot apply the log to find it, and its peers may
-   * have deleted the checkpoint that it lost.
+   * The newest agreed checkpoint according to the log, or null. A node without state cannot apply the log to find this checkpoint, and
+   * its peers may have deleted the older checkpoint that the node lost.
    */
   get newestAgreed(): Anchor | null {
     const { commit } = this.#consensus;
@@ -178,8 +184,8 @@ export class SkipsInLog {
   }
 
   /**
-   * Returns true if a skip after `index`, committed or not, names an entry at or before `index`. A checkpoint there may include the
-   * command.
+   * Returns true if a skip entry after `index`, committed or not, refers to an entry at or before `index`. A checkpoint at `index` may
+   * then include the skipped command.
    */
   skipsAcross(index: Index): boolean {
     return this.#skips.some(
@@ -192,7 +198,7 @@ export class SkipsInLog {
       this.#skips = this.#with(this.#skips, { at: cursorOf(entry), skip: decodeSkip(payloadOf(entry)) });
       this.hasSkips = true;
     } catch {
-      // The applier stops at this entry and reports the error.
+      // Ignore the error here: the applier stops at this entry and reports the error.
     }
   }
 
@@ -204,11 +210,11 @@ export class SkipsInLog {
       const counts = marker === this.#lastMarker;
       this.#agreed = this.#with(this.#agreed, { at: cursorOf(entry), marker, root, counts });
     } catch {
-      // The checkpointer logs a warning when this entry is applied.
+      // Ignore the error here: the checkpointer logs a warning when this entry is applied.
     }
   }
 
-  /** Inserts an item in log order, and drops those that are no longer in the log. */
+  /** Inserts an item in log order, and drops the items whose entries are no longer in the log. */
   #with<T extends { readonly at: Cursor }>(all: readonly T[], one: T): T[] {
     const others = all.filter((each) => each.at.index !== one.at.index && this.#holds(each));
     return [...others, one].sort((a, b) => a.at.index - b.at.index);

@@ -8,11 +8,11 @@ import {
 } from '@smalti/core';
 import type { GroupContext } from '../group/context.ts';
 
-/** The minimum interval between ticks that no read is waiting for, in milliseconds. */
+/** The minimum interval between tick entries, in milliseconds. It does not apply to a tick that a read is waiting for. */
 const TICK_GAP_MS = 25;
 /** Group time may jump, so the deadline is checked at least this often, in milliseconds. */
 const MAX_WAIT_MS = 10_000;
-/** The maximum number of held reads. Beyond it the oldest proceeds, and may see data that a tick would have expired. */
+/** The maximum number of held reads. Beyond this limit the oldest read proceeds, and may see data that a tick would have expired. */
 const MAX_HELD = 10_000;
 
 const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8Array(0) }];
@@ -20,17 +20,18 @@ const TICK: readonly EntryDraft[] = [{ kind: EntryKind.tick, payload: new Uint8A
 type TickerContext = Pick<GroupContext, 'platform' | 'consensus' | 'applied' | 'propose' | 'wake'>;
 
 interface HeldRead {
-  /** The group time at which it arrived. */
+  /** The group time at which the read arrived. */
   readonly since: number;
   readonly goOn: () => void;
 }
 
 /**
- * Makes a leader commit a tick when group time passes the state machine's deadline. One tick is in flight at a time, so each deadline costs
+ * Makes a leader commit a tick entry when group time passes the state machine's deadline. One tick is in flight at a time, so each deadline costs
  * one tick, and a state machine without deadlines costs none.
  *
  * A read that arrives after the deadline is held until a later tick is applied here. Its read index then covers that tick, on whichever
- * node it was requested. A new leader also holds reads until it has applied an entry of its own term, because it does not know the deadline
+ * node the read was requested. A new leader also holds reads until it has applied an entry of its own term, because it does not know the
+ * deadline
  * before then.
  */
 export class Ticker {
@@ -43,7 +44,7 @@ export class Ticker {
   #held: HeldRead[] = [];
   #timer: Timer | null = null;
   #timerAt = 0;
-  /** The earliest monotonic time for the next tick that no read is waiting for. */
+  /** The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that tick. */
   #quietUntil = 0;
   #lookDue = false;
   #stopped: boolean;
@@ -59,7 +60,7 @@ export class Ticker {
     this.#stopped = machine.nextDeadline === undefined;
   }
 
-  /** Handles a local or forwarded read. `goOn` passes it to the engine, immediately or after a tick. */
+  /** Handles a local or forwarded read. `goOn` passes the read to the engine, immediately or after a tick. */
   read(goOn: () => void): void {
     if (this.#stopped || !this.#context.consensus.leads || (this.#knows() && !this.#isDue())) {
       goOn();
@@ -71,7 +72,8 @@ export class Ticker {
   }
 
   /**
-   * Schedules a check after an apply or a role change. It is deferred to the end of the turn, because this may run during an engine step.
+   * Schedules a check after an apply or a role change. The check is deferred to the end of the event loop turn, because this method may
+   * run during an engine step.
    */
   changed(): void {
     if (this.#stopped || this.#lookDue) return;
@@ -173,7 +175,7 @@ export class Ticker {
     this.#context.wake();
   }
 
-  /** Sets the timer for the deadline, but no earlier than the next tick is allowed. */
+  /** Sets the timer for the deadline, but no earlier than the time at which the next tick is allowed. */
   #arm(): void {
     const deadline = this.#deadline();
     if (deadline === null || this.#stopped) return;

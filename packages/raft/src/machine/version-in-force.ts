@@ -24,8 +24,8 @@ export function checkVersions(machine: AnyStateMachine): void {
 }
 
 /**
- * The machine version in force at the applied index. It is replicated state, determined only by the starting checkpoint and the applied
- * entries.
+ * The active state machine version at the applied index. It is replicated state, determined only by the starting checkpoint and the
+ * applied entries.
  */
 export class VersionInForce {
   readonly known: KnownVersions;
@@ -35,7 +35,10 @@ export class VersionInForce {
     this.known = versionsOf(machine);
   }
 
-  /** Rejects a command or tick because the version in force is older than any supported one. @throws SmaltiError `MACHINE_FAILED`. */
+  /**
+   * Rejects a command or tick because the active version is older than every version that the state machine supports. @throws
+   * SmaltiError `MACHINE_FAILED`.
+   */
   refuse(): never {
     throw new SmaltiError(
       'MACHINE_FAILED',
@@ -45,7 +48,7 @@ export class VersionInForce {
   }
 
   /**
-   * Applies an entry that may raise the version. No entry lowers it.
+   * Applies an entry that may raise the active version. No entry lowers it.
    *
    * @throws SmaltiError `MACHINE_FAILED` if the state machine does not support that version, because it would apply later entries
    * differently from other replicas.
@@ -62,7 +65,7 @@ export class VersionInForce {
     this.now = version;
   }
 
-  /** Takes the version from an installed checkpoint. */
+  /** Takes the active version from an installed checkpoint. */
   installed(version: number): void {
     this.now = version;
   }

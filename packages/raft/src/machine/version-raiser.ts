@@ -12,16 +12,16 @@ import type { GroupContext } from '../group/context.ts';
 import type { Retry } from '../group/retry.ts';
 import type { VersionInForce } from './version-in-force.ts';
 
-/** The services that the raiser needs from its group. */
+/** The services that {@link VersionRaiser} needs from its group. */
 type RaiserContext = Pick<GroupContext, 'self' | 'consensus' | 'applied' | 'propose' | 'note'>;
 
-/** Raises the machine version once every member has reported to this leader that it supports the newer one. */
+/** Raises the active state machine version once every member has reported to this leader that it supports the newer version. */
 export class VersionRaiser {
   readonly #context: RaiserContext;
   readonly #version: Pick<VersionInForce, 'now' | 'known'>;
   readonly #reports: Pick<Reports, 'present'>;
   readonly #again: Pick<Retry, 'later'>;
-  /** The entry that this leader has proposed and not yet applied. */
+  /** The version-raising entry that this leader has proposed and not yet applied. */
   #written: { readonly index: Index; readonly term: Term } | null = null;
 
   /** @param again wakes the group after a delay. */
@@ -37,7 +37,7 @@ export class VersionRaiser {
     this.#again = again;
   }
 
-  /** Called at the end of a turn. */
+  /** Called at the end of each event loop turn. */
   look(): void {
     const context = this.#context;
     const { consensus } = context;
@@ -45,7 +45,7 @@ export class VersionRaiser {
     if (!consensus.leads || now >= known.newest) return;
     const { term } = consensus;
     const applied = context.applied();
-    // Once it has applied an entry of its own term, it has applied everything that earlier leaders wrote.
+    // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
     if (applied.term !== term) return;
     const written = this.#written;
     if (written !== null && written.term === term && written.index > applied.index) return;
@@ -62,7 +62,10 @@ export class VersionRaiser {
     context.note('info', `every member supports version ${version} of the state machine: activating it`);
   }
 
-  /** Leader only: returns the members that have not reported support for this node's newest version, unless it is in force. */
+  /**
+   * Leader only: returns the members that have not reported support for this node's newest version. Returns none if that version is
+   * already active.
+   */
   blockers(): MemberKey[] {
     const { self, consensus } = this.#context;
     const { now, known } = this.#version;
@@ -72,7 +75,7 @@ export class VersionRaiser {
       .filter((key) => key !== self && (this.#reports.present(key)?.machine ?? 0) < known.newest);
   }
 
-  /** Returns the newest version that all members support, or 0 if one has not reported. */
+  /** Returns the newest version that all members support, or 0 if a member has not reported. */
   #known(): number {
     const { self, consensus } = this.#context;
     const told = membersOf(consensus.configuration).map((member) => {

@@ -4,7 +4,7 @@ import type { Cursor, Index } from '@smalti/core';
 export interface Watcher {
   /** Called once, right after exactly that index was applied. */
   look(at: Cursor): void;
-  /** Called once instead, if a checkpoint installed at `at` skipped that index. */
+  /** Called once instead of `look`, if installing the checkpoint at `at` jumped past the awaited index. */
   skipped(at: Cursor): void;
 }
 
@@ -27,7 +27,7 @@ export class Watches {
     };
   }
 
-  /** Notifies the watchers of an applied index. It must be called at least for {@link next}. */
+  /** Notifies the watchers of an applied index. The caller may omit other indices, but must call this method for the index {@link next}. */
   reached(at: Cursor): void {
     const watchers = this.#take(at.index);
     this.next = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;

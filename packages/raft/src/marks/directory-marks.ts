@@ -21,16 +21,19 @@ import {
 
 const NONCE_BYTES = 8;
 
-/** The interface through which the directory's marks reach one group. */
+/** The interface through which the data directory's rollback detection accesses one group. */
 export interface MarkedGroup {
   readonly id: GroupId;
   /** Returns true if the group has written anything since the last call. */
   wasWritten(): boolean;
-  /** What the directory may have lost of this group: `nothing`, `something`, or `all` if the group is uninitialized here. */
+  /** How much of this group's data the directory may have lost: `nothing`, `something`, or `all` if the group is uninitialized here. */
   readonly lacks: 'nothing' | 'something' | 'all';
-  /** Puts the group in doubt, because another group has detected a rollback. */
+  /** Puts the group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
   distrust(): void;
-  /** Sends a new mark to the peers that are not in `told`, and adds them to it. `owner` is null for this directory's own mark. */
+  /**
+   * Sends a new rollback-detection mark to the peers that are not in `told`, and adds those peers to `told`. `owner` is null for this
+   * directory's own mark.
+   */
   spread(owner: MemberKey | null, mark: DirectoryMark, told: Set<MemberKey>): void;
 }
 
@@ -38,30 +41,31 @@ export interface MarkedGroup {
 export interface MarksPort {
   readonly clock: Clock;
   readonly random: Random;
-  /** The interval between marks while the directory is being written, in milliseconds. */
+  /** The interval between rollback-detection marks while the directory is being written, in milliseconds. */
   readonly everyMs: number;
   /** Stops the node. */
   fail(error: SmaltiError): void;
 }
 
 /**
- * Detects the rollback of a data directory. The node stores a mark at each start and periodically while it writes, and its peers remember
+ * Detects the rollback of a data directory. The node stores a generation mark at each start and periodically while it writes, and its peers remember
  * the newest one. If the directory is restored from a copy, a peer remembers a mark that the directory lacks. The node is then in doubt in
  * all its groups, until it has every committed entry.
  *
  * A mark is sent only once it is on disk, and before any vote or acknowledgement of this process.
  */
 export class DirectoryMarks {
-  /** Null if the store has no node record. This directory then has no marks, and peers' marks are kept only in memory. */
+  /** Null if the store has no node record. This directory then has no rollback-detection marks, and peers' marks are kept only in memory. */
   readonly #store: NodeRecord | null;
   readonly #port: MarksPort;
   readonly #groups = new Set<MarkedGroup>();
   #record: MarkRecord;
-  /** The newest mark, if it is on disk and may be sent. */
+  /** This directory's newest rollback-detection mark, once that mark is on disk and may be sent to peers. */
   #newest: DirectoryMark | null = null;
   /**
-   * The highest missing mark that a peer remembers, until all groups have recovered; otherwise 0. No mark is sent meanwhile, so that the
-   * same peers report the rollback again after a crash.
+   * After a rollback: the number of the highest rollback-detection mark that a peer remembers and this directory lacks. It is 0 without
+   * a rollback, or once all groups have recovered. While it is non-zero, no mark is sent, so that the same peers report the rollback
+   * again after a crash.
    */
   #missing = 0;
   #writing = false;
@@ -77,7 +81,10 @@ export class DirectoryMarks {
     this.#record = decodeMarks(store?.bytes ?? new Uint8Array(0));
   }
 
-  /** Stores a mark for this start. `done` is called when it is on disk, or if the disk is full; the write is then retried later. */
+  /**
+   * Stores a rollback-detection mark for this start of the process. `done` is called when the mark is on disk. It is also called if the
+   * disk is full, and the write is then retried later.
+   */
   begin(done: () => void): void {
     this.#later();
     this.#waiting.push(done);
@@ -85,13 +92,13 @@ export class DirectoryMarks {
     else this.#mark();
   }
 
-  /** Stops marking. */
+  /** Stops storing new rollback-detection marks. */
   stop(): void {
     this.#timer?.cancel();
     this.#closed = true;
   }
 
-  /** Stops marking, and calls `done` when the received marks are on disk. */
+  /** Stops storing new rollback-detection marks, and calls `done` when the marks received from peers are on disk. */
   close(done: () => void): void {
     this.stop();
     this.#waiting.push(done);
@@ -125,7 +132,10 @@ export class DirectoryMarks {
     return this.#record.recipes ?? [];
   }
 
-  /** Stores the signatures that a group's id was derived from. Before `begin`, they are written together with the first mark. */
+  /**
+   * Stores the signatures that a group's id was derived from. Before `begin`, they are written together with the first
+   * rollback-detection mark.
+   */
   derived(group: GroupId, signatures: Omit<Recipe, 'groups'>): void {
     if (this.recipes.some((recipe) => isRecipeOf(recipe, group))) return;
     const record = { ...this.#record, recipes: withRecipe(this.recipes, group, signatures) };
@@ -133,18 +143,19 @@ export class DirectoryMarks {
     else this.#change(record);
   }
 
-  /** The newest mark that may be sent, or null. */
+  /** The newest rollback-detection mark that may be sent to peers, or null. */
   get newest(): DirectoryMark | null {
     return this.#newest;
   }
 
-  /** Returns the newest known mark of a peer's directory, or null. */
+  /** Returns the newest known rollback-detection mark of a peer's directory, or null. */
   knownOf(peer: MemberKey): DirectoryMark | null {
     return this.#record.known.get(peer) ?? null;
   }
 
   /**
-   * Records another directory's mark. A new mark is relayed, because its owner may crash and be rolled back before it has reached every
+   * Records another directory's rollback-detection mark. A new mark is relayed, because its owner may crash and be rolled back before the mark has
+   * reached every
    * peer.
    *
    * @param from the peer that sent it.
@@ -159,14 +170,17 @@ export class DirectoryMarks {
     for (const group of this.#groups) group.spread(owner, mark, told);
   }
 
-  /** Returns true if this directory lacks a mark that it once had. A mark older than all retained ones proves nothing. */
+  /** Returns true if this directory lacks a rollback-detection mark that it once had. A mark older than all retained ones proves nothing. */
   lacks({ number, nonce }: DirectoryMark): boolean {
     const { own } = this.#record;
     if (this.#store === null || number < (own[0]?.number ?? 0)) return false;
     return !own.some((mark) => mark.number === number && mark.nonce === nonce);
   }
 
-  /** Puts all groups in doubt, because a peer remembers a mark that is missing here. */
+  /**
+   * Puts all groups in doubt (they may have lost acknowledged entries), because a peer remembers a rollback-detection mark that this
+   * directory lacks.
+   */
   wentBack({ number }: DirectoryMark): void {
     const isNews = this.#missing === 0;
     this.#missing = Math.max(this.#missing, number);
@@ -189,8 +203,8 @@ export class DirectoryMarks {
   }
 
   /**
-   * Once every open group has recovered, restarts the marks above all missing ones, which then prove nothing any more. Groups that are not
-   * open stay off the `sure` list, and so start in doubt.
+   * Once every open group has recovered, restarts the rollback-detection marks with a number above all missing marks. The missing marks
+   * then no longer prove a rollback. Groups that are not open stay off the `sure` list, and so start in doubt.
    */
   #settle(): void {
     const groups = [...this.#groups];

@@ -8,7 +8,7 @@ import type { PeerWire } from '../group/peer-wire.ts';
 import type { DirectoryMarks, MarkedGroup } from './directory-marks.ts';
 import type { DirectoryMark } from './mark-record.ts';
 
-/** The first group protocol version that has marks. */
+/** The first group protocol version that has rollback-detection marks for data directories. */
 const MARKS_SINCE = 2;
 
 /** The dependencies of {@link GroupMarks}. */
@@ -17,17 +17,17 @@ export interface GroupMarksPort {
   readonly log: GroupLog;
   readonly bonds: Bonds;
   readonly wire: Pick<PeerWire, 'sendControl'>;
-  /** Returns null until this node takes part. */
+  /** Returns null until this node takes part in the group. */
   driver(): Pick<Driver, 'doubt' | 'durableTerm' | 'step'> | null;
   /** Returns true once the group has ended. */
   over(): boolean;
 }
 
-/** Exchanges directory marks over the bonds of one group. */
+/** Exchanges the generation marks of data directories, which detect rollbacks, over one group's peer connections. */
 export class GroupMarks implements MarkedGroup {
   readonly #directory: DirectoryMarks;
   readonly #port: GroupMarksPort;
-  /** The term that was on disk when the group was opened; 0 if it was blank. */
+  /** The term that was on disk when the group was opened; 0 if the group was uninitialized. */
   readonly #firstTerm: Term;
   /** The peers that reported a rollback of this directory, with their evidence. */
   readonly #witnesses = new Map<MemberKey, { readonly mark: DirectoryMark; readonly term: Term }>();
@@ -53,7 +53,10 @@ export class GroupMarks implements MarkedGroup {
     return driver.doubt ? 'something' : 'nothing';
   }
 
-  /** Returns the fields for a greeting: the newest known mark of the peer's directory, and this node's durable term. */
+  /**
+   * Returns the fields for a greeting (hello message): the newest known rollback-detection mark of the peer's directory, and this node's
+   * durable term.
+   */
   greeting(bond: Bond): Pick<Greeting, 'known' | 'term'> {
     const known = this.#directory.knownOf(keyOfBond(bond));
     return {
@@ -67,7 +70,7 @@ export class GroupMarks implements MarkedGroup {
     if (known !== null) this.#judge(keyOfBond(bond), known, term);
   }
 
-  /** Handles a mark from a peer. It may be the peer's own, a third node's or this node's. */
+  /** Handles a rollback-detection mark from a peer. The mark may belong to the directory of that peer, of a third node or of this node. */
   heard(bond: Bond, { number, nonce, of }: Mark): void {
     const peer = keyOfBond(bond);
     const mark = { number, nonce };
@@ -75,7 +78,7 @@ export class GroupMarks implements MarkedGroup {
     else this.#directory.heard(of ?? peer, mark, peer);
   }
 
-  /** Checks a mark of this directory that a peer remembers. */
+  /** Checks whether this directory still has the rollback-detection mark that a peer remembers. */
   #judge(peer: MemberKey, mark: DirectoryMark, term: Term): void {
     if (!this.#directory.lacks(mark) || this.#witnesses.get(peer)?.mark.nonce === mark.nonce) return;
     this.#witnesses.set(peer, { mark, term });
@@ -89,13 +92,13 @@ export class GroupMarks implements MarkedGroup {
     this.#directory.wentBack(mark);
   }
 
-  /** Puts this group in doubt, because another group has detected a rollback. */
+  /** Puts this group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
   distrust(): void {
     const driver = this.#port.driver();
     if (driver !== null && !driver.doubt) driver.step({ type: 'distrust', witness: null, term: 0 as Term });
   }
 
-  /** Called when this node starts to take part, before the engine has sent anything. @param birth the genesis entry. */
+  /** Called when this node starts to take part in the group, before the engine has sent anything. @param birth the genesis entry. */
   begin(birth: Entry): void {
     this.#directory.begun(birth.frame);
     if (!this.#directory.isSure(this.id)) this.distrust();
@@ -113,7 +116,10 @@ export class GroupMarks implements MarkedGroup {
     this.#directory.left(this);
   }
 
-  /** Sends a new peer this directory's newest mark, before any vote or acknowledgement, and then the known marks of other voters. */
+  /**
+   * Sends this directory's newest rollback-detection mark to a newly connected peer, before any vote or acknowledgement. Then sends the
+   * known marks of other voters.
+   */
   tell(bond: Bond): void {
     const { newest } = this.#directory;
     if (newest !== null && !this.#send(bond, null, newest))
@@ -157,7 +163,7 @@ export class GroupMarks implements MarkedGroup {
     return changed;
   }
 
-  /** Describes the rollback while it keeps this group in doubt; otherwise null. */
+  /** A description of the directory's rollback, while this group has not recovered from it; otherwise null. */
   get trouble(): string | null {
     if (this.#port.driver()?.doubt !== true) return null;
     const names = [...this.#witnesses.keys()].map((peer) => memberId(peer));

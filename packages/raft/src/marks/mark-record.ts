@@ -8,7 +8,10 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** A generation of a data directory. A copy made before it was stored lacks it. */
+/**
+ * A rollback-detection mark, which identifies one generation of a data directory. A copy of the directory that was made before the mark
+ * was stored lacks the mark.
+ */
 export interface DirectoryMark {
   /** Increases with each mark of a directory, from 1, possibly with gaps. */
   readonly number: number;
@@ -16,20 +19,26 @@ export interface DirectoryMark {
   readonly nonce: string;
 }
 
-/** The marks and genesis entries that a node keeps in its store's node record. */
+/** The rollback-detection marks and genesis entries that a node keeps in its store's node record. */
 export interface MarkRecord {
-  /** The newest marks of this node's own directory, ascending. */
+  /** The newest rollback-detection marks of this node's own directory, ascending. */
   readonly own: readonly DirectoryMark[];
-  /** The newest known mark of each other directory, with the most recently updated last. */
+  /** The newest known rollback-detection mark of each other directory, with the most recently updated last. */
   readonly known: ReadonlyMap<MemberKey, DirectoryMark>;
   /**
    * Null if this directory was never rolled back. Otherwise the groups that have recovered. Any other group may have lost data, whether or
    * not its log is here.
    */
   readonly sure: readonly GroupId[] | null;
-  /** The groups' genesis entries. A compacted log lacks them, and all checkpoints of a group share a single copy. */
+  /**
+   * The groups' genesis entries. They are kept here because a compacted log lacks them, and all checkpoints of a group share a single
+   * copy of its genesis entry, which may be damaged.
+   */
   readonly births: readonly Uint8Array[];
-  /** The inputs from which the group ids were derived. An earlier release drops these, so a group may have none. */
+  /**
+   * The inputs from which the group ids were derived. An earlier release drops this field when it rewrites the record, so a group may
+   * have no recipe.
+   */
   readonly recipes?: readonly Recipe[];
 }
 
@@ -41,12 +50,18 @@ export interface Recipe {
   readonly groups: readonly string[];
 }
 
-/** The maximum number of own marks, and of other directories whose mark is remembered. */
+/**
+ * The maximum number of this directory's own rollback-detection marks, and the maximum number of other directories whose mark is
+ * remembered.
+ */
 const MAX_OWN_MARKS = 1024;
 const MAX_PEER_MARKS = 1024;
-/** The maximum bytes of genesis entries, of which the newest are kept. The whole record is rewritten for each mark. */
+/**
+ * The maximum total size of the stored genesis entries; the oldest are dropped first. The limit exists because the whole record is
+ * rewritten for each rollback-detection mark.
+ */
 const MAX_GENESIS_BYTES = 64 * 1024;
-/** The maximum number of recipes, of which the newest are kept. */
+/** The maximum number of recipes (the inputs from which group ids were derived), of which the newest are kept. */
 const MAX_RECIPES = 64;
 const PREFIX_BYTES = 8;
 const VERSION = 1;
@@ -106,7 +121,7 @@ export function encodeMarks({ own, known, sure, births, recipes = [] }: MarkReco
   return writer.finish();
 }
 
-/** Empty or unrecognized bytes give an empty record. Peers then report the missing marks. */
+/** Empty or unrecognized bytes give an empty record. Peers then report the missing rollback-detection marks. */
 export function decodeMarks(bytes: Uint8Array): MarkRecord {
   try {
     const reader = new ByteReader(bytes);

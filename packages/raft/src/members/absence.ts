@@ -1,7 +1,7 @@
 import { type Configuration, keyOf, type Member, type MemberKey } from '@smalti/core';
 import { hasQuorum } from '../engine/quorum.ts';
 
-/** Describes the missing voters if those present are not a quorum; otherwise returns null. */
+/** Describes the missing voters if too few voters are present for a quorum; otherwise returns null. */
 export function absenceIn(configuration: Configuration, isThere: (key: MemberKey) => boolean): string | null {
   if (hasQuorum(configuration, isThere)) return null;
   const { voters, outgoing } = configuration;

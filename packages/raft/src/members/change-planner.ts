@@ -26,9 +26,9 @@ import { isVoterCount } from './voter-count.ts';
 
 /** A member's request to give up its vote. */
 export interface Retirement {
-  /** True if it gives up its membership too. */
+  /** True if the member gives up its membership too. */
   readonly remove: boolean;
-  /** True if it goes without a replacement when none is ready. */
+  /** True if the member retires even when no replacement is ready. */
   readonly force: boolean;
 }
 
@@ -39,12 +39,12 @@ export type PlannedRequest =
       readonly changes: readonly MemberChange[];
       readonly force: boolean;
       /**
-       * Set if a node asks to be added itself: the configuration index at which it learned that it is not a member, or 0. If its id has
-       * changed since, the request is refused with `details.asOf`.
+       * Set if a node asks for its own addition. It is the configuration index at which the node learned that it is not a member, or 0.
+       * If the membership of that node id has changed since, the request is refused with `details.asOf`.
        */
       readonly asOf?: Index;
     }
-  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same one. */
+  /** The sender gives up its vote. The leader chooses the replacement, because two senders could choose the same learner. */
   | ({ readonly type: 'retire' } & Retirement)
   | { readonly type: 'set-voters'; readonly count: number }
   /** The sender, a learner, asks whether it could replace a voter now. */
@@ -66,7 +66,7 @@ export class ChangePlanner {
   readonly #presences: Presences;
   readonly #facts: MemberFacts;
   readonly #retry: Retry;
-  /** The stored target about which this node has last warned. */
+  /** The group's stored target number of voters at the time of this node's last warning about that target. */
   #warnedTarget: number | null = null;
 
   constructor(options: Options, context: Context, presences: Presences, facts: MemberFacts, retryMs: number) {
@@ -84,7 +84,7 @@ export class ChangePlanner {
       const { changes, force, asOf } = request;
       return asOf === undefined ? consensus.change(changes, force) : this.#admit(changes, force, asOf);
     }
-    // An empty change succeeds only on a leader that could start a change now.
+    // Probe with an empty change, which succeeds only on a leader that could start a real change now.
     const idle = consensus.change([], false);
     const { view } = consensus;
     if (typeof idle !== 'number' || view === null) return idle;
@@ -103,7 +103,10 @@ export class ChangePlanner {
     return view.configuration.voters.map(keyOf).some(isLeaving) ? this.#bestSuccessor(view) : null;
   }
 
-  /** On the leader, stores its `voters` option if the group has no target, and which members are ephemeral. */
+  /**
+   * On the leader, stores two settings in the configuration: the leader's `voters` option, if the group has no target yet, and which
+   * members are ephemeral.
+   */
   storeSettings(): void {
     const { consensus } = this.#context;
     this.#warnOfOtherTarget();
@@ -121,13 +124,13 @@ export class ChangePlanner {
     this.#retry.close();
   }
 
-  /** Adds or updates a node at its own request, which no operator made. */
+  /** Adds or updates a node at the node's own request, as opposed to an operator's. */
   #admit(changes: readonly MemberChange[], force: boolean, asOf: Index): Answer {
     const { consensus } = this.#context;
     const { extension } = consensus.configuration;
     const member = changes.find((change) => change.type === 'add')?.member;
     if (member === undefined) return consensus.change(changes, force, asOf);
-    // Flag an ephemeral node in the same entry, so that it is removed however early it crashes.
+    // Flag an ephemeral node in the same entry, so that the node is removed even if it crashes right after joining.
     const flag: ConfigurationChange[] =
       extension !== undefined && this.#presences.isEphemeral(keyOf(member))
         ? [
@@ -161,7 +164,7 @@ export class ChangePlanner {
         const rank = isEphemeral ? 0 : member.preference === 'observer' ? 1 : 2;
         return { key, rank, silentMs: now - (consensus.peerOf(key)?.heardAt ?? now) };
       })
-      // A running learner may need a redial to reach a new leader.
+      // Wait for the longest redial delay, because a running learner may have to redial to reach a new leader.
       .filter(
         ({ key, silentMs }) =>
           !this.#presences.isConnected(key) && silentMs > DEFAULT_BOND_LIMITS.redialMaxMs,
@@ -170,7 +173,10 @@ export class ChangePlanner {
     return evicted === undefined ? [] : [{ type: 'remove', node: evicted.key }];
   }
 
-  /** Takes a member's vote. Unless it is forced, the number of voters does not fall below the target, or at all if none is set. */
+  /**
+   * Takes away a member's vote. Without `force`, the number of voters never falls below the target; if no target is set, that number
+   * does not fall at all.
+   */
   #retire(view: EngineView, key: MemberKey, { remove, force }: Retirement): Answer {
     const { self, consensus } = this.#context;
     const { configuration } = view;
@@ -215,7 +221,7 @@ export class ChangePlanner {
     return answer;
   }
 
-  /** Returns the responding learners that may take a vote without displacing another voter, best first. */
+  /** Returns the responding learners that may become voters without displacing another voter, best first. */
   #candidates(view: EngineView): Member[] {
     const { voters, learners } = view.configuration;
     const fit = learners.filter((member) => {
@@ -259,12 +265,12 @@ export class ChangePlanner {
   }
 
   #extend(extension: ConfigurationExtension): Answer {
-    // An older node that is not a member may still be receiving the log, for example under the id of a member.
+    // A non-member that runs an older release may still be receiving the log, for example under the id of a member.
     this.#presences.closeOlderBonds();
     return this.#context.consensus.change([{ type: 'extend', extension }], false);
   }
 
-  /** Returns the members that may be unable to decode the first configuration with an extension. */
+  /** Returns the members that may be unable to decode a configuration that has an extension field. */
   #olderMembers(): MemberKey[] {
     const { configuration } = this.#context.consensus;
     if (configuration.extension !== undefined) return [];
@@ -273,7 +279,7 @@ export class ChangePlanner {
       .filter((key) => this.#presences.isOlder(key));
   }
 
-  /** Returns the extension that this leader should store, or null if the stored one is right. */
+  /** Returns the configuration extension that this leader should store, or null if the stored extension is up to date. */
   #unstoredSettings(): ConfigurationExtension | null {
     const { self, consensus } = this.#context;
     if (!consensus.leads) return null;

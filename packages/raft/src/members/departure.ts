@@ -10,13 +10,13 @@ import type { LeaveOptions } from './members.ts';
 import type { MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
 
-/** The longest time for which `close()` waits to hand over its vote, in minimum election timeouts. */
+/** The longest time for which `close()` waits to hand over this node's vote, in minimum election timeouts. */
 const CLOSE_ELECTION_TIMEOUTS = 3;
 
 type Options = Pick<RuntimeOptions, 'ephemeral' | 'policy' | 'preference' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'note'>;
 
-/** The other dependencies of {@link Departure}. */
+/** The dependencies of {@link Departure}, besides its options and the group context. */
 export interface DepartureDeps {
   readonly presences: Presences;
   readonly facts: MemberFacts;
@@ -25,8 +25,8 @@ export interface DepartureDeps {
 }
 
 /**
- * Gives up this node's vote, or its membership, before it stops. The node keeps running until the final configuration is committed, because
- * the joint one still needs its vote.
+ * Gives up this node's vote, or its membership, before it stops. The node keeps running until the final configuration is committed,
+ * because the joint configuration still needs its vote.
  */
 export class Departure {
   readonly #options: Options;
@@ -96,7 +96,7 @@ export class Departure {
       });
   }
 
-  /** Returns true if a learner could take this node's vote, this node could be promoted, or the group has voters to spare. */
+  /** Returns true if a learner could take this node's vote, if this node could be promoted, or if the group has voters to spare. */
   #mayMoveVote(): boolean {
     const { voters, outgoing, learners } = this.#context.consensus.configuration;
     if (this.#options.preference === 'observer') return false;

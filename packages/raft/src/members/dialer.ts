@@ -4,8 +4,8 @@ import { type Configuration, membersOf, type PeerId, type TransportGroup } from 
 const MAX_HEARD = 64;
 
 /**
- * Dials the members' addresses from the log, the configured addresses, and those that discovery or peers report while there is no
- * leader. An address implies no identity: the handshake establishes that.
+ * Dials the members' addresses from the log, the configured addresses, and the addresses that discovery or peers report while there is
+ * no leader. An address implies no identity: the handshake establishes that.
  */
 export class Dialer {
   readonly #transportGroup: Pick<TransportGroup, 'dial' | 'undial'>;

@@ -26,8 +26,8 @@ export class Joiner {
   #asking = false;
   #closed = false;
   /**
-   * This process's address, once the log has had it or did not need it. It is not requested again, so that an operator's later change is
-   * respected, and two processes with one identity do not keep overwriting each other.
+   * This process's address, set once the log lists the node at a working address. The node never again asks to be listed at this
+   * address, so that an operator's later change is respected, and two processes with one identity do not keep overwriting each other.
    */
   #listed = '';
   /** The error of the last attempt, if it failed. */
@@ -35,7 +35,8 @@ export class Joiner {
   /** The newest configuration index at which a leader reported that this node is not a member, or 0. */
   #asOf = 0 as Index;
   /**
-   * The newest configuration index at which a leader confirmed its membership, or 0. This node's log may lack that entry for a long time.
+   * The newest configuration index at which a leader confirmed this node's membership, or 0. This node's log may lack that entry for a
+   * long time.
    */
   #namedBy = 0 as Index;
 
@@ -87,7 +88,7 @@ export class Joiner {
       const isSure = named.preference === preference && !moved && view.everNamed(self);
       return isSure ? null : { address: moved ? address : listed };
     }
-    // A former member has been removed. It receives a notice, and does not ask to rejoin.
+    // This node was a member and has been removed. It receives a removal notice, and does not ask to rejoin.
     if (view.everNamed(self)) return null;
     const was = members.find((member) => member.id === memberId(self));
     // A leader replicates only to ids that it knows, so without a leader this log may be long out of date.
@@ -99,14 +100,14 @@ export class Joiner {
   #hasMoved(view: EngineView, listed: string): boolean {
     const { transport } = this.#options;
     if (transport.address === this.#listed) return false;
-    // A leader contacts only its members, so without one this node may have been removed.
+    // A leader contacts only its members, so if no leader is known, this node may have been removed.
     if (transport.hasMovedFrom?.(listed)) return view.leader !== null;
     // An uncommitted configuration may still be truncated.
     if (!view.changing) this.#listed = transport.address;
     return false;
   }
 
-  /** Sends a request if one is needed. Returns true in that case. */
+  /** Sends a request if one is needed. Returns true if a request was needed. */
   #look(): boolean {
     const { view } = this.#context.consensus;
     const wanted = view === null ? null : this.#wanted(view);
@@ -154,7 +155,7 @@ export class Joiner {
   /** Handles a refusal that has new information about this node's membership. Returns false for other errors. */
   #learns({ details }: SmaltiError): boolean {
     const { reason, asOf } = details as { readonly reason?: string; readonly asOf?: Index };
-    // For the same configuration, another leader may know more: that this incarnation was a member earlier.
+    // A refusal can be news even at the same configuration index: another leader may know that this incarnation was a member earlier.
     const isNews = asOf !== undefined && (asOf > this.#asOf || (asOf === this.#asOf && reason === 'removed'));
     if (!isNews) return false;
     const { view } = this.#context.consensus;

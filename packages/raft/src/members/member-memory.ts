@@ -8,27 +8,27 @@ import type { PeerWire } from '../group/peer-wire.ts';
 
 /** The first group protocol version that has memory reports. */
 const MEMORY_SINCE = 2;
-/** How long a disconnected member still counts, in milliseconds. */
+/** How long the memory report of a disconnected member still counts, in milliseconds. */
 const RESTART_MS = 600_000;
 /**
- * At this multiple of the limit, the node frees everything that it can. Committed entries must still be applied, and a node that is
- * catching up applies them at full speed.
+ * At this multiple of the memory limit, the node frees everything that it can. Memory use can exceed the limit because committed entries
+ * must still be applied, and a node that is catching up applies them at full speed.
  */
 const CRITICAL_LIMIT_FACTOR = 10 / 9;
-/** A change smaller than this share of the limit is not sent. */
+/** A change in memory use that is smaller than this share of the limit is not reported to peers. */
 const MIN_CHANGE_SHARE = 1 / 64;
 
 const NOBODY: readonly PeerId[] = Object.freeze([]);
 
 /** A peer's memory report. */
 interface Heard extends MemoryUse {
-  /** The voters that this peer knows to be full. */
+  /** The voters that this peer knows to be at their memory limit. */
   readonly full: readonly string[];
-  /** When the peer disconnected, and this node's use at that time; null while it is connected. */
+  /** When the peer disconnected, and this node's memory use at that time; null while the peer is connected. */
   readonly gone: { readonly at: number; readonly used: number } | null;
 }
 
-/** Exchanges the members' memory reports over the bonds of a group. */
+/** Exchanges the members' memory reports over a group's peer connections. */
 export class MemberMemory implements GroupMemory {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus'>;
   readonly #bonds: Pick<Bonds, 'entries'>;
@@ -39,7 +39,7 @@ export class MemberMemory implements GroupMemory {
   #own: MemoryUse | null = null;
   /** The last report that this node sent. */
   #told: Omit<Memory, 'type'> | null = null;
-  /** False if no member can be full. This is the fast path, because `full` is read for every command. */
+  /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
   #some = false;
   tightest: FreeMemory | null = null;
 
@@ -73,7 +73,7 @@ export class MemberMemory implements GroupMemory {
     this.#changed();
   }
 
-  /** Returns the reported use of a member or of this node, or null. */
+  /** Returns the reported memory use of a member or of this node, or null. */
   useOf(key: MemberKey): MemoryUse | null {
     const use = key === this.#context.self ? this.#own : (this.#heard.get(key) ?? null);
     return use === null ? null : { used: use.used, limit: use.limit };
@@ -89,11 +89,11 @@ export class MemberMemory implements GroupMemory {
     this.#changed();
   }
 
-  /** Handles the end of a peer's bond. */
+  /** Handles the end of a peer's connection. */
   left(key: MemberKey): void {
     const heard = this.#heard.get(key);
     if (heard === undefined) return;
-    // Its information about other members is now stale.
+    // The disconnected peer's information about other members is now stale.
     const gone = { at: this.#context.platform.clock.now(), used: this.#own?.used ?? 0 };
     this.#heard.set(key, { ...heard, full: [], gone });
     this.#changed();
@@ -152,7 +152,10 @@ export class MemberMemory implements GroupMemory {
     return bytes === null ? null : bytes <= 0;
   }
 
-  /** A member that is gone is charged for this node's growth since then, because it must apply those entries when it returns. */
+  /**
+   * Returns a member's free memory. For a disconnected member, this node's memory growth since the disconnect is subtracted, because the
+   * member must apply the same entries when it returns.
+   */
   #freeBytes(key: MemberKey): number | null {
     if (key === this.#context.self) return this.#own === null ? null : this.#own.limit - this.#own.used;
     const heard = this.#heard.get(key);
@@ -161,7 +164,7 @@ export class MemberMemory implements GroupMemory {
     return heard.limit - heard.used - Math.max(0, added);
   }
 
-  /** Returns true if a connected peer reports that this member is full. */
+  /** Returns true if a connected peer reports that this member is at its memory limit. */
   #isSaidToBe(key: MemberKey): boolean {
     return [...this.#heard.values()].some(({ full }) => full.includes(key));
   }

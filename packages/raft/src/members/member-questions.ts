@@ -5,7 +5,7 @@ import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 
-/** The first group protocol version that has questions. */
+/** The first group protocol version that supports application-defined questions between members. */
 const QUESTIONS_SINCE = 2;
 /** The maximum number of unanswered questions. Further ones resolve with null. */
 const MAX_OPEN_QUESTIONS = 1_024;
@@ -72,12 +72,15 @@ export class MemberQuestions implements GroupQuestions {
     if (open?.bond === bond) open.end(bytes);
   }
 
-  /** Resolves a bond's open questions with null when it ends. */
+  /** Called when a peer connection ends. Resolves its open questions with null. */
   left(bond: Bond): void {
     for (const open of [...this.#open.values()]) if (open.bond === bond) open.end(null);
   }
 
-  /** Returns the bond of the member with this id, in preference to a non-member with the same id; otherwise the most recent one. */
+  /**
+   * Returns the connection to the node with this id. A member is preferred to a non-member with the same id; otherwise the most recent
+   * connection is used.
+   */
   #bondWith(id: PeerId): Bond | undefined {
     const bonds = this.#bonds.entries().filter(([, each]) => each.peer.id === id);
     const members = bonds.length < 2 ? [] : membersOf(this.#context.consensus.configuration).map(keyOf);

@@ -28,16 +28,16 @@ export type MemberRequest = PlannedRequest | { readonly type: 'transfer'; readon
 
 /** Options for a request to the leader. */
 export interface RequestOptions extends CallOptions {
-  /** Further refusals after which the request is retried. */
+  /** Additional refusal reasons that cause a retry instead of a failure. */
   readonly retryAfter?: readonly ChangeRefusal['reason'][];
   /** Receives the reason for each refusal after which the request is retried. */
   readonly delayed?: (why: string) => void;
 }
 
-/** Provides member addresses to the requests, and receives those found in replies. */
+/** Supplies member addresses to {@link MemberRequests}, and receives the addresses found in replies. */
 export interface MemberPlaces {
   bonded(): readonly MemberKey[];
-  /** Returns true if this connected peer runs a release that knows only changes and transfers. */
+  /** Returns true if this connected peer runs a release that supports only `change` and `transfer` requests. */
   isOlder(key: MemberKey): boolean;
   /** Returns the known member addresses, those of connected members first. */
   places(): readonly string[];
@@ -56,7 +56,7 @@ interface Asked {
   readonly retryAfter: readonly string[];
   /** Records the reason why the request has not succeeded yet. */
   readonly delayed: (why: string) => void;
-  /** The leader at the time of the request, or the first one after it. */
+  /** The leader at the time of the request, or, if there was none, the first leader after the request. */
   ledBy: MemberKey | null;
   readonly settle: (error: SmaltiError | null, index: Index) => void;
 }
@@ -88,7 +88,7 @@ const MAX_BEGUN = 1_024;
 
 /**
  * Carries membership requests to the leader, and its replies back. A request describes the desired state, so it is idempotent. It is
- * repeated periodically until the leader confirms or finally refuses it.
+ * repeated periodically until the leader confirms it or refuses it permanently.
  */
 export class MemberRequests {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send' | 'wake'>;
@@ -173,7 +173,7 @@ export class MemberRequests {
     else this.#serve(from, body.id, request);
   }
 
-  /** A member needs no ticket, so an expired one never affects it. */
+  /** A member needs no ticket, so an expired ticket never affects a member. */
   #needsTicket(from: MemberKey, request: MemberRequest): boolean {
     const { leads, configuration } = this.#context.consensus;
     if (this.#tickets.checkJoiner === undefined || !leads || addedBy(request).length === 0) return false;
@@ -181,7 +181,7 @@ export class MemberRequests {
   }
 
   async #serveIfAdmitted(from: MemberKey, body: RequestBody, request: MemberRequest): Promise<void> {
-    // The sender's next attempt has a new id and replaces this one, so a check that hangs blocks nothing.
+    // The sender's next attempt has a new id and replaces this request, so a ticket check that hangs blocks nothing.
     if (this.#checking.get(from)?.id === body.id) return;
     this.#checking.set(from, body);
     let refusal: string | null = null;
@@ -208,7 +208,10 @@ export class MemberRequests {
     return { type: 'change', changes, force, ...own };
   }
 
-  /** Resolves the local requests that remove this node, whose reply may arrive after the removal notice. Returns true if there was one. */
+  /**
+   * Resolves the local requests that remove this node, because their reply may arrive after the removal notice. Returns true if there
+   * was such a request.
+   */
   removed(at: Index): boolean {
     const { self } = this.#context;
     const own = [...this.#asked.values()].filter(({ request }) => removes(request, self));
@@ -245,11 +248,11 @@ export class MemberRequests {
     }
   }
 
-  /** Drops a peer's requests when it reconnects, because it either restarts its ids or repeats them. */
+  /** Drops a peer's requests when it reconnects, because the peer either restarts its request ids or repeats the requests. */
   rebonded(peer: MemberKey): void {
     this.#checking.delete(peer);
     this.#begun = this.#begun.filter((begun) => begun.from !== peer);
-    // The new peer may be the leader that local requests have been waiting for.
+    // The newly connected peer may be the leader that local requests have been waiting for.
     if (this.#context.consensus.leader !== null) return;
     for (const asked of [...this.#asked.values()]) this.#pursue(asked);
   }
@@ -264,7 +267,7 @@ export class MemberRequests {
     if (this.#asked.size > 0 || this.#begun.length > 0) this.#retry.later();
   }
 
-  /** Fails the transfers that have expired. */
+  /** Fails the leadership transfers that have timed out. */
   #look(): void {
     if (!this.#context.consensus.leads || this.#context.consensus.view?.transferTo !== null) return;
     const failed = this.#begun.filter((begun) => begun.request.type === 'transfer');
@@ -300,16 +303,19 @@ export class MemberRequests {
     const { leader } = this.#context.consensus;
     if (leader !== null) return [leader];
     if (request.type === 'transfer' && request.to === null) {
-      // Ask only the original leader. A new one would transfer leadership again.
+      // Ask only the node that led when the transfer was requested. A new leader would transfer leadership again.
       if (ledBy !== null) return ledBy === this.#context.self ? [] : [ledBy];
-      // A member soon learns the leader. If it asked all peers, the successor could receive the request too.
+      // A member soon learns the leader. If it asked all peers, the next leader could receive the transfer request too.
       if (this.#knows(memberId(this.#context.self))) return [];
     }
     // A non-member does not learn the leader, so it asks all peers.
     return this.#places.bonded();
   }
 
-  /** Returns true if the target leads or, without a target, if the leader has changed since the request. */
+  /**
+   * Returns true if the transfer's target leads. If the transfer has no target, returns true if the leader has changed since the
+   * request.
+   */
   #isHandedOver(asked: Asked, to: string | null): boolean {
     const now = this.#context.consensus.leads ? this.#context.self : this.#context.consensus.leader;
     if (now === null) return false;
@@ -382,7 +388,7 @@ export class MemberRequests {
   }
 }
 
-/** Returns true if `node` is this key or its id. */
+/** Returns true if `node` equals `key`, or the node id within `key`. */
 function isCalled(key: MemberKey, node: string | null): boolean {
   return key === node || memberId(key) === node;
 }
@@ -399,7 +405,10 @@ function removes(request: MemberRequest, key: MemberKey): boolean {
   return request.changes.some((each) => each.type === 'remove' && isNamed(key, memberId(key), each.node));
 }
 
-/** Returns the equivalent request for a leader of group protocol 2, or null. Such a leader would confirm a request that it cannot read. */
+/**
+ * Returns the equivalent request for a leader of group protocol 2, or null. The conversion is needed because such a leader would confirm
+ * a request that it cannot decode.
+ */
 function forOlderRelease(request: MemberRequest, self: MemberKey): MemberRequest | null {
   if (request.type === 'set-voters') return null;
   if (request.type !== 'retire') return request;

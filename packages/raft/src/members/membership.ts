@@ -26,7 +26,7 @@ import { type MemberFacts, PolicyRunner } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
 import { Readiness } from './readiness.ts';
 
-/** The other dependencies of {@link Membership}. */
+/** The dependencies of {@link Membership}, besides its options and the group context. */
 export interface MembershipDeps {
   readonly bonds: Bonds;
   readonly memory: MemberMemory;
@@ -38,7 +38,10 @@ export interface MembershipDeps {
   left(at: Index): void;
   /** Returns why the group rejects calls, or null. */
   refusal(): SmaltiError | null;
-  /** Called if this node was a member and the configuration at `at` has removed it, even if its own log never included it. */
+  /**
+   * Called if this node was a member and the configuration at `at` has removed it, even if no configuration in this node's own log ever
+   * listed the node.
+   */
   removed(at: Index): void;
 }
 
@@ -54,7 +57,7 @@ export class Membership {
   readonly #options: RuntimeOptions;
   readonly #bonds: Bonds;
   readonly #joiner: Joiner;
-  /** Periodically asks for member addresses while there is no leader, because all known ones may have changed. */
+  /** Periodically asks for member addresses while there is no leader, because all known addresses may have changed. */
   readonly #search: Retry;
   readonly #policyRunner: PolicyRunner | null;
   #dialer: Dialer | null = null;
@@ -145,17 +148,17 @@ export class Membership {
     this.#dialer?.discovered(addresses);
   }
 
-  /** Returns the voter that should lead next if another one is leaving; otherwise null, which leaves the choice to the engine. */
+  /** Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the choice to the engine. */
   successor(): MemberKey | null {
     return this.#planner.successor();
   }
 
-  /** Leader only: returns the members that keep `voters` or `ephemeral` from being stored. */
+  /** Leader only: returns the members that prevent the `voters` or `ephemeral` setting from being stored. */
   settingsBlockers(): readonly MemberKey[] {
     return this.#planner.settingsBlockers();
   }
 
-  /** Handles this node's removal. Returns true if it asked for that itself. */
+  /** Handles this node's removal. Returns true if this node requested the removal itself. */
   removed(at: Index): boolean {
     return this.#requests.removed(at) || this.#presences.own.leaving;
   }
@@ -169,7 +172,7 @@ export class Membership {
     this.#look();
   }
 
-  /** Handles a new bond. */
+  /** Handles a new peer connection. */
   bonded(peer: MemberKey): void {
     this.#requests.rebonded(peer);
     // The handshake may have revealed this node's own address.
@@ -177,7 +180,7 @@ export class Membership {
     this.#planner.storeSettings();
   }
 
-  /** Handles the end of a bond. */
+  /** Handles the end of a peer connection. */
   unbonded(): void {
     this.#policyRunner?.checkNow();
   }
@@ -200,7 +203,7 @@ export class Membership {
     if (!leads || term !== this.#term) this.#requests.deposed();
     this.#term = term;
     this.#planner.storeSettings();
-    // A leader replicates to this node only if it knows its id.
+    // A leader replicates to this node only if the leader knows this node's id.
     if (leads || leader !== null) this.#isUnknown = false;
     this.#joiner.changed();
     this.#look();

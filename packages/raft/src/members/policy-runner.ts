@@ -32,7 +32,7 @@ export class PolicyRunner {
   readonly #everyMs: number;
   readonly #facts: MemberFacts;
   readonly #audit: AuditCallback;
-  /** Since when each member has been silent, and since when it has been caught up. */
+  /** The time since which each member has been silent; the next map holds the time since which it has been caught up. */
   readonly #silent = new Map<MemberKey, number>();
   readonly #close = new Map<MemberKey, number>();
   #timer: Timer | null = null;
@@ -62,7 +62,7 @@ export class PolicyRunner {
     } else if (this.#timer === null) this.#arm();
   }
 
-  /** Runs the next check at once. Called when a bond ends, so that the member's silence counts from that moment. */
+  /** Runs the next check at once. Called when a peer connection ends, so that the member's silence counts from that moment. */
   checkNow(): void {
     if (this.#timer === null) return;
     this.#timer.cancel();
@@ -77,7 +77,7 @@ export class PolicyRunner {
         return;
       }
       const others = this.#others(view);
-      // Check less often if all members respond and none awaits promotion, because a node may have many such groups.
+      // Check less often if all members respond and none awaits promotion, because a node may have many groups to check.
       const isSettled = others.every(({ role, member, silentMs }) => {
         return silentMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
@@ -146,6 +146,6 @@ function lasting(since: Map<MemberKey, number>, key: MemberKey, holds: boolean, 
   }
   const begun = since.get(key) ?? now;
   since.set(key, begun);
-  // Return at least 1, because 0 means that it does not hold.
+  // Return at least 1, because 0 means that the condition does not hold.
   return Math.max(1, now - begun);
 }

@@ -8,17 +8,17 @@ export interface MemberView {
   readonly role: 'voter' | 'learner';
   /** How long the member has not responded, in milliseconds, or 0. It is counted from this leader's election at the earliest. */
   readonly silentMs: number;
-  /** The number of committed entries that it lacks. */
+  /** The number of committed entries that the member lacks. */
   readonly lag: number;
-  /** How long it has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
+  /** How long the member has been responding and keeping up with the log, in milliseconds; 0 if it is not. */
   readonly closeMs: number;
-  /** True if it has reported reaching its memory limit. As a voter it would block writes that grow the state. */
+  /** True if the member has reported reaching its memory limit. As a voter it would block writes that grow the state. */
   readonly full?: boolean;
-  /** True if its data directory does not outlive its process, so that it is unlikely to return once it is silent. */
+  /** True if the member's data directory does not outlive its process. Such a member is unlikely to return once it stops responding. */
   readonly ephemeral?: boolean;
-  /** True if it is silent because it stopped cleanly. */
+  /** True if the member is not responding because it stopped cleanly. */
   readonly departed?: boolean;
-  /** True if it has announced that it is about to stop. */
+  /** True if the member has announced that it is about to stop. */
   readonly leaving?: boolean;
 }
 
@@ -35,8 +35,8 @@ export interface MembershipView {
 }
 
 /**
- * Decides on automatic membership changes. The leader calls it periodically while no change is in progress. The returned changes are
- * applied atomically, and are refused like any others if they are risky. The decision must depend only on the view.
+ * Decides on automatic membership changes. The leader calls the policy periodically while no change is in progress. The returned changes are
+ * applied atomically, and are refused like any other changes if they are risky. The decision must depend only on the view.
  *
  * @example
  * ```ts
@@ -58,14 +58,18 @@ export interface MembershipPolicy {
   decide(view: MembershipView): readonly MemberChange[] | null;
   /**
    * True if the policy promotes learners in place of lost voters, as {@link autopilot} does. A closing voter then hands its vote to a
-   * learner, `when.safe()` waits for promotions, and a full group evicts a silent learner for a new one. Default false.
+   * learner, `when.safe()` waits for promotions, and a group that has the maximum number of members evicts a silent learner to admit a
+   * new one. Default false.
    */
   readonly replacesVoters?: boolean;
 }
 
 /** Options for {@link autopilot}. */
 export interface AutopilotOptions {
-  /** The maximum number of voters, which must be odd. Further nodes stay learners. The group's target overrides it. Default 5. */
+  /**
+   * The maximum number of voters, which must be odd. Further nodes stay learners. The group's target number of voters overrides this
+   * option. Default 5.
+   */
   readonly maxVoters?: number;
   /** How long a learner must keep up before it is promoted, in milliseconds. Default 2,000. */
   readonly promoteAfterMs?: number;
@@ -143,7 +147,7 @@ function retire(view: MembershipView): MemberChange[] | null {
   return tired === undefined || voters.length < 2 ? null : [{ type: 'demote', node: keyOf(tired) }];
 }
 
-/** Promotes the new incarnation of a voter that lost its disk. It replaces the old one, which can never return. */
+/** Promotes the new incarnation of a voter that lost its disk. The new incarnation replaces the old one, which can never return. */
 function restore(view: MembershipView, settings: Settings): MemberChange[] | null {
   for (const { key, member } of reserve(view, settings)) {
     const old = votersOf(view).find((voter) => voter.member.id === member.id);
@@ -167,7 +171,7 @@ function lostVoter(view: MembershipView, settings: Settings, isImpatient = false
   });
 }
 
-/** Returns the learners that would bring the voters to the largest odd number that is allowed. */
+/** Returns the learners whose promotion would raise the number of voters to the largest odd number that is allowed. */
 function growth(view: MembershipView, settings: Settings): MemberView[] {
   const now = view.configuration.voters.length;
   const ready = newcomers(view, settings);
@@ -176,7 +180,7 @@ function growth(view: MembershipView, settings: Settings): MemberView[] {
   return ready.slice(0, Math.max(0, wanted - now));
 }
 
-/** Replaces a lost voter with a learner. It does not wait long if the silent voter is all that keeps the group from growing. */
+/** Replaces a lost voter with a learner. The wait is shorter if the silent voter is the only obstacle to promoting more learners. */
 function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
   const gone = lostVoter(view, settings, growth(view, settings).length > 0);
   const [next] = newcomers(view, settings);
@@ -187,7 +191,10 @@ function swap(view: MembershipView, settings: Settings): MemberChange[] | null {
   ];
 }
 
-/** Demotes a lost voter while there are more than the target. A running voter stays, because it may be one that the operator keeps. */
+/**
+ * Demotes a lost voter while the group has more voters than its target. A running voter is never demoted here, because the operator may
+ * want to keep it.
+ */
 function shrink(view: MembershipView, settings: Settings): MemberChange[] | null {
   const { configuration, targetVoters = Number.POSITIVE_INFINITY } = view;
   const gone = configuration.voters.length > targetVoters ? lostVoter(view, settings) : undefined;
@@ -206,8 +213,8 @@ function leavingFirst(a: MemberView, b: MemberView): number {
 }
 
 /**
- * Demotes one of an even number of voters, since four tolerate no more failures than three. Two are left alone, because a single voter's
- * disk would be the only one required to hold acknowledged writes.
+ * Demotes one voter if their number is even, since four tolerate no more failures than three. A group of two voters is left alone,
+ * because otherwise a single voter's disk would be the only one required to hold acknowledged writes.
  */
 function evenOut(view: MembershipView): MemberChange[] | null {
   const now = view.configuration.voters.length;
@@ -223,7 +230,10 @@ function evenOut(view: MembershipView): MemberChange[] | null {
   return last === undefined ? null : [{ type: 'demote', node: last.key }];
 }
 
-/** Removes silent observers and ephemeral learners, which are expected to come and go. A voter is always replaced first. */
+/**
+ * Removes silent observers and ephemeral learners, which are expected to come and go. A voter is never removed directly: it is first
+ * replaced and becomes a learner.
+ */
 function forget(view: MembershipView, settings: Settings): MemberChange[] | null {
   const { forgetAfterMs, promoteAfterMs } = settings;
   const ephemeralMs = Math.max(1, Math.min(forgetAfterMs, EPHEMERAL_SILENCE_FACTOR * promoteAfterMs));

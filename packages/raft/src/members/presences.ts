@@ -4,7 +4,10 @@ import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 
-/** The first group protocol version that has presences and can decode a configuration's extension. */
+/**
+ * The first group protocol version that supports presence messages. From this version on, nodes can also decode the extension field of a
+ * configuration.
+ */
 export const EXTENSION_SINCE = 3;
 
 /** The state of a node's process. */
@@ -12,7 +15,7 @@ export type PresenceState = Omit<Presence, 'type'>;
 
 const INITIAL: PresenceState = { leaving: false, discovered: [], permitted: false, observer: false };
 
-/** The facts about a peer that hold for its whole process. */
+/** The facts about a peer that do not change while its process runs. */
 interface Program {
   readonly protocol: number;
   readonly ephemeral: boolean;
@@ -23,9 +26,9 @@ export class Presences {
   readonly #context: Pick<GroupContext, 'self' | 'platform' | 'consensus' | 'send'>;
   readonly #bonds: Pick<Bonds, 'entries' | 'get'>;
   readonly #retry: Retry;
-  /** The states of connected peers. A state ends with its bond, so a restarted peer is no longer leaving. */
+  /** The states of connected peers. A state is dropped when the peer disconnects, so a restarted peer no longer counts as leaving. */
   readonly #states = new Map<MemberKey, PresenceState>();
-  /** The programs of connected peers, and the last ones of disconnected members. */
+  /** The {@link Program} of each connected peer, and the last known one of each disconnected member. */
   readonly #programs = new Map<MemberKey, Program>();
   #own = INITIAL;
 
@@ -51,7 +54,7 @@ export class Presences {
     this.#broadcast();
   }
 
-  /** Returns the state of a peer or of this node. */
+  /** Returns the process state of a peer or of this node. */
   of(key: MemberKey): PresenceState {
     return key === this.#context.self ? this.#own : (this.#states.get(key) ?? INITIAL);
   }
@@ -65,7 +68,10 @@ export class Presences {
     return this.#programs.get(key)?.ephemeral;
   }
 
-  /** Returns true unless a peer is known to decode a configuration's extension. */
+  /**
+   * Returns true if a peer may be too old to decode a configuration's extension. A peer whose protocol version is unknown counts as too
+   * old.
+   */
   isOlder(key: MemberKey): boolean {
     return key !== this.#context.self && (this.#programs.get(key)?.protocol ?? 0) < EXTENSION_SINCE;
   }
@@ -94,7 +100,7 @@ export class Presences {
     if (this.#context.consensus.configuration.extension !== undefined) this.closeOlderBonds();
   }
 
-  /** Closes the bond if the peer cannot decode this node's log. Returns true in that case. */
+  /** Closes the peer connection if the peer cannot decode this node's log. Returns true in that case. */
   closeIfTooOld(bond: Bond): boolean {
     const isExtended = this.#context.consensus.configuration.extension !== undefined;
     return isExtended && closeIfOlder(bond);

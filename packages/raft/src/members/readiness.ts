@@ -8,10 +8,11 @@ type Options = Pick<RuntimeOptions, 'ephemeral' | 'policy' | 'preference' | 'tim
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'wake'>;
 
 /**
- * Decides when it is safe to stop the next node of a rollout. A node that is ephemeral or has lost its disk takes over from another one,
- * so it must first vote, or be a reserve that the leader can promote.
+ * Decides when it is safe to stop the next node of a rollout. A node that is ephemeral or has lost its disk replaces another node. It must
+ * therefore first become a voter, or a reserve: a learner that the leader can promote.
  *
- * The decision is final for this process. Otherwise the loss of one voter would take every reserve out of the load balancer.
+ * Once this process has reported that it is safe, it never takes that back. Otherwise the loss of one voter would take every reserve out of
+ * the load balancer.
  */
 export class Readiness {
   readonly #options: Options;
@@ -46,7 +47,7 @@ export class Readiness {
     this.#hasLostDisk ||= this.#earlierIncarnationVotes();
   }
 
-  /** Called at the end of each turn while this node is online. */
+  /** Called at the end of each event loop turn while this node is online. */
   update(): void {
     if (this.#isSafe) return;
     const { self, consensus } = this.#context;
@@ -57,7 +58,10 @@ export class Readiness {
     else if (!this.#isAsking) this.#askLeader();
   }
 
-  /** Without the autopilot, nothing would promote this node while the program waits for it to open. */
+  /**
+   * Returns true if readiness must wait until this node can replace a voter. Without the autopilot, readiness never waits: nothing would
+   * promote this node while the application is still waiting for the node to open.
+   */
   #isGated(): boolean {
     const { ephemeral, policy, preference } = this.#options;
     return policy?.replacesVoters === true && preference !== 'observer' && (ephemeral || this.#hasLostDisk);

@@ -19,7 +19,7 @@ import { type GroupStores, partsBelow } from './group-stores.ts';
 import type { Remains } from './remains.ts';
 import { Translator } from './translator.ts';
 
-/** The approximate bytes of entries copied at once. */
+/** The approximate number of bytes of log entries to copy in one batch. */
 const COPY_BYTES = 1024 * 1024;
 
 /**
@@ -104,7 +104,7 @@ async function beginWithCheckpoint(
   return anchor;
 }
 
-/** @param without the old root, which is not needed any more. */
+/** @param without the name of a chunk to leave out: the old checkpoint's root, which is not needed any more. */
 async function put(
   store: SnapshotStore,
   parts: ReadonlyMap<PartName, Uint8Array>,

@@ -38,9 +38,9 @@ export interface Founder {
 
 /** The data to store in a directory, so that it starts a new cluster with an existing state. */
 export interface Founding {
-  /** The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's parts. */
+  /** The agreed manifest. Commit it once the snapshot store has both `parts` and the old checkpoint's chunks. */
   readonly manifest: Manifest;
-  /** The new checkpoint's parts, other than the state machine's items. */
+  /** The new checkpoint's chunks, except those that hold the state machine's items. */
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
   /** The genesis entry, which holds the configuration. Pass it to `GroupLog.resetTo` with the manifest's anchor and `hardState`. */
   readonly birth: Entry;

@@ -10,7 +10,7 @@ import {
 } from '@smalti/core';
 import { settled } from '../group/settled.ts';
 
-/** The number of parts read at once. Together with the maximum part size, it bounds memory use. */
+/** The number of chunks read in one batch. Together with the maximum chunk size, it bounds memory use. */
 const PARTS_PER_READ = 64;
 
 /** A node's stores for one group. They must be open, and not in use elsewhere. */
@@ -21,9 +21,9 @@ export interface GroupStores {
 }
 
 /**
- * Yields, in batches, the root and all parts reachable from it.
+ * Yields, in batches, the root chunk and all chunks reachable from it.
  *
- * @throws SmaltiError `STORAGE_CORRUPT` if a part is missing or damaged, with its name in `details.part`.
+ * @throws SmaltiError `STORAGE_CORRUPT` if a chunk is missing or damaged, with its name in `details.part`.
  */
 export async function* partsBelow(
   store: Pick<SnapshotStore, 'get'>,
@@ -50,7 +50,7 @@ export async function* partsBelow(
   }
 }
 
-/** Reads parts with distinct names, and returns them in the same order. */
+/** Reads chunks with distinct names, and returns them in the same order. */
 async function getAll(
   store: Pick<SnapshotStore, 'get'>,
   names: readonly PartName[],

@@ -35,19 +35,19 @@ export interface Remains {
   /** Group time of the last entry, in milliseconds. */
   readonly time: number;
   /**
-   * Entries up to here are known to be committed. Later ones may also have been committed and acknowledged. If this exceeds `last`, the
-   * entries between were in a checkpoint that is now damaged, and are lost.
+   * Entries up to here are known to be committed. Later ones may also have been committed and acknowledged. If this index exceeds
+   * `last`, the entries between were in a checkpoint that is now damaged, and are lost.
    */
   readonly committed: Index;
   /** The highest term that the node has seen. If it exceeds the last entry's term, another node may have led since. */
   readonly term: Term;
-  /** True if the node is in doubt, as after a damaged end of its log. Acknowledged entries may then be missing. */
+  /** True if the node may have lost acknowledged entries, for example because the end of its log was damaged. */
   readonly doubt: boolean;
   /** The newest configuration in the log. */
   readonly configuration: Configuration;
 }
 
-/** Verifies that a checkpoint is complete, and returns its root. @throws SmaltiError `STORAGE_CORRUPT` if it is not. */
+/** Verifies that a checkpoint is complete, and returns its root. @throws SmaltiError `STORAGE_CORRUPT` if the checkpoint is incomplete. */
 export type RootOf = (manifest: Manifest) => Promise<CheckpointRoot>;
 
 /** An intact checkpoint from which the log can continue. */
@@ -60,7 +60,7 @@ interface Start {
  * Inspects a surviving replica for {@link foundFromRemains}: its newest intact agreed checkpoint, and the log after it. It reads that whole
  * checkpoint, and modifies nothing.
  *
- * @param rootOf replaces that read, for a caller that has already verified the checkpoints.
+ * @param rootOf is used instead of reading the checkpoint, by a caller that has already verified the checkpoints.
  * @throws SmaltiError `STORAGE_RANGE` if the log is empty; `STORAGE_CORRUPT` if the checkpoint that it needs is missing or damaged;
  * `STORAGE_FOREIGN` if the log and the checkpoints belong to different clusters; `STORAGE_VERSION`; or the stores' errors.
  */
@@ -81,7 +81,7 @@ export async function findRemains(
     throw new SmaltiError('STORAGE_FOREIGN', text);
   }
   const anchor = start?.manifest.anchor ?? null;
-  // A fetched checkpoint replaces a log that does not contain its marker.
+  // If the log does not contain the checkpoint's marker entry, the checkpoint was fetched from peers and replaces the log.
   const goesOn = anchor === null || log.termAt(anchor.index) === anchor.term;
   const last = goesOn ? log.last : anchor;
   const agreed = (checkpoints?.manifests() ?? []).filter((each) => each.agreed);
@@ -130,7 +130,7 @@ async function readWhole(
   return root;
 }
 
-/** Rejects unknown sections, whose data would otherwise be lost. */
+/** Rejects a checkpoint with unknown sections, whose data would otherwise be lost. */
 function checkKnown(root: CheckpointRoot): CheckpointRoot {
   const known: readonly string[] = Object.values(StateSection);
   const strange = root.sections.find(({ name }) => !known.includes(name));

@@ -14,7 +14,7 @@ import {
 import { GROUP_PROTOCOL, OLDEST_GROUP_PROTOCOL } from '@smalti/wire';
 import type { Remains } from './remains.ts';
 
-/** The refusals which show that the answering node belongs to the cluster, or may. */
+/** The refusal codes which show that the answering node belongs, or may belong, to the cluster. */
 const OF_MEMBERS: ReadonlySet<Refusal['code']> = new Set(['ALREADY_BONDED', 'BAD_PROOF', 'VERSION_MISMATCH']);
 
 /** Options for {@link findRunning}. */

@@ -23,8 +23,8 @@ const LEFT_BEHIND: ReadonlySet<EntryKind> = new Set([
 ]);
 
 /**
- * Reseals entries for another cluster, with the same index, term and time, so that they have the same effect on the state machine and the
- * client sessions. Entries that concern only the old cluster become no-ops.
+ * Re-encodes entries with the checksums of another cluster. They keep their index, term and time, so that they have the same effect on
+ * the state machine and the client sessions. Entries that concern only the old cluster become no-ops.
  */
 export class Translator {
   readonly #log: Pick<GroupLog, 'termAt' | 'base' | 'read'>;
@@ -63,7 +63,7 @@ export class Translator {
     return sealed as Entry;
   }
 
-  /** Translates a skip, which identifies its command by a checksum that differs in the new cluster. */
+  /** Translates a skip entry. The entry identifies the skipped command by a checksum, and that checksum differs in the new cluster. */
   async #skip(entry: Entry): Promise<Uint8Array> {
     const payload = payloadOf(entry);
     const skip = decodeSkip(payload);

@@ -1,12 +1,12 @@
 import type { Index } from '@smalti/core';
 import type { Fresh } from '../engine/core-parts.ts';
 
-/** The maximum number of bounds kept whose entries have not been applied yet. */
+/** The maximum number of staleness bounds that are kept while their log index has not been applied yet. */
 const MAX_PENDING_BOUNDS = 128;
 
 /**
- * Bounds the staleness of the applied state: the time since a write that is missing here could have been acknowledged elsewhere. It uses
- * only this node's monotonic clock.
+ * Computes an upper bound on the staleness of the applied state. Staleness is the time since a write that is missing here could have
+ * been acknowledged elsewhere. Only this node's monotonic clock is used.
  */
 export class Age {
   readonly #now: () => number;
@@ -32,7 +32,7 @@ export class Age {
       return;
     }
     this.#ahead.push(fresh);
-    // A node this far behind does not need every bound, so keep every second one.
+    // A node this far behind does not need every staleness bound, so keep every second one.
     if (this.#ahead.length > MAX_PENDING_BOUNDS) this.#ahead = this.#ahead.filter((_, i) => i % 2 === 0);
   }
 
@@ -49,7 +49,7 @@ export class Age {
     return this.#since === null ? null : Math.ceil(this.#now() - this.#since);
   }
 
-  /** Discards all bounds if the applied index has moved back, because they no longer hold. */
+  /** Discards all staleness bounds if the applied index has moved back, because the bounds no longer hold. */
   #moved(applied: Index): void {
     if (applied < this.#applied) {
       this.#ahead = [];

@@ -4,13 +4,13 @@ import type { Role } from '../api/options.ts';
 import type { Position } from '../api/when.ts';
 import { Stream } from './stream.ts';
 
-/** An internal event: a public event or a change of position. Positions change too often to be public events. */
+/** An internal event: either a public event or a change of a log position. Log positions change too often to be public events. */
 export type Happening =
   | GroupNews
   | { readonly type: 'safe' }
   | { readonly type: 'position'; readonly position: Position; readonly from: Cursor; readonly to: Cursor };
 
-/** The current values of the state that {@link Happening}s report. */
+/** The group's current state. Each {@link Happening} reports a change to this state. */
 export interface GroupNow {
   readonly leader: PeerId | null;
   readonly leads: boolean;
@@ -39,7 +39,7 @@ export class GroupEvents {
     return this.#listeners.size > 0;
   }
 
-  /** The reason why the events have ended, or null. */
+  /** The reason why the event stream has ended, or null. */
   get over(): SmaltiError | null {
     return this.#over;
   }

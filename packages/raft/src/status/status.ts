@@ -96,7 +96,7 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
   return doubt ?? uncountedText(group) ?? view.slowness ?? alarm;
 }
 
-/** Describes what an uninitialized node that does not bootstrap is waiting for. */
+/** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */
 function unmetText({ joins, contacts }: GroupComponents['options']): string {
   const text = 'does not belong to a cluster yet';
   const places = contacts.join(', ');
@@ -116,7 +116,7 @@ function uncountedText({ self, membership, consensus: { view } }: GroupComponent
     : 'not counted: the cluster does not list this node yet';
 }
 
-/** Describes the effect of this node's doubt, including the members that an election is waiting for. */
+/** Describes the effect of this node's possible log loss (doubt), including the members that an election is waiting for. */
 function doubtOf({ self, consensus: { view }, bonds, marks }: GroupComponents): string | null {
   const wentBack = marks.trouble;
   const needed = view === null || view.leader !== null ? [] : view.neededInDoubt;
@@ -142,7 +142,8 @@ function failureText(
   if (failure !== null && failure.at.index <= log.base.index)
     return `${text}; its log now starts after that entry: start this node again to resume from a checkpoint`;
   const cause = health.machineCause;
-  // If no command is at fault, our own error explains whether the node needs a newer program or a restart.
+  // If no command caused the failure, the cause is Smalti's own error. Its message explains whether the node needs an upgrade or a
+  // restart.
   return failure?.skippable === false && cause instanceof SmaltiError ? `${text}: ${cause.message}` : text;
 }
 

@@ -108,7 +108,7 @@ export class Stream<T> implements AsyncIterableIterator<T> {
   }
 }
 
-/** Buffers only the newest value, so that a slow consumer skips the others. */
+/** Buffers only the newest value, so that a slow consumer skips intermediate values. */
 export function newest<T>(kept: T[], value: T): void {
   kept.length = 0;
   kept.push(value);

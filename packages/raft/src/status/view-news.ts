@@ -14,8 +14,8 @@ interface Seen {
 }
 
 /**
- * Derives events by comparing the engine's view and the sync status at the end of each turn, while there is a listener. The first
- * comparison only sets the baseline.
+ * Derives events by comparing the engine's view and the sync status at the end of each event loop turn, while there is a listener. The
+ * first comparison only sets the baseline.
  */
 export class ViewNews {
   readonly #clock: Pick<Clock, 'now'>;
@@ -28,7 +28,7 @@ export class ViewNews {
     this.#emit = emit;
   }
 
-  /** Drops the baseline while there is no listener. */
+  /** Drops the baseline for comparisons while there is no listener. */
   forget(): void {
     this.#seen = null;
   }

@@ -6,7 +6,10 @@ import type { Position, Reached, When } from '../api/when.ts';
 import type { GroupEvents, GroupNow, Happening } from './events.ts';
 import { newest, Stream } from './stream.ts';
 
-/** Returns the value with which an event ends a wait, or null. A wait without a timeout lasts until it is aborted or the group closes. */
+/**
+ * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout lasts until it is aborted or
+ * the group closes.
+ */
 type Test<T> = (event: Happening) => { readonly value: T } | null;
 
 function movedTo(event: Happening, position: Position): { readonly value: Cursor } | null {

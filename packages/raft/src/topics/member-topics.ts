@@ -13,15 +13,15 @@ import { type Bonds, keyOfBond } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import { ITEM_BYTES, TopicLink, type TopicLinkDeps } from './topic-link.ts';
 
-/** The first group protocol version that has topics. An older peer would end the bond at an unknown message. */
+/** The first group protocol version that has topics. An older peer would close the connection on receiving an unknown message. */
 const TOPICS_SINCE = 3;
 
 type Context = Pick<GroupContext, 'platform' | 'limits' | 'consensus'>;
 
-/** A caller that waits until no connected member blocks it. */
+/** A caller that waits until a condition holds for the topic links to all connected members. */
 interface Waiter {
   isBlockedBy(link: TopicLink): boolean;
-  /** Receives the members that still block it at its timeout, or the error that ended the group. */
+  /** Receives the links that still block the caller when the wait times out, or the error that ended the group. */
   done(outcome: readonly TopicLink[] | SmaltiError): void;
   readonly timer: Timer;
 }
@@ -32,9 +32,9 @@ export class MemberTopics implements GroupTopics {
   readonly #bonds: Pick<Bonds, 'entries'>;
   readonly #deps: TopicLinkDeps;
   readonly #own = { topics: new Map<string, number>(), patterns: new Map<string, number>(), version: 0 };
-  /** The link of each peer's current bond; null until topics are first used. */
+  /** The topic link over each peer's current connection; null until topics are first used. */
   #links: Map<MemberKey, TopicLink> | null = null;
-  /** The links to the members of one configuration. */
+  /** The topic links to the members of one configuration. */
   #members: { readonly of: Configuration; readonly links: readonly TopicLink[] } | null = null;
   readonly #waiters = new Set<Waiter>();
   #listener: TopicListener | null = null;
@@ -101,7 +101,7 @@ export class MemberTopics implements GroupTopics {
     else this.#wait(timeoutMs, (link) => !link.isFlushed, done);
   }
 
-  /** Starts afresh with a peer: the end of its older bond may never be reported. */
+  /** Replaces the peer's link when it connects, because the end of its previous connection may never be reported. */
   bonded(bond: Bond): void {
     if (this.#links === null) return;
     this.#links.delete(keyOfBond(bond));
@@ -118,7 +118,8 @@ export class MemberTopics implements GroupTopics {
 
   received(bond: Bond, body: Extract<GroupMessage, { type: 'topic-ack' | 'topic-batch' }>): void {
     const link = this.#activate().get(keyOfBond(bond));
-    // A late message of an older bond would arrive after those of the current one.
+    // Ignore a late message from an older connection, because it would be delivered out of order, after messages from the current
+    // connection.
     if (link?.bond !== bond) return;
     this.wake();
     if (body.type === 'topic-ack') {
@@ -131,7 +132,7 @@ export class MemberTopics implements GroupTopics {
     if (body.lostAll || body.lost.length > 0) this.#listener?.lost(body.lostAll ? null : body.lost);
   }
 
-  /** Schedules sending for the end of the turn, so that a turn's messages share a batch. */
+  /** Schedules sending for the end of the event loop turn, so that the messages of one turn share a batch. */
   wake(): void {
     if (this.#isFlushDue || this.#links === null) return;
     this.#isFlushDue = true;

@@ -3,7 +3,7 @@ import type { TopicBatch, TopicCount, TopicMessage } from '@smalti/wire';
 import type { TopicInterest, TopicPeer } from '../api/topics.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 
-/** The encoding of one message or count takes at most this much besides its name and payload. */
+/** The encoding of one message or subscriber count takes at most this many bytes besides its name and payload. */
 export const ITEM_BYTES = 32;
 /** A batch holds at most this many bytes, or else a single item. */
 const MAX_BATCH_BYTES = 256 * 1024;
@@ -11,19 +11,19 @@ const MAX_BATCH_BYTES = 256 * 1024;
 const MAX_UNACKED_BYTES = 1024 * 1024;
 /** Publishers wait while this many bytes are queued. */
 const CONGESTED_BYTES = 2 * 1024 * 1024;
-/** Messages are dropped while this many bytes are queued, and then until the queue is empty. */
+/** Once this many bytes are queued, new messages are dropped until the queue is empty. */
 const MAX_QUEUED_BYTES = 32 * 1024 * 1024;
-/** A peer with more interest than this is sent every message. */
+/** A peer whose subscriptions take more than this many bytes is sent every message. */
 const MAX_INTEREST_BYTES = 64 * 1024 * 1024;
 
 const TABLES = ['topics', 'patterns'] as const;
 
-/** This node's interest. `version` counts its changes. */
+/** This node's interest: the topics and patterns that it has subscribers for. `version` counts the changes to that set. */
 export interface OwnInterest extends TopicInterest {
   readonly version: number;
 }
 
-/** The dependencies that all links of a group share. */
+/** The dependencies that all topic links of a group share. */
 export interface TopicLinkDeps {
   readonly wire: Pick<PeerWire, 'sendControl' | 'sendBulk'>;
   readonly own: OwnInterest;
@@ -36,37 +36,37 @@ export interface TopicLinkDeps {
 interface Outgoing {
   readonly batch: TopicBatch & { readonly type: 'topic-batch' };
   readonly bytes: number;
-  /** The version of this node's interest that the peer has after this batch; null if further changes follow. */
+  /** The version of this node's interest (its subscriptions) that the peer has after this batch; null if further changes follow. */
   readonly version: number | null;
 }
 
 /**
- * Publish and subscribe over one bond: the peer's interest, and the queue of messages for it. Batches use the bulk lane, so that a flood
- * cannot displace votes or appends. The lanes are not ordered, so the first batch waits for an acknowledgement of number 0, which follows
- * the peer's greeting on the control lane.
+ * Publish and subscribe over one peer connection: the peer's interest (its subscriptions), and the queue of messages for the peer.
+ * Batches use the bulk lane, so that a flood cannot displace votes or appends. There is no order between lanes, so the first batch waits
+ * for an acknowledgement with number 0. The peer sends that acknowledgement on the control lane, after its hello message.
  */
 export class TopicLink implements TopicPeer {
   readonly bond: Bond;
   readonly topics = new Map<string, number>();
   readonly patterns = new Map<string, number>();
-  /** The version of this node's interest that the peer has acknowledged. */
+  /** The version of this node's interest (its subscriptions) that the peer has acknowledged. */
   ackedVersion = 0;
-  /** True from a publisher's timeout until the queue is empty. */
+  /** True from the moment a publisher times out waiting for this link, until the link's queue is empty. */
   isSlow = false;
   readonly #deps: TopicLinkDeps;
-  /** The names whose counts the peer has not been sent. */
+  /** The topics and patterns whose changed subscriber counts have not been sent to the peer yet. */
   readonly #changed: Record<keyof TopicInterest, Set<string>>;
   #interestBytes = 0;
   #hasWholeInterest = false;
   #hasOverflowed = false;
   #queue: TopicMessage[] = [];
   #queuedBytes = 0;
-  /** The topics of dropped messages, or `all` if they do not fit into a batch. */
+  /** The topics of dropped messages, or `all` if the topic names do not fit into a batch. */
   #lost: Set<string> | 'all' | null = null;
   #lostBytes = 0;
   #isOpen = false;
   #batches = 0;
-  /** The batch that the bulk lane has refused. */
+  /** The batch that the connection's bulk lane has refused. */
   #refused: Outgoing | null = null;
   readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number })[] = [];
   #unackedBytes = 0;
@@ -102,12 +102,12 @@ export class TopicLink implements TopicPeer {
     this.#deps.wake();
   }
 
-  /** Records that this node's count for a name has changed. */
+  /** Records that this node's subscriber count for a topic or pattern has changed. */
   changed(table: keyof TopicInterest, name: string): void {
     this.#changed[table].add(name);
   }
 
-  /** Applies the peer's changes of interest, and schedules the acknowledgement. */
+  /** Applies the peer's subscription changes, and schedules the acknowledgement. */
   received({ number, counts, complete }: TopicBatch): void {
     for (const count of counts) this.#applyCount(count);
     this.#hasWholeInterest ||= complete;
@@ -127,7 +127,10 @@ export class TopicLink implements TopicPeer {
     }
   }
 
-  /** Sends as much as the window and the lanes take. The rest is sent after an acknowledgement or `writable`. */
+  /**
+   * Sends as much as the flow-control window and the connection's send buffers allow. The rest is sent after an acknowledgement or
+   * `writable`.
+   */
   flush(): void {
     const { wire } = this.#deps;
     if (this.#ackDue !== null && wire.sendControl(this.bond, { type: 'topic-ack', number: this.#ackDue }))
@@ -146,7 +149,10 @@ export class TopicLink implements TopicPeer {
     return Math.min(MAX_BATCH_BYTES, this.#deps.carriedBytes);
   }
 
-  /** Changes of interest go first, because subscribers wait for them. The report of lost messages follows the messages before the loss. */
+  /**
+   * Builds the next batch. Subscription changes go first, because subscribers wait for them. A report of lost messages comes after the
+   * messages that preceded the loss.
+   */
   #nextBatch(): Outgoing | null {
     const { own } = this.#deps;
     let bytes = 0;

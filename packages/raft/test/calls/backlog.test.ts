@@ -43,7 +43,7 @@ describe('a leader’s uncommitted backlog', () => {
       await sim.runFor(10);
       look(commit);
     }
-    // The rate is 100 per second.
+    // The commit rate is 100 entries per second.
     expect(backlog.room.entries).toBeLessThan(550 - 9_600);
     expect(backlog.room.entries).toBeGreaterThan(450 - 9_600);
     look(9_900);

@@ -18,7 +18,7 @@ it('H31: a forwarded command that cannot be decoded is not appended', () => {
   const follower = 'n2@1' as MemberKey;
   expect(look(good, follower)).toBe(good);
   expect(() => look(bad, follower)).toThrow('poison');
-  // The command was decoded when it was sent.
+  // A local command is not checked again, because it was already decoded when it was submitted.
   expect(look(bad, null)).toBe(bad);
 });
 

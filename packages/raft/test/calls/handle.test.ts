@@ -2,11 +2,11 @@ import { cursor, noopMachine, SmaltiError } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { Handle } from '../../src/calls/handle.ts';
 
-/** Returns a handle of a group that counts linearizable reads and confirms them immediately. */
+/** Returns a handle on a fake group. The group counts linearizable reads and confirms them immediately. */
 function handleOf() {
   const strong: unknown[] = [];
   const health = { takesCalls: true, refusal: () => new SmaltiError('MACHINE_FAILED', 'it fails') };
-  /** Work scheduled for later turns. */
+  /** Work scheduled for later event loop turns. */
   const later: (() => void)[] = [];
   const port = {
     machine: noopMachine(),

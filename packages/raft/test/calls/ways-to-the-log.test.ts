@@ -91,7 +91,7 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
   const own = new Commands('11'.repeat(8), leader, new Admission(clock, limits, idle));
   const proposals = new Proposals(leader, own, backlog, beforeAppend);
   const calls = new HandleCalls();
-  /** Delivers the next forward to the leader, which has capacity for `bytes`. */
+  /** Delivers the next forwarded command to the leader, which has capacity for `bytes`. */
   const arrive = (bytes = 1_000_000): void => {
     const forward = forwards.shift();
     room.maxPendingBytes = bytes;
@@ -139,7 +139,8 @@ function bench(given: Partial<Limits> = {}, beforeAppend: BeforeAppend = (envelo
 
 describe('a forwarded command', () => {
   it('H6: is accepted only in the term that it names, however late the leader handles it', () => {
-    // The follower may have reported the command as lost, because an entry of a later term was applied.
+    // The command must not be accepted in a later term: the follower may have applied an entry of that term, and reported the command as
+    // lost.
     for (const when of ['before it came', 'while it waited'] as const) {
       const { send, arrive, proposals, replies, log, terms } = bench();
       const later = (TERM + 2) as Term;
@@ -190,7 +191,7 @@ describe('a forwarded command', () => {
     await sim.runFor(1.1 * DEFAULT_TIMEOUT_MS);
     for (const value of [1, 2])
       expect(ends[value]).toMatchObject({ code: 'OVERLOADED', outcome: 'not-applied', retryable: true });
-    // Their sequence numbers are consumed, and then nothing is pending.
+    // The sequence numbers of the refused commands are consumed, and then nothing is pending.
     goOn(2);
     ask(3);
     forwarding.leaderLost();
@@ -265,7 +266,7 @@ describe('a forwarded command', () => {
     send(1);
     arrive();
     proposals.turn(false);
-    // The transfer fails, and the leader continues before the follower learns of the refusals.
+    // The leadership transfer fails, and the leader accepts commands again before the follower learns of the refusals.
     handing.over = false;
     send(2);
     arrive();

@@ -300,7 +300,7 @@ describe('a session without progress', () => {
     const world = new World([sync], {
       stallMs: 500,
       tune: (port) => {
-        // Here turns take time, as they do in production.
+        // In this test, event loop turns take time, as they do in production.
         const { clock, scheduler } = port.platform;
         const late = { ...scheduler, nextTurn: (work: () => void) => void clock.setTimer(1, work) };
         port.platform = { ...port.platform, scheduler: late };

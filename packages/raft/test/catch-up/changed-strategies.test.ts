@@ -9,10 +9,10 @@ const offer = (strategy: string, signature = `test/${strategy}/1`) => ({
   max: 1,
   signature,
 });
-/** The offer of a release that sends no signatures. */
+/** A sync strategy offer as an older release sends it, without a signature. */
 const releasedOffer = (strategy: string) => ({ strategy, min: 1, max: 1 });
 
-/** A node that prefers `added`, in a group whose id is derived from `base`. */
+/** A node that prefers the sync strategy `added`, in a group whose id is derived from the strategy `base`. */
 function setup() {
   const [added, base] = [new Scripted('added'), new Scripted('base')];
   return { added, base, world: new World([added, base], { namedBy: [base.signature] }) };

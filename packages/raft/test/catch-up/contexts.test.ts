@@ -12,7 +12,7 @@ import { entriesOf } from './support/engine-session.ts';
 import { type ProviderCx, Scripted, type SessionCx } from './support/strategy.ts';
 import { codeOf, peer, textOf, World } from './support/world.ts';
 
-/** Every use of every context. */
+/** Each way to use the context of a sync provider or of a sync session. */
 const SHARED: Record<string, (cx: ProviderCx | SessionCx) => unknown> = {
   machine: (cx) => cx.machine,
   log: (cx) => cx.log,

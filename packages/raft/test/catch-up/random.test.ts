@@ -8,7 +8,7 @@ import { codeOf, peer, World } from './support/world.ts';
 
 const TERMS = [1, 1, 1, 2, 2, 2];
 
-/** An event at the host, or an action that its sessions take on their next call. */
+/** An event at the sync host, or an action that the host's sessions take when they are next called. */
 const step = fc.oneof(
   fc.record({
     event: fc.constantFrom('bond', 'unbond', 'writable', 'open', 'moved', 'over', 'written', 'turn'),
@@ -33,7 +33,10 @@ const step = fc.oneof(
   }),
 );
 
-/** A strategy whose next call of a method performs an action set by the test. */
+/**
+ * A sync strategy that the test controls. The test sets an action for a method, and the strategy performs it on the next call of that
+ * method.
+ */
 class Driven {
   readonly plans = new Map<string, string[]>();
   readonly scripted: Scripted;

@@ -179,7 +179,7 @@ describe('a session’s append', () => {
   it('needs no second term check after verify, even in parts', async () => {
     const { world, sync, engineSession, answers } = await session();
     const entries = sync.cx.verify(frames(3, [1, 2, 2]));
-    // A new leader provides less information.
+    // After a change of leader, the session may no longer know the terms of these entries.
     Object.assign(engineSession, { termAt: () => undefined });
     answers.append(entries.slice(0, 2));
     answers.append(entries.slice(2));

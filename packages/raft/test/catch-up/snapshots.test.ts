@@ -317,7 +317,7 @@ describe('parts', () => {
       let bytes = 0;
       for (let i = 0; i < 60; i++) {
         if (all.sync.count('session 1 close') > 0) break;
-        // The reported progress grows in both cases.
+        // The reported progress grows whether or not the session stores new chunks.
         all.cx.report(report(++bytes));
         if (fresh) all.store.parts.clear();
         all.cx.snapshots?.put(new Map([[part(1), new Uint8Array(1)]]), () => {});

@@ -32,7 +32,7 @@ function mapOf(list: readonly (readonly [MemberKey, PartName | null])[]): Report
   return new Map(list.flatMap(([of, root]) => (root === null ? [] : [[of, root] as const])));
 }
 
-/** Returns whether a majority of the names satisfies `yes`, by counting. */
+/** Returns whether a majority of the names satisfies `yes`. This reference implementation simply counts them. */
 function most(names: readonly string[], yes: (of: MemberKey) => boolean): boolean {
   return names.length === 0 || names.filter((name) => yes(key(name))).length * 2 > names.length;
 }
@@ -59,7 +59,7 @@ describe('the verdict on reports', () => {
         const reports = mapOf(list);
         const now = verdictOf(of, reports);
         if (now.type === 'agreed') return;
-        // The best case for a root is that all members that have not reported yet report it.
+        // The best case for a root hash is that every member that has not reported yet will report that hash.
         const possible = [...ROOTS, 'never seen' as PartName].some((root) => {
           const all = new Map(list.map(([member, was]) => [member, was ?? root]));
           return verdictOf(of, all).type === 'agreed';

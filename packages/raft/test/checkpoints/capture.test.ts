@@ -17,7 +17,7 @@ function rootOf({ checkpoint }: Captured, stepBytes = 64 * 1024): PartName {
   return cutter.result.name;
 }
 
-/** Returns a script with many commands from several sessions, a marker, and more commands. */
+/** Returns a script with many commands from several sessions, a checkpoint marker entry, and more commands. */
 function scripted(before: number, after: number): { script: Script; marker: Index } {
   const script = new Script(simHasher);
   for (let i = 0; i < before; i++) script.say(`word ${i}`, 1 + (i % 7));

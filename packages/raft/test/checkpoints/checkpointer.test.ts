@@ -249,7 +249,7 @@ describe('the checkpoints of a group', () => {
   it('H43: use a format that both old and new nodes can write', async () => {
     const world = new CheckpointerWorld(3, { everyEntries: 10 });
     world.at(1).format = CHECKPOINT_VERSION + 1;
-    // Use a version below the first, because no real older version exists yet.
+    // Use a format version below the first real one, because no real older version exists yet.
     world.at(2).format = CHECKPOINT_VERSION - 0.5;
     await world.sim.runFor(100);
     for (let i = 0; i < 10; i++) world.command();
@@ -424,7 +424,7 @@ describe('the checkpoints of a group', () => {
     expect(world.markers()).toHaveLength(1);
     expect(world.outcomes()).toEqual([]);
     expect(world.at(0).checkpointer.status().reports).toHaveLength(4);
-    // A voter added since then does not count, and removing another does not help.
+    // A voter added since the checkpoint marker entry does not count, and removing another voter does not help.
     world.change(configuration(['a', 'b', 'c']));
     await world.sim.runFor(10_000);
     expect(world.outcomes()).toEqual([]);

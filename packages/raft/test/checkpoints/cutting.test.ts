@@ -347,7 +347,7 @@ describe('incremental checkpoints', () => {
     await checkpoint(1);
     write(40);
     await checkpoint(2, 0, () => cutting.drop());
-    // The full pass would report a difference.
+    // A pass that reads the whole state would report a difference.
     await checkpoint(3, FULL_EVERY_MS);
     expect([seen.cut, seen.notes]).toEqual([[1, 3], []]);
   });

@@ -19,7 +19,7 @@ import { PartStore } from '../group/support/part-store.ts';
 
 const EPOCH = 3;
 
-/** Plays the engine's role in installs. The test controls its refusals and when its write completes. */
+/** Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its write completes. */
 class Shell {
   syncSession: { readonly epoch: number } | null = { epoch: EPOCH };
   refusal: string | null = null;
@@ -63,7 +63,7 @@ class World {
     },
     fault: (error) => this.faults.push(error.code),
   });
-  /** The applied index when the rest of the replica was notified of the checkpoint. */
+  /** The applied index at the moment when the rest of the replica was notified of the checkpoint. */
   appliedThen = 0;
   anchor!: Anchor;
 
@@ -394,7 +394,7 @@ describe('an entry that an install skips', () => {
     await world.durable();
     await sim.runUntil(() => behind.applier.at.index === last.index, sim.now + 1_000);
     expect(behind.applier.at).toEqual(last);
-    // Code that tracks entries restarts at the anchor, and must not miss any entry after it.
+    // Code that tracks entries restarts at the installed checkpoint's index, and must not miss any later entry.
     expect(world.appliedThen).toBe(world.anchor.at.index);
     expect(behind.machine.said).toEqual(world.ahead.machine.said);
   });

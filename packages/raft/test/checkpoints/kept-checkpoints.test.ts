@@ -24,7 +24,7 @@ it('a failed checkpoint is deleted, but not an agreed one that was installed at 
   };
   kept.agreed({ at: cursor(2, 10), root: OWN });
   kept.look(sim.now);
-  // The store is busy with the other checkpoint, so these are deferred.
+  // The store is still busy with the checkpoint at 10, so these two `forget` calls are deferred.
   kept.forget(cursor(2, 20));
   kept.forget(cursor(2, 30));
   store.list = store.list.map((each) => (each.anchor.index === 20 ? manifest(20, AGREED, true) : each));

@@ -61,7 +61,7 @@ describe('a marker', () => {
 
   it('H26: is shared by concurrent requests, and keeps a minimum gap to the previous one', () => {
     expect(markerIn(RULES, view({ wanted: 11 }))).toBe(0);
-    // A marker written after the request satisfies it.
+    // A checkpoint marker entry written after the request satisfies the request.
     expect(markerIn(RULES, view({ wanted: 10 }))).toBe(40_000);
     expect(markerIn(RULES, view({ wanted: 11, wroteAt: 4_900 }))).toBe(REQUEST_GAP_MS - 100);
     expect(markerIn(RULES, view({ wanted: 11, wroteAt: 1_000 }))).toBe(0);

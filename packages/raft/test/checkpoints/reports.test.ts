@@ -8,7 +8,7 @@ import { key } from '../engine/support/members.ts';
 const REPEAT_MS = 200;
 const NOTHING_CUT: CheckpointReport = { cut: null, format: 0, machine: 3, wanted: 0 as Index, failed: null };
 
-/** The reports of a member that follows n2, and the messages that it sends. */
+/** The checkpoint reports of a member that follows n2, and the messages that it sends. */
 class World {
   term = 2 as Term;
   leader: MemberKey | null = key('n2');

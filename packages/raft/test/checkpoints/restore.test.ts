@@ -28,7 +28,7 @@ import { loadCheckpoint } from './support/load-checkpoint.ts';
 
 const VOTED: HardState = { term: 7 as Term, vote: 'n1@x' as MemberKey, commit: 1 as Index, doubt: false };
 
-/** A script with two checkpoints in a store, and a log that holds all of it. */
+/** A scripted list of entries, a store with two checkpoints of that script, and a log that holds all the entries. */
 class World {
   readonly sim = new Simulation();
   readonly script = new Script(simHasher);
@@ -39,7 +39,7 @@ class World {
   /** The genesis entries in the node record. */
   births: readonly Uint8Array[] = [];
   log: GroupLog = memoryLog(this.ports.scheduler);
-  /** The state as it was at each marker. */
+  /** The state as it was at each checkpoint marker entry. */
   readonly states: Applying[] = [];
 
   static async make(): Promise<World> {
@@ -76,7 +76,7 @@ class World {
     return this.sim.call((done) => loadCheckpoint({ ...ports, store, machine }, { at: anchor, root }, done));
   }
 
-  /** Damages a part that only the newest checkpoint has. */
+  /** Damages a chunk that only the newest checkpoint has. */
   damage(at = 1): PartName {
     const { root } = this.store.list[at] as PartStore['list'][number];
     this.store.parts.delete(root);
@@ -222,7 +222,7 @@ describe('a restart', () => {
     expect(world.log.last).toEqual({ index: 603, term: 2 });
     expect(world.log.hardState).toEqual({ ...VOTED, commit: 603 });
     expect(world.log.configurations.map(({ index }) => index)).toEqual([1]);
-    // Once more: nothing is left to do.
+    // A second restore has nothing left to do.
     expect(world.restore().type).toBe('checkpoint');
   });
 
@@ -386,7 +386,7 @@ describe('a restart', () => {
   });
 });
 
-/** Returns the genesis entry of another cluster and a change of its members. */
+/** Returns two entries of another cluster: its genesis entry and a membership change. */
 function entriesOfAnother({ script }: World): readonly Entry[] {
   const { genesis } = script.born;
   const cluster = 'd'.repeat(32) as ClusterId;

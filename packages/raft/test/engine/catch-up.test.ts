@@ -13,7 +13,7 @@ function entriesOf(terms: readonly number[], first: number, last: number): Entry
   return logOf(voters, terms).slice(first - 1, last);
 }
 
-/** The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has 10 to 12 in memory. */
+/** The follower lacks entries 2 to 9, of terms 1, 1, 1, 1, 2, 2, 2, 2. The leader of term 3 has entries 10 to 12 in memory. */
 const LOG = [1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3];
 
 function inSession(log: readonly number[] = []): Bench {
@@ -27,7 +27,7 @@ function ask(bench: Bench, entries: readonly Entry[], epoch = 1): string | null 
 }
 
 describe('the catch-up gate, at a leader', () => {
-  /** Returns a leader whose log is only on its own disk, and not in memory. */
+  /** Returns a leader whose log is on disk only, and not cached in memory. */
   function leads(commit: number): Bench {
     const bench = new Bench({ log: [1, 1, 2, 2, 2], commit: 1, tune: { windowBytes: 600 } });
     bench.lead();
@@ -225,7 +225,8 @@ describe('the catch-up gate, at a follower', () => {
     expect(bench.engine.session?.termAt(12 as Index)).toBe(3);
     bench.hear('b', reported(3, 8));
     expect(bench.engine.session?.ceiling).toBe(12);
-    // A new leader has its own term table. Until it arrives, only the earlier announcement is known.
+    // A new leader has its own term table (the terms of its log entries). Until that table arrives, the follower knows only what the
+    // previous leader announced.
     bench.hear('c', reported(4, 25));
     expect(bench.engine.session?.ceiling).toBe(12);
     expect(bench.engine.session?.termAt(13 as Index)).toBeUndefined();
@@ -321,7 +322,7 @@ describe('the catch-up gate, at a follower', () => {
     }
     expect(kept).toBeGreaterThan(1);
     expect(kept).toBeLessThan(8);
-    // An append that no longer follows is rejected, so that the leader knows.
+    // An append that no longer continues the buffered entries is rejected, so that the leader learns of the gap.
     const late = { ...append(3, at(25, 3), []), entries: all.slice(25, 26) };
     expect(messages(bench.hear('b', late))).toMatchObject([
       { refused: { prev: 25, hint: at(1, 1) }, session: 7 },
@@ -393,7 +394,7 @@ describe('several engines', () => {
     const c = cluster.node('c');
     c.disk.full = true;
     cluster.run(2000);
-    // One session discovers that the disk is full, and the node remembers it.
+    // The first sync session finds the disk full. The node remembers that, and opens no further session.
     expect(c.fetchers.length).toBeLessThanOrEqual(1);
     cluster.spaceBack('c');
     cluster.run(400);

@@ -63,7 +63,7 @@ describe('checkpoints, at a leader', () => {
     bench.step({ type: 'anchor', anchor: anchorAt(9, 2) });
     prune(bench, 7);
     bench.step({ type: 'bonded', peer: key('b'), boot: '2' });
-    // The later entries are in memory, but still no append can follow b's log.
+    // The leader has the later entries in memory, but still cannot send an append that continues b's log.
     const question = to(bench.hear('b', refusal(2, 12, at(1, 1))), 'b');
     expect(question).toMatchObject([{ type: 'append', prev: at(7, 2) }]);
     const asked = to(bench.hear('b', refusal(2, 7, at(1, 1))), 'b');
@@ -86,7 +86,7 @@ describe('checkpoints, at a leader', () => {
     bench.step({ type: 'anchor', anchor: anchorAt(13, 4) });
     prune(bench, 13);
     const [asked] = to(bench.hear('b', refusal(4, 13, at(3, 1))), 'b');
-    // The probe predates the pruning, but is as informative as a newer one.
+    // The rejected probe was sent before the pruning, but the leader learns as much from it as from a newer probe.
     expect(asked).toMatchObject({
       type: 'catch-up',
       since: at(13, 4),
@@ -144,7 +144,7 @@ describe('checkpoints, at a leader', () => {
 });
 
 describe('checkpoints, at a follower', () => {
-  /** The follower has entries 1 to 3 and two entries of a deposed leader. The leader of term 3 has nothing before 9. */
+  /** The follower has entries 1 to 3 and two entries of a deposed leader. The leader of term 3 has no entries before index 9. */
   function behind(log: readonly number[] = [1, 1, 2, 2], term?: number): Bench {
     const bench = new Bench({ log, commit: 3, ...(term === undefined ? {} : { term }) });
     bench.hear('b', asks());
@@ -288,7 +288,7 @@ describe('checkpoints, at a follower', () => {
     for (const index of [10, 11, 12]) expect(may(anchorAt(index, 3))).toBeNull();
     expect(may({ ...anchorAt(12, 3), root: anchorAt(9, 2).root })).toMatch(/not among those/);
     expect(bench.engine.mayInstall(2, anchorAt(12, 3))).toMatch(/session 2 has ended/);
-    // After an older checkpoint is installed, the term table of an older request still applies.
+    // After an older checkpoint is installed, the term table of an older catch-up request still applies.
     install(bench, anchorAt(10, 3));
     bench.sync();
     expect(
@@ -352,7 +352,7 @@ describe('checkpoints, at a follower', () => {
   it('H39: restarts from a log that was reset, and accepts the following entries', () => {
     const bench = new Bench({ log: LOG.slice(0, 8), base: 9, commit: 0 });
     expect(bench.engine.view).toMatchObject({ commit: 9, last: at(9, 2), durable: 9, configurationIndex: 1 });
-    // An old append that ends below the base changes nothing, and is acknowledged.
+    // An old append that ends below the log's base changes nothing, and is acknowledged.
     expect(messages(bench.hear('b', append(3, at(2, 1), [1, 1])))).toMatchObject([
       { match: 9, refused: null },
     ]);

@@ -5,7 +5,7 @@ import { command, key } from './support/members.ts';
 
 const DELAY_MS = 3;
 
-/** Node a leads b and c, which know the commit index. Sending a new commit index may be delayed. */
+/** Node a leads b and c, which know the commit index. The leader is allowed to delay sending a new commit index. */
 function led(): Bench {
   const bench = new Bench({ tune: { commitDelayMs: DELAY_MS } });
   bench.lead();
@@ -16,7 +16,7 @@ function led(): Bench {
   return bench;
 }
 
-/** Commits a command. @returns the messages that the leader sends at the end of that turn. */
+/** Commits a command. @returns the messages that the leader sends at the end of that event loop turn. */
 function commit(bench: Bench, index: number, writers: readonly string[] = []): readonly Effect[] {
   bench.step({ type: 'propose', drafts: [command(`${index}`)], writers: writers.map((name) => key(name)) });
   bench.sync();

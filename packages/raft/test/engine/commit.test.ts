@@ -11,7 +11,7 @@ describe('commitment (Raft §5.3, §5.4)', () => {
     bench.hear('b', ack(2, 2), 'slow');
     bench.hear('c', ack(2, 2), 'slow');
     bench.hear('d', ack(2, 2), 'slow');
-    // Three of five have the entry, but the leader does not apply it until it is on its own disk.
+    // Three of five have the entry, but the leader does not apply it until its own disk has the entry.
     expect(bench.engine.commit).toBe(1);
     bench.sync();
     expect(bench.engine.commit).toBe(2);

@@ -20,7 +20,7 @@ describe('disks', () => {
     expect(cluster.node('a').engine.role).toBe('follower');
     cluster.runUntil(() => cluster.leader !== undefined);
     expect(cluster.leader?.name).not.toBe('a');
-    // The node does not campaign in the meantime either.
+    // Node a does not campaign either while its disk is stalled.
     cluster.crash('b');
     cluster.run(10 * TIMING.electionMaxMs);
     expect(cluster.node('a').engine.role).toBe('follower');

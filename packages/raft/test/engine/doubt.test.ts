@@ -148,7 +148,7 @@ describe('doubt after a damaged tail', () => {
     bench.hear('b', heartbeat(2, 1, 1, 4));
     bench.hear('b', append(2, at(1, 1), [2, 2], 2));
     expect(bench.engine.view).toMatchObject({ commit: 2, doubt: true });
-    // The node's log grows meanwhile, but only its earlier log counts.
+    // The node's log grows meanwhile, but only the log that it had earlier counts.
     bench.hear('b', { ...append(2, at(3, 2), [2], 3), logEnd: 9 as never });
     expect(bench.engine.view).toMatchObject({ commit: 3, doubt: true });
     const ended = bench.hear('b', heartbeat(2, 4, 2, 9), 'slow');

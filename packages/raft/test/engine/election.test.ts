@@ -187,7 +187,7 @@ describe('elections (Raft §5.1, §5.2)', () => {
     cluster.propose('a', 'x');
     cluster.run(50);
     expect(cluster.node('c').engine.commit).toBe(cluster.node('a').engine.commit);
-    // This does not prevent a lagging node from voting.
+    // Node b now lags, but that does not prevent it from voting.
     cluster.crash('a');
     cluster.heal();
     cluster.runUntil(() => cluster.leader?.name === 'c');

@@ -146,7 +146,7 @@ describe('the replication stream to followers', () => {
     for (let i = 0; i < 3; i++) bench.step({ type: 'propose', drafts: [command(`${i}`)] });
     bench.step({ type: 'persisted', seq: bench.writes.at(-1) ?? 0 });
     expect(bench.engine.commit).toBe(5);
-    // Completing the writes that it covered has no further effect.
+    // The last write's completion covered the earlier writes, so completing them has no further effect.
     for (const seq of bench.writes) expect(bench.step({ type: 'persisted', seq })).toEqual([]);
   });
 

@@ -18,7 +18,7 @@ function vote(bench: Bench, type: 'vote-reply' | 'pre-vote-reply', ahead: number
   return { type, term, granted: true, doubtful: false, ...clock };
 }
 
-/** Makes `a` win an election. `own` is how far its clock is ahead, and `others` the same for its voters. */
+/** Makes `a` win an election. `own` is how far a's clock is ahead, and `others` is how far the clock of each of its voters is ahead. */
 function elected(own: number, others: readonly (number | null)[], options: BenchOptions = {}): Bench {
   const bench = new Bench(options);
   bench.wallAhead = RIGHT + own;
@@ -32,7 +32,7 @@ function elected(own: number, others: readonly (number | null)[], options: Bench
   return bench;
 }
 
-/** Returns how far group time is ahead of the correct time. */
+/** Returns by how much group time is ahead of the correct wall time. */
 function aheadOf(bench: Bench): number {
   return bench.engine.groupTime(bench.now, bench.now + bench.wallAhead) - RIGHT - Math.floor(bench.now);
 }
@@ -55,7 +55,7 @@ describe('H18: group time', () => {
   it('follows the leader among peers of a release that sends no clock', () => {
     const bench = elected(HOUR_MS, [null]);
     expect(aheadOf(bench)).toBe(HOUR_MS);
-    // Only entries make the error of a single clock permanent.
+    // The error of a single clock becomes permanent only once an entry is written with that time.
     expect(bench.engine.agreesOnTime).toBe(false);
     bench.wallAhead = RIGHT;
     bench.tick();
@@ -90,7 +90,7 @@ describe('H18: group time', () => {
 describe('a jump of group time', () => {
   const LEASES = { tune: { logsTimeJumps: true } };
 
-  /** Proposes a command, and returns the jumps that the leader logs before it. */
+  /** Proposes a command, and returns the jumps of group time that the leader logs before the command. */
   function jumpsBefore(bench: Bench): number[] {
     const effects = bench.step({ type: 'propose', drafts: [DRAFT], writers: [] });
     const entries = persists(effects).flatMap((write) => write.entries);
@@ -98,7 +98,7 @@ describe('a jump of group time', () => {
     return entries.slice(0, -1).map((entry) => jumpIn(payloadOf(entry)));
   }
 
-  /** The leader knows only its own clock and one that is 7 s behind. Then the third voter reports the right time. */
+  /** The leader knows only its own clock and one voter's clock that is 7 s behind. Then the third voter reports the right time. */
   function lagThenCatchUp(options: BenchOptions): Bench {
     const bench = elected(0, [-7_000], options);
     expect(jumpsBefore(bench)).toEqual([]);

@@ -15,7 +15,7 @@ function ready(effects: readonly Effect[]): number[] {
   return effects.flatMap((effect) => (effect.type === 'read-ready' ? [effect.id] : []));
 }
 
-/** A leader whose first round after its first commit was answered by b just now. */
+/** Returns a leader that has made its first commit. Node b has just answered the first heartbeat round after that commit. */
 function leading(options: BenchOptions = LEASE): { bench: Bench; begun: number } {
   const bench = new Bench(options);
   bench.lead();

@@ -119,7 +119,7 @@ describe('a bond that opens in the step in which a transfer expires', () => {
     bench.step({ type: 'change', changes: [{ type: 'promote', node: toPeerId('d') }], force: false });
     bench.sync();
     bench.step({ type: 'transfer', to: toPeerId('b') });
-    // The joint configuration is committed, and ends once the transfer has failed because b no longer responds.
+    // The joint configuration is committed. It ends once the leadership transfer has failed, which happens because b no longer responds.
     for (const peer of ['c', 'd']) bench.hear(peer, ack(2, 3));
     const received = (): void => {
       const sent = messages(bench.step({ type: 'tick' })).filter(({ type }) => type === 'heartbeat');

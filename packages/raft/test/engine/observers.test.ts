@@ -100,7 +100,7 @@ describe('observers', () => {
     expect(indicesOf(change({ type: 'add', member: member('d') }), 'd')).toEqual([3]);
     everybody(3);
     change({ type: 'promote', node: toPeerId('d') });
-    // The joint configuration, and the one after it.
+    // Acknowledge the joint configuration, and then the final configuration.
     everybody(4);
     everybody(5);
     expect(indicesOf(propose(bench, 'w'), 'd')).toEqual([6]);

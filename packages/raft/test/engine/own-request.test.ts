@@ -9,7 +9,7 @@ import { configuration, key, member } from './support/members.ts';
 const without = configuration(['a', 'b', 'c']);
 const withD = configuration(['a', 'b', 'c'], ['d']);
 
-/** A log of 100 entries whose configurations are these, by their index; it begins after `base`. */
+/** Returns a log of 100 entries that begins after `base`. `configurations` gives its configuration entries by index. */
 function logWith(configurations: Readonly<Record<number, Configuration>>, base = 0): EngineLog {
   const all = Object.entries(configurations).map(([index, of]) => ({
     index: Number(index) as Index,
@@ -92,7 +92,7 @@ it('a leader re-adds a node for an operator, but not for a node that is unaware 
 describe('two nodes with the same id', () => {
   /** The index of the configuration that the requester knows. */
   const ASK = 1 as Index;
-  /** Another incarnation than that of the voter b. */
+  /** Node b with a different incarnation from the b that is a voter. */
   const other = member('b', 2);
 
   function led(): Bench {
@@ -120,7 +120,7 @@ describe('two nodes with the same id', () => {
     expect(change(bench, { type: 'add', member: member('a', 2) }, { asOf: ASK })).toMatchObject({
       reason: 'running',
     });
-    // The addition is refused beside another change, too.
+    // The addition is also refused when it is combined with another change.
     const changes: MemberChange[] = [
       { type: 'remove', node: 'd' },
       { type: 'add', member: other },

@@ -13,9 +13,11 @@ const MAX_SEEDS = 150;
 const ROUGH = { rough: true, events: 200 } as const;
 
 /**
- * What the random histories say to such an engine; the rough ones alone, if a session has to meet much.
+ * Runs random histories on an engine with a planted bug, and returns the first failure. `histories` can select only the histories with
+ * heavy network faults (`rough`), for
+ * bugs that need many faults during a sync session.
  *
- * @param known the seed that found it last is tried first, and all others after it.
+ * @param known the seed that last found the bug. It is tried before all other seeds.
  */
 function verdict(engine: EngineMaker, known = 1, histories: Partial<ChaosOptions> = {}): string {
   for (let tried = 0; tried < MAX_SEEDS; tried++) {

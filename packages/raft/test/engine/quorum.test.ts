@@ -103,7 +103,7 @@ describe('quorums, including joint ones (Raft §5.1, §6)', () => {
   });
 });
 
-/** Every value of each of these members, in turn. */
+/** Yields every assignment of the values to these members. */
 function* assignments<T>(members: readonly MemberKey[], values: readonly T[]): Generator<Map<MemberKey, T>> {
   const [first, ...rest] = members;
   if (first === undefined) {
@@ -115,7 +115,7 @@ function* assignments<T>(members: readonly MemberKey[], values: readonly T[]): G
   }
 }
 
-/** Every configuration of these members that has a voter, joint ones too. */
+/** Yields every configuration of these members that has a voter, including joint configurations. */
 function* allConfigurations(names: readonly string[]): Generator<Configuration> {
   const lists = Array.from({ length: 2 ** names.length }, (_, bits) =>
     names.filter((_, i) => (bits >> i) & 1),

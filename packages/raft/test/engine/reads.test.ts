@@ -30,7 +30,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     bench.sync();
     bench.step({ type: 'read', id: 1 });
     expect(readyIds(bench.step({ type: 'turn-end' }))).toEqual([]);
-    // An earlier leader's entries are on a majority, but that does not show which of them it had committed.
+    // An earlier leader's entries are on a majority, but that does not show which of them that leader had committed.
     bench.hear('b', ack(2, 3));
     expect(bench.engine.commit).toBe(1);
     const [early] = to(bench.step({ type: 'turn-end' }), 'b');
@@ -126,7 +126,7 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     cluster.fate = (_from, _to, { type }) => (type === 'heartbeat-reply' ? [] : [1]);
     cluster.read('b');
     cluster.run(5);
-    // The leader has begun a round for the read at commit 3, and no follower answers it yet.
+    // The leader has begun a heartbeat round for the read at commit index 3, and no follower has answered yet.
     cluster.restart('b');
     cluster.propose('a', 'y');
     cluster.run(25);

@@ -11,7 +11,7 @@ function kinds(effects: readonly Effect[], type: Effect['type']): Effect[] {
   return effects.filter((effect) => effect.type === type);
 }
 
-/** Returns a leader whose followers are up to date, and whose bonds support keepalives. */
+/** Returns a leader whose followers are up to date, and whose peer connections support keepalives. */
 function leader(pulses = true): Bench {
   const bench = new Bench();
   for (const peer of ['b', 'c']) bench.step({ type: 'bonded', peer: key(peer), boot: '1', pulses });

@@ -2,7 +2,7 @@ import { often } from '@smalti/config/thorough';
 import { describe, expect, it, vi } from 'vitest';
 import { Chaos } from './support/chaos.ts';
 
-// Make term tables so short that nearly all are truncated, and old ones are kept beyond the end of new ones.
+// Make term tables so short that nearly all are truncated, and an old table is kept for the entries beyond the end of a new table.
 vi.mock('../../src/engine/term-table.ts', async (original) => ({
   ...(await original<object>()),
   MAX_TERM_ROWS: 2,

@@ -10,7 +10,7 @@ function founder(id: string, peers: string, changes: Partial<Founder> = {}): Fou
   return { id: toPeerId(id), incarnation: incarnationOf(id), ...common, named, ...changes };
 }
 
-/** @param founders null for a peer of an older release, which does not report them. */
+/** @param founders null for a peer of an older release, which does not report its initial members. */
 function met(id: string, founders: string | null, changes: Partial<Met['peer']> = {}): Met {
   const peer = {
     id: toPeerId(id),

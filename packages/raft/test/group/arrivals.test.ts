@@ -30,7 +30,7 @@ it('replies to a disconnected follower are dropped, since it may never return', 
   const [old, bond] = [bondOf('1'), bondOf('2')];
   for (const each of [old, bond]) bonds.add(each);
   const lost = { code: 'LINK_LOST', detail: 'gone', address: '', claimed: null } as Refusal;
-  // A new bond has replaced the old one, and pending replies now use it.
+  // A new peer connection has replaced the old one, and pending replies now use the new connection.
   arrivals.unbonded(old, lost);
   expect(forgotten).toEqual([]);
   arrivals.unbonded(bond, lost);

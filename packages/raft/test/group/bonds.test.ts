@@ -31,7 +31,7 @@ describe('the reason why a node has no leader', () => {
     const bonds = new Bonds();
     const down = refusal(null, 'c:1');
     for (const at of [5, 6.5, 7]) bonds.refused(down, at);
-    // It dials from another port each time.
+    // The peer dials from another port each time.
     bonds.refused(refusal('n2', 'b:40001'), 8);
     bonds.refused(refusal('n2', 'b:40002'), 9);
     expect(bonds.refusals).toEqual([

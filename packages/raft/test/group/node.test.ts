@@ -16,9 +16,9 @@ import type { GroupMeter } from '../../src/api/group.ts';
 import { createNode } from '../../src/node.ts';
 
 /**
- * A node whose parts write down that they are closed, and fail at it when they are named in `failing`.
+ * Returns a node whose components record when they are closed. The components named in `failing` fail to close.
  *
- * @param data of its last process.
+ * @param data the stored data of the node's previous process.
  */
 function nodeThat(failing: readonly string[], data?: MemoryData) {
   const sim = new Simulation();

@@ -50,7 +50,7 @@ function consensusOf(world: World): Consensus {
   };
 }
 
-/** The skipper of the leader n1, whose machine has failed on the command in the log. */
+/** The command skipper of the leader n1, whose state machine has failed on the command in the log. */
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;
@@ -100,7 +100,7 @@ class World {
     for (const name of names) this.failed(name, this.name);
   }
 
-  /** The member reports the entry on which its machine has failed. */
+  /** The member reports the entry on which its state machine has failed. */
   failed(name: string, failed: EntryName | null): void {
     this.reports.received(key(name), { cut: null, format: 0, machine: 1, wanted: 0 as Index, failed });
   }

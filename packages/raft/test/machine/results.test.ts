@@ -18,7 +18,7 @@ interface Outcome {
   readonly results: Settlement['results'] | undefined;
 }
 
-/** Returns a replica whose machine uses `apply`, and the results that callers receive for command 1 of a session. */
+/** Returns a replica whose state machine uses `apply`, and the results that callers receive for command 1 of a session. */
 function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
   const sim = new Simulation();
   const script = new Script(simHasher);
@@ -38,7 +38,7 @@ function replica(apply: () => unknown, results: Codec<unknown> = jsonCodec()) {
       },
     );
     one.commands.take(1, 1);
-    // This holds however often the command is in the log.
+    // The result is the same no matter how many times the command is in the log.
     if (one.applier.at.index > 1) script.again(entry);
     await one.run(sim);
     if (reported === null) throw new Error('nobody was told');

@@ -18,7 +18,7 @@ import { describe, expect, it } from 'vitest';
 import { SkipsInLog } from '../../src/machine/skips-in-log.ts';
 import { Script } from '../group/support/applying.ts';
 
-/** A log and the record of its skips. */
+/** A log and the record of its skip entries. */
 class World {
   readonly sim = new Simulation();
   readonly ports = this.sim.node('n1').ports;

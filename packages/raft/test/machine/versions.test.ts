@@ -10,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import { checkVersions } from '../../src/machine/version-in-force.ts';
 import { Applying, Script } from '../group/support/applying.ts';
 
-/** Applies a script to a machine that knows those versions. */
+/** Applies a script to a state machine that supports the given versions. */
 async function applied(script: Script, versions: { version?: number; oldestVersion?: number } = {}) {
   const sim = new Simulation();
   const one = new Applying(script, { sim });
@@ -23,7 +23,7 @@ async function applied(script: Script, versions: { version?: number; oldestVersi
       return apply(command, context);
     },
   });
-  // The machine's versions are read once, when the group starts.
+  // The state machine's versions are read once, when the group starts.
   const again = new Applying(script, { sim, machine });
   await again.run(sim);
   return { again, seen };

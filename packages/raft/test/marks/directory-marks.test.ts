@@ -101,7 +101,7 @@ function start(nodeRecord: FakeNodeRecord | undefined, ...groups: readonly FakeG
 /** One group on this node, with a record of its engine's inputs. */
 class OneGroup {
   readonly told: unknown[] = [];
-  /** This node takes part. */
+  /** True if this node takes part in the group. */
   begun = true;
   over = false;
   readonly marks: GroupMarks;
@@ -127,7 +127,7 @@ class OneGroup {
   }
 }
 
-/** A bond with n2. */
+/** A connection to the peer n2. */
 const BOND = { peer: { id: 'n2', incarnation: '0f'.repeat(16) }, protocol: 2 } as Bond;
 
 describe('a group in a directory that was rolled back', () => {
@@ -230,7 +230,7 @@ describe('the marks of a directory', () => {
     first.lacks = 'nothing';
     marks.caughtUp(first.id);
     nodeRecord.settle();
-    // After a crash, the same peers report the same marks again.
+    // After a crash, the same peers report the same rollback-detection marks again.
     expect(marks.newest).toBeNull();
     expect(start(nodeRecord).marks.lacks(OTHER)).toBe(true);
     second.lacks = 'nothing';

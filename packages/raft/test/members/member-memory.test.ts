@@ -75,7 +75,7 @@ class Nodes {
     return this.#memories.get(name) as MemberMemory;
   }
 
-  /** The members that each node believes to be full. */
+  /** The members that each node believes to be at their memory limit. */
   get full(): Record<string, readonly string[]> {
     return Object.fromEntries(NAMES.map((name) => [name, this.of(name).full]));
   }

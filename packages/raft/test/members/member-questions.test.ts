@@ -17,7 +17,7 @@ class Pair {
   readonly #way: (() => void)[] = [];
   hasRoom = true;
   protocol = 2;
-  /** If true, a third node has the peer's name and bonded after it. */
+  /** If true, a third node has the peer's name and connected after the peer did. */
   hasNamesake = false;
   readonly bonds = { n1: this.#bondTo('n2'), n2: this.#bondTo('n1') };
   readonly n1 = this.#questions('n1');

@@ -71,7 +71,7 @@ describe('a membership request', () => {
       const before = output.length;
       bonded = [key('c')];
       requests.rebonded(key('c'));
-      // If the leader is known, a new bond does not trigger an extra request.
+      // If the leader is known, a new peer connection does not trigger an extra request.
       const now = first === null ? [[key('c'), expect.objectContaining({ type: 'member-request' })]] : [];
       expect(output.slice(before)).toEqual(now);
       requests.close(() => new SmaltiError('GROUP_CLOSED', 'closed'));

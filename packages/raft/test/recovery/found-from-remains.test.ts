@@ -81,7 +81,7 @@ function itemsOf(table: SessionTable): unknown {
   return capture.items(0, capture.length);
 }
 
-/** One node's data from a group of three: 300 commands, or 300 after each of several checkpoints. */
+/** One node's data from a group of three: 300 commands, or 300 commands after each of several checkpoints. */
 class Old {
   readonly sim = new Simulation();
   readonly script = new Script(simHasher);
@@ -178,7 +178,7 @@ describe('a cluster created from one surviving replica', () => {
     expect(to.log.configurations).toEqual([birth]);
     expect(applying.machine.words).toEqual(old.whole.machine.words);
     expect(itemsOf(applying.applier.sessions)).toEqual(itemsOf(old.whole.applier.sessions));
-    // The outcome of the old checkpoint names a root that the new cluster does not have.
+    // The outcome entry of the old checkpoint is emptied, because it names a root hash that the new cluster does not have.
     expect(entries[0]?.kind).toBe(EntryKind.empty);
     expect(to.checkpoints.leased).toEqual([]);
     expect(to.checkpoints.has(newest?.root as never)).toBe(false);

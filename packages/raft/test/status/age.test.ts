@@ -39,7 +39,7 @@ describe('the age of the applied state', () => {
     at(100);
     note(10, 5, 5);
     note(20, 9, 5);
-    // A leader that announced more than was committed as of then.
+    // The previous bound came from a leader that announced a higher index than was committed at that time.
     note(30, 8, 5);
     expect(age.ms).toBe(90);
     age.applied(8 as Index);

@@ -13,15 +13,18 @@ import {
 } from '@smalti/keyspace';
 import { type NodeService, usesKeyspace } from '@smalti/node/internal';
 
-/** A node keeps the request of a subscription for as long as that lasts. It names one collection, lock or queue. */
+/**
+ * The maximum size of a subscription request, which a node keeps for as long as the subscription lasts. A request names only one
+ * collection, lock or queue.
+ */
 const MAX_SUBSCRIPTION_BYTES = 16 * 1024;
 
-/** The message of a decoder may quote a value of any size. */
+/** A decoder's error message is cut to this length, because it may quote a value of any size. */
 const MAX_REASON_LENGTH = 300;
 
 const FEED_TYPES: ReadonlySet<unknown> = new Set(['string', 'hash', 'list', 'set', 'zset']);
 
-/** These errors describe this node and not the call. The client repeats the call on another connection. */
+/** These errors describe a fault of this node and not of the call. The client repeats the call on another connection. */
 const NODE_FAULTS: ReadonlySet<string> = new Set([
   'GROUP_CLOSED',
   'STOPPED',
@@ -38,7 +41,7 @@ export function isNodeFault({ code }: SmaltiError): boolean {
   return NODE_FAULTS.has(code);
 }
 
-/** Converts an error of a call. The query of a custom machine may throw anything. */
+/** Converts an error of a call. The query of a custom state machine may throw anything. */
 export function callErrorOf(error: unknown): SmaltiError {
   if (error instanceof SmaltiError) return error;
   const message = error instanceof Error ? error.message : String(error);
@@ -63,7 +66,7 @@ export function decodeQuery(service: NodeService, bytes: Uint8Array): unknown {
   );
 }
 
-/** Returns a transaction that has the conditions, and does nothing. */
+/** Decodes conditions into a transaction that checks them and has no steps. */
 export function decodeConditions(bytes: Uint8Array): KvTransaction {
   return decoded('list of conditions', () => {
     const given = { op: 'transaction', conditions: decodePlain(bytes), steps: [BARRIER] } as KvCommand;

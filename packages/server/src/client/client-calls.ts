@@ -17,16 +17,19 @@ import type { ClientRights } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
 
 const SECRET_BYTES = 32;
-/** While calls wait, the group's capacity and the machine version are checked at this interval. */
+/** While calls wait, the group's capacity and the active state machine version are checked at this interval. */
 const POLL_MS = 10;
-/** A new group reaches the newest machine version within moments. A command waits this long for it. */
+/**
+ * A new group reaches the newest state machine version within moments. So a command that needs a newer version than the active one waits
+ * up to this long.
+ */
 const VERSION_WAIT_MS = 2_000;
-/** Bounds the answers that can arrive at once for a client that has stopped reading. */
+/** The maximum number of reads in flight. It limits the replies that can pile up for a client that has stopped reading its socket. */
 const MAX_READS_IN_FLIGHT = 256;
-/** A client has three lanes of calls. */
+/** A client has three lanes of calls, each with its own limit. */
 const MAX_PENDING_CALLS = 3 * MAX_CALLS_PER_LANE;
 const READ_ONLY = 'the ticket grants no writes, locks or jobs';
-/** The errors of `Group.outcome` that are verdicts of the session table, and so the same on every node. */
+/** The errors of `Group.outcome` that the replicated client session table decides. They are therefore the same on every node. */
 const VERDICTS: ReadonlySet<string> = new Set([
   'REJECTED',
   'COMMAND_SKIPPED',
@@ -44,8 +47,10 @@ interface Waiting {
 /**
  * The commands and queries of one connection. Numbered writes and strong reads go through one handle in the order of their arrival.
  *
- * Only the session table settles a numbered write, because another node may have sent a copy of it. So a refusal becomes a fill, which uses
- * the number up or finds the result of that copy. Any other failure ends the connection, and the client resends.
+ * Only the session table decides the outcome of a numbered write, because another node may have submitted a copy of the write. A refused
+ * write is therefore replaced
+ * by a fill: a log entry that uses up the write's sequence number, or finds the result of that copy. Any other failure ends the connection,
+ * and the client resends.
  */
 export class ClientCalls {
   /** The payload bytes of the calls that have not been started. */
@@ -60,10 +65,10 @@ export class ClientCalls {
   readonly #weak = new Fifo<Waiting>();
   readonly #inFlight = { writes: 0, fills: 0, reads: 0, renewals: 0 };
   #session: ClientSessionId | null = null;
-  /** The session that this connection has opened. No other connection may close it. */
+  /** The client session that this connection has opened. No other connection may close it. */
   #opened: ClientSessionId | null = null;
   #opening: Timer | null = null;
-  /** True while the opening of a session waits for its turn. */
+  /** True while the rate limit on new client sessions delays the opening of this connection's session. */
   #isOpeningDelayed = false;
   #poll: Timer | null = null;
   #isStopped = false;
@@ -77,7 +82,10 @@ export class ClientCalls {
     this.#handle = context.group.handle();
   }
 
-  /** True while the verdict of a refused write is pending. Ending the connection before it would repeat the refusal for ever. */
+  /**
+   * True while the session table's verdict on a refused write is pending. If the connection ended before the verdict, the write would be
+   * resent and refused for ever.
+   */
   get isFilling(): boolean {
     return this.#inFlight.fills > 0;
   }
@@ -108,7 +116,10 @@ export class ClientCalls {
     this.#session = this.#sessionOf(secret);
   }
 
-  /** A session that was opened elsewhere expires instead: a delayed copy of its opening entry could reopen it, and repeat its writes. */
+  /**
+   * Closes the session if this connection opened it. A session that was opened elsewhere is left to expire: after a close, a delayed
+   * copy of its opening entry could reopen the session and repeat its writes.
+   */
   goodbye(): void {
     const { writes, fills } = this.#inFlight;
     const session = this.#opened;
@@ -141,12 +152,12 @@ export class ClientCalls {
     this.#add(read.weak ? this.#weak : this.#ordered, read.query.length, () => this.#ask(id, read));
   }
 
-  /** Starts a call in its turn, once the earlier writes have settled. `start` returns false if the call has to wait. */
+  /** Starts a call in arrival order, once the earlier writes have settled. `start` returns false if the call has to wait. */
   afterWrites(bytes: number, start: () => boolean): void {
     this.#add(this.#ordered, bytes, () => this.#inFlight.writes + this.#inFlight.fills === 0 && start());
   }
 
-  /** Starts the waiting calls for which there is room. */
+  /** Starts the waiting calls for which there is capacity. */
   pump(): void {
     for (const line of [this.#ordered, this.#weak]) {
       for (let call = line.at(0); call !== undefined && !this.#isStopped && call.start(); call = line.at(0)) {
@@ -171,7 +182,10 @@ export class ClientCalls {
     void this.#handle.close();
   }
 
-  /** A client presents a secret and never an id, because ids appear in logs and errors. The secret is useless with another holder's ticket. */
+  /**
+   * Returns the session id for a secret. A client presents a secret and never an id, because ids appear in logs and errors. The secret
+   * is useless with another holder's ticket.
+   */
   #sessionOf(secret: Uint8Array): ClientSessionId {
     const hash = createHash('sha256').update(
       `smalti client session\0${this.#context.group.status().cluster}\0${this.#rights.principal}\0`,
@@ -190,7 +204,8 @@ export class ClientCalls {
   #submit(id: number, as: CommandId, write: Write, arrivedAt: number): boolean {
     const { service, clock } = this.#context;
     const gateway = this.#gateway;
-    // A fill is a log entry, which a read-only ticket must not cause. The client gives up the session that it got with an earlier ticket.
+    // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So force the client to abandon
+    // its session, which it opened with an earlier ticket.
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
       return true;
@@ -206,7 +221,7 @@ export class ClientCalls {
     }
     const verdict = gateway.admitOrDowngrade(command);
     if (verdict.refused === 'version' && clock.now() < arrivedAt + VERSION_WAIT_MS) return false;
-    // The writes in flight may need less memory than is reserved for them.
+    // Wait instead of refusing: the writes in flight may need less memory than is reserved for them.
     if (verdict.refused === 'memory' && this.#inFlight.writes > 0) return false;
     if (verdict.refused !== null) return this.#fill(id, as, gateway.errorOf(verdict));
     this.#inFlight.writes++;
@@ -215,7 +230,8 @@ export class ClientCalls {
       (error, executed) => {
         this.#inFlight.writes--;
         gateway.release(verdict);
-        // The replies to earlier reads are dropped after a stop. The client must resend this write too, to notice that it overtook them.
+        // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
+        // that the write overtook those reads.
         if (executed !== null && this.#isStopped) return;
         if (executed !== null) this.#answer(id, executed.result, executed.at, 'unknown');
         else if (error !== null) this.#failWrite(id, as, error);
@@ -227,11 +243,11 @@ export class ClientCalls {
 
   #failWrite(id: number, as: CommandId, error: SmaltiError): void {
     if (!isNodeFault(error)) this.#fill(id, as, error);
-    // The number may be unused, and later calls have already passed it.
+    // End the connection: the write's sequence number may be unused, and later calls have already overtaken the write.
     if (isNodeFault(error) || error.code === 'COMMAND_TOO_LARGE') this.#outbox.end(error);
   }
 
-  /** Uses the number up, and replies with `refusal` unless a copy of the write was applied. */
+  /** Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied. */
   #fill(id: number, as: CommandId, refusal: SmaltiError): true {
     const outbox = this.#outbox;
     this.#inFlight.fills++;
@@ -281,14 +297,15 @@ export class ClientCalls {
   #ask(id: number, read: Read): boolean {
     const { service } = this.#context;
     if (this.#outbox.isCongested || this.#inFlight.reads >= MAX_READS_IN_FLIGHT) return false;
-    // A fill does not go through the handle, so the handle cannot order a read after it.
+    // A fill (the entry that replaces a refused write) does not go through the handle, so the handle cannot order a read after a fill.
     if (!read.weak && (this.isFilling || this.#handle.hasRoom?.(null) === false)) return false;
     const { maxAgeMs } = read;
     const consistency: Consistency = read.weak ? 'weak' : maxAgeMs == null ? 'strong' : { maxAgeMs };
     let query: unknown;
     try {
       query = this.#rights.authorized('queries', decodeQuery(service, read.query));
-      // A short query can ask for millions of random members. Pages are computed in turns, but any other read blocks the node.
+      // A short query can ask for millions of random members. A paged read is spread over several event loop turns, but any other read
+      // blocks the node.
       if (!read.paged && this.#rights.hasTicket && this.#gateway.exceedsWork(query))
         throw new SmaltiError(
           'DENIED',
@@ -304,7 +321,7 @@ export class ClientCalls {
       isLook ? READ_BARRIER : query,
       (error, answer) => {
         this.#inFlight.reads--;
-        // The read may have passed a write that the client will resend.
+        // The read may have overtaken a write that the client will resend.
         if (this.#isStopped) return;
         if (answer === null) this.#fail(id, error);
         else if (isLook) this.#views.look(id, query as KvQuery, read);
@@ -337,7 +354,7 @@ export class ClientCalls {
   }
 }
 
-/** Returns the error for a request that no correct client sends. It ends the connection. */
+/** Returns the error for a request that no correct client sends. The error ends the connection. */
 export function protocolError(text: string): SmaltiError {
   return new SmaltiError('ENCODING', `invalid request: ${text}`);
 }

@@ -18,11 +18,11 @@ import { ClientRights } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
 
-/** A node that is behind a new client has this long to catch up. */
+/** If this node lags behind the log position that a new client has seen, the node has this long to catch up. */
 const CATCH_UP_MS = 1_000;
-/** No read or feed proceeds while this many bytes are unsent. */
+/** Reads and change feeds pause while this many bytes are unsent. */
 const CONGESTED_BYTES = 1024 * 1024;
-/** The connection ends if the answers to calls in flight exceed this. */
+/** The connection ends if the answers to calls in flight exceed this many bytes. */
 const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
 const REPLY_BYTES = 32;
@@ -36,11 +36,11 @@ export interface ClientPort {
   send(frame: Uint8Array, written: () => void): void;
   /** Closes the socket after the frames that were sent. */
   close(): void;
-  /** Runs `work` after the input of this turn of the event loop. */
+  /** Runs `work` after the I/O events of the current event loop turn have been handled. */
   defer(work: () => void): void;
 }
 
-/** The node's side of one client connection. It does no I/O of its own, and sends at most one frame per turn. */
+/** The node's side of one client connection. It does no I/O of its own, and sends at most one frame per event loop turn. */
 export class ClientConnection implements Outbox {
   readonly #context: ClientContext;
   readonly #port: ClientPort;
@@ -54,7 +54,7 @@ export class ClientConnection implements Outbox {
   #replyBytes = 0;
   #isDue = false;
   #isRenewing = false;
-  /** The node's position is not revealed before the client has been authenticated. */
+  /** The node's log position is not revealed before the client has been authenticated. */
   #isAuthenticated = false;
 
   constructor(context: ClientContext, port: ClientPort) {
@@ -89,7 +89,7 @@ export class ClientConnection implements Outbox {
         return !this.#hasEnded;
       });
       this.#calls.pump();
-      // Each of the two lanes that can wait may exceed its limit by one call.
+      // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by one call.
       if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
         throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
     } catch (error) {
@@ -208,7 +208,7 @@ export class ClientConnection implements Outbox {
     this.send({ welcome: { version: PROTOCOL_VERSION, cluster, maxCommandBytes, expiresInMs } });
   }
 
-  /** A failed renewal leaves the old ticket in force. */
+  /** A failed renewal leaves the old ticket in effect. */
   async #renew(id: number, ticket: string): Promise<void> {
     if (this.#isRenewing) {
       this.fail(id, new SmaltiError('OVERLOADED', 'another ticket is being validated', { retryable: true }));
@@ -227,7 +227,7 @@ export class ClientConnection implements Outbox {
     this.#isRenewing = false;
   }
 
-  /** Throws unless the client expects this cluster and its machine. */
+  /** Throws unless the client expects this cluster and its state machine. */
   #checkCluster(hello: Hello): void {
     const { service, group } = this.#context;
     const { cluster } = group.status();
@@ -248,7 +248,7 @@ export class ClientConnection implements Outbox {
     this.#isDue = false;
     if (this.#state === 'closed') return;
     this.#calls.pump();
-    // A reply that is sent from here on would schedule an empty frame.
+    // Mark a frame as already due. Otherwise a reply sent from here on would schedule another, empty frame.
     this.#isDue = true;
     const caughtUp = this.#views.poll();
     this.#topics.poll();

@@ -118,7 +118,10 @@ export class ClientEndpoint {
     });
   }
 
-  /** Updates the memory of a connection. Over the limit, the connection that holds the most is dropped, and its client resends. */
+  /**
+   * Updates the recorded memory use of a connection. If the total is over the limit, the connection that holds the most is dropped, and
+   * its client resends its calls.
+   */
   #measure(connection: ClientConnection): void {
     const client = this.#clients.get(connection);
     if (client === undefined) return;

@@ -7,7 +7,7 @@ import type { ClientContext, Outbox } from './client-context.ts';
 /** The expiry is checked at least this often, because the wall clock can jump while a timer runs. */
 const MAX_EXPIRY_CHECK_MS = 60_000;
 
-/** Authenticates one connection, authorizes its calls, and ends it when its ticket expires. */
+/** Authenticates one connection, authorizes its calls, and ends the connection when its ticket expires. */
 export class ClientRights {
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
@@ -53,7 +53,10 @@ export class ClientRights {
     throw new SmaltiError('DENIED', `the password ${why}: pass the option ${options} to connectSmalti`);
   }
 
-  /** Replaces the ticket. The session depends on the principal, so that must not change. @throws SmaltiError like {@link authenticate}. */
+  /**
+   * Replaces the ticket. The new ticket must have the same principal, because the client session id is derived from the principal.
+   * @throws SmaltiError like {@link authenticate}.
+   */
   async renew(text: string): Promise<void> {
     if (this.#ticket === null) throw new SmaltiError('DENIED', 'this client did not connect with a ticket');
     const ticket = await this.#validate(text);
@@ -75,7 +78,7 @@ export class ClientRights {
     this.#ticket?.authorizeTopic(right, name);
   }
 
-  /** Ends the connection if its ticket has expired. Timers can be late, so this precedes each frame in either direction. */
+  /** Ends the connection if its ticket has expired. Timers can be late, so this check runs before each frame is sent or handled. */
   checkExpiry(): void {
     if (this.#ticket !== null && !this.#isClosed && this.expiresInMs <= 0) this.#outbox.end(ticketExpired());
   }

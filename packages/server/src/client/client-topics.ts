@@ -6,9 +6,9 @@ import { callErrorOf, isNodeFault } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 import type { ClientRights } from './client-rights.ts';
 
-/** Messages are dropped while this many bytes of them wait for the client. */
+/** Messages are dropped while this many bytes of messages are queued for the client. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
-/** A client's publishing waits while this many bytes of its own messages are queued for it. */
+/** A client's publishing waits while this many bytes of its own messages are queued for delivery back to it. */
 const MAX_ECHO_BYTES = 1024 * 1024;
 /** The memory of a queued message besides its payload. */
 const MESSAGE_BYTES = 64;
@@ -27,11 +27,14 @@ export class ClientTopics {
   readonly #subscriptions = new Map<number, Subscription>();
   /** A null payload marks a place where messages are missing. */
   readonly #queue = new Fifo<{ readonly id: number; readonly payload: string | null }>();
-  /** The subscriptions whose newest item in the queue is such a mark. */
+  /** The subscriptions whose newest item in the queue is a null payload, which marks missing messages. */
   readonly #lagging = new Set<number>();
-  /** The bytes that the client's own messages have added to the queue. Any message that leaves reduces it, so other publishers cannot block this one. */
+  /**
+   * The bytes that the client's own messages have added to the queue. Any message that leaves the queue reduces this count, even another
+   * publisher's, so other publishers cannot block this client.
+   */
   #echoBytes = 0;
-  /** The wait for the node to become ready, or the reason why it has not. */
+  /** `waiting` during the wait for the node to become ready, or the error with which that wait failed. */
   #readiness: 'waiting' | SmaltiError | null = null;
 
   constructor({ service }: ClientContext, outbox: Outbox, rights: ClientRights) {
@@ -40,7 +43,7 @@ export class ClientTopics {
     this.#rights = rights;
   }
 
-  /** Returns the function that sends a message. It returns false while the message has to wait. */
+  /** Returns the function that sends a message. That function returns false while the message has to wait. */
   publisher(id: number, request: Publish): () => boolean {
     const [name, payload] = [latin1Of(request.topic, 0), latin1Of(request.payload, 0)];
     return () => {
@@ -72,7 +75,7 @@ export class ClientTopics {
     this.#subscriptions.delete(id);
   }
 
-  /** Sends the queued messages, as far as the client reads them. */
+  /** Sends queued messages until the client's connection is congested. */
   poll(): void {
     while (!this.#outbox.isCongested) {
       const next = this.#queue.shift();
@@ -131,7 +134,7 @@ export class ClientTopics {
     }
   }
 
-  /** @throws SmaltiError once, if the wait has failed. */
+  /** Returns true if the node is ready for topics, and otherwise starts to wait for that. @throws SmaltiError once for each failed wait. */
   #isReady(): boolean {
     if (this.#broker.isReady) return true;
     const readiness = this.#readiness;

@@ -23,7 +23,7 @@ import {
 import type { ClientContext, Outbox } from './client-context.ts';
 import type { ClientRights } from './client-rights.ts';
 
-/** Bounds the work of one part of a large result, whose pages may be nearly empty. */
+/** The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone would not bound the work. */
 const MAX_PAGES_PER_PART = 16;
 const NO_VALUES: KvResult = { kind: 'values', values: [] };
 
@@ -31,7 +31,7 @@ const NO_VALUES: KvResult = { kind: 'values', values: [] };
 interface Subscription {
   /** The queries that a ticket must allow for as long as the subscription lasts. */
   readonly reads: readonly KvQuery[];
-  /** Sends the pending replies. Returns true for a feed that has sent all its changes. */
+  /** Sends the pending replies. Returns true for a change feed that has sent all its changes. */
   poll?(): boolean;
   grant?(credit: number): void;
   readonly pages?: Pages;
@@ -65,7 +65,10 @@ class Pages {
   }
 }
 
-/** Serves the requests of one connection that read this node's copy of the keyspace: feeds, observations, conditions and paged reads. */
+/**
+ * Serves the requests of one connection that read this node's copy of the keyspace: change feeds, observations, conditions and paged
+ * reads.
+ */
 export class ClientViews {
   /** True if the last {@link poll} has sent only a part of a collection. */
   hasMore = false;
@@ -119,7 +122,7 @@ export class ClientViews {
     this.#guard(id, () => {
       const cancelled = new AbortController();
       this.#add(id, { reads: [], close: () => cancelled.abort() });
-      // The wait fails only if it is cancelled, or if the group ends, which ends the connection.
+      // The wait fails only if it is cancelled, or if the group ends. The end of the group also closes the connection.
       this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
         () => this.#outbox.send({ id, answer: { index } }),
         () => {},
@@ -225,7 +228,7 @@ export class ClientViews {
         if (content !== null) {
           const { part, bytes } = content.next();
           outbox.send({ id, content: part }, bytes);
-          // The next part follows in another turn, so that a large collection does not block the node.
+          // The next part follows in another event loop turn, so that a large collection does not block the node.
           this.hasMore ||= part.more;
           if (part.more) return false;
           content.close();

@@ -2,7 +2,7 @@
 class Bucket {
   readonly #burst: number;
   readonly #intervalMs: number;
-  /** The time at which the bucket is full again. */
+  /** The time at which the bucket will be full again. */
   fullAt = Number.NEGATIVE_INFINITY;
 
   constructor(burst: number, intervalMs: number) {
@@ -23,12 +23,12 @@ class Bucket {
 
 const SESSION_BURST = 10_000;
 const SESSION_INTERVAL_MS = 10;
-/** The holder of a ticket may use a tenth of the node's budget. */
+/** The holder of a ticket may use a tenth of the node's budget for new client sessions. */
 const HOLDERS_PER_BUDGET = 10;
-/** The buckets of holders are swept for full ones at this interval. */
+/** The interval at which the token buckets of ticket holders are removed if they have refilled completely. */
 const SWEEP_MS = 60_000;
 
-/** Limits the rate of new client sessions. The session table is bounded, so a flood of them would evict the sessions in use. */
+/** Limits the rate of new client sessions. The session table is bounded, so a flood of new sessions would evict the sessions in use. */
 export class SessionBudget {
   readonly #node = new Bucket(SESSION_BURST, SESSION_INTERVAL_MS);
   readonly #holders = new Map<string, Bucket>();
@@ -51,7 +51,7 @@ export class SessionBudget {
     return Math.max(own.take(now), this.#node.take(now));
   }
 
-  /** Returns the token of a session that was closed, or never opened. */
+  /** Refunds the token of a session that was closed, or never opened. */
   refund(principal: string): void {
     this.#node.refund();
     this.#holders.get(principal)?.refund();

@@ -11,7 +11,7 @@ import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
 
 /** The number of entries per page. */
 const ENTRIES = 50;
-/** The number of bytes shown of a string, and of a value in a collection. */
+/** The number of bytes shown of a string value. The next constant is the number shown of each value in a collection. */
 const STRING_BYTES = 64 * 1024;
 const VALUE_BYTES = 1_024;
 
@@ -112,7 +112,7 @@ function valuesOf(machine: KvMachine, query: KvQuery): readonly (string | null)[
   return pagesOf(machine, query).flatMap((page) => (page.kind === 'values' ? page.values : []));
 }
 
-/** Ends the page with the entry at which the names reach `MAX_NAME_BYTES`. */
+/** Ends the page at the entry that brings the total size of the names to `MAX_NAME_BYTES`. */
 function withinBytes(entries: readonly EntryView[]): EntryView[] {
   let bytes = 0;
   return entries.filter(({ name }) => {

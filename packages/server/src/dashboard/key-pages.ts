@@ -3,12 +3,12 @@ import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
 
 /** The number of keys per page. */
 const KEYS = 50;
-/** The maximum number of keys examined for one page, which blocks the event loop. */
+/** The maximum number of keys examined for one page, because examining them blocks the event loop. */
 const LOOKED = 2_000;
 /** The number of keys per scan query. */
 const AT_ONCE = 100;
 
-/** A page ends early when its keys or member names, which are not truncated, have this many bytes. */
+/** A page ends early when its keys or member names total this many bytes, because names are never truncated. */
 export const MAX_NAME_BYTES = 256 * 1024;
 
 const TYPES: readonly string[] = ['string', 'hash', 'list', 'set', 'zset', 'stream'] satisfies KeyType[];

@@ -20,8 +20,8 @@ export const ownPageOnly: MiddlewareHandler<HttpEnv> = async ({ req }, next) => 
 };
 
 /**
- * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all keys, but a rebinding page that reaches a
- * node without a password does not know their names, and must not be able to list them.
+ * Protects the listings of keys, jobs and locks against DNS rebinding. Any client of the node may read all keys. A web page can use DNS
+ * rebinding to reach a node that has no password, but it does not know the key names. It must not be able to list them.
  */
 export function knownReaderOnly(access: Access, token: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {

@@ -41,7 +41,7 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
     const group = groupOf(service);
     const nodes = nodesOf(context);
     const { members } = group.status();
-    // Removing a non-member succeeds, but is reported because the name may be a typo.
+    // Removing a non-member succeeds, but the response mentions it because the name may be a typo.
     const strangers = nodes.filter((node) => !members.some((member) => isCalled(member, node)));
     try {
       await change(
@@ -51,7 +51,7 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
       );
     } catch (error) {
       const self = group.status();
-      // This node was among those removed, and learned of it before the change returned.
+      // This node was among those removed, and learned of its removal before the change returned.
       const gone = (error as SmaltiError).code === 'REMOVED' && nodes.some((node) => isCalled(self, node));
       if (!gone) throw error;
     }

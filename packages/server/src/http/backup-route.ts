@@ -6,16 +6,16 @@ import { HttpError } from './http-error.ts';
 import { flagOf, timeoutOf } from './query.ts';
 import type { HttpEnv } from './raw-path.ts';
 
-/** The largest timeout that a request may give. */
+/** The largest timeout that a request may specify. */
 const MAX_TAKE_MS = 3_600_000;
 /** How long a backup waits for a majority before it uses an older checkpoint. That is enough for an election. */
 const QUORUM_WAIT_MS = 5_000;
-/** How long a backup may make no progress, while its checkpoint is taken or while it is read. */
+/** How long a backup may make no progress, while its checkpoint is taken or while the checkpoint is read. */
 const STALL_MS = 60_000;
 /** The maximum number of concurrent backups from one node. Each costs disk I/O and memory. */
 const MAX_BACKUPS = 2;
 
-/** The number of backups in progress, for each node's checkpoints. */
+/** The number of backups in progress on each node, keyed by the node's checkpoints object. */
 const reading = new WeakMap<KvCheckpoints, number>();
 
 /**
@@ -88,7 +88,7 @@ async function ageOf(manifest: Manifest, { store }: KvCheckpoints, service: Node
       'the newest checkpoint of this node cannot be read: try another node',
     );
   }
-  // Group time stands still without a leader.
+  // Group time does not advance without a leader.
   return Math.max(0, Math.round(Math.max(service.group?.time ?? 0, Date.now()) - decodeRoot(root).time));
 }
 
@@ -118,7 +118,7 @@ function none(service: NodeService): HttpError {
   );
 }
 
-/** Streams the archive with backpressure. A lease keeps its chunks on disk until the stream ends, fails or is cancelled. */
+/** Streams the backup file with backpressure. A lease keeps the checkpoint's chunks on disk until the stream ends, fails or is cancelled. */
 function archive(
   checkpoints: KvCheckpoints,
   manifest: Manifest,

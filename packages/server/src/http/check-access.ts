@@ -13,8 +13,8 @@ const USERS: ReadonlySet<string> = new Set(['default', '']);
 const BEARER = /^Bearer /i;
 
 /**
- * Authenticates every request except health checks. The admin token is accepted as a password, because its holder can read all
- * data through a backup anyway. A ticket is accepted only for the keys that it grants.
+ * Authenticates every request except health checks. The admin token is accepted as a password, because its holder can read all data
+ * through a backup anyway. A ticket is accepted only for the keys to which it grants access.
  */
 export function checkAccess(access: Access, adminToken: string | null): MiddlewareHandler<HttpEnv> {
   return async (context, next) => {
@@ -49,10 +49,11 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
   };
 }
 
-/** @throws SmaltiError `DENIED` unless the request is for one key, on which the ticket grants its method. */
+/** @throws SmaltiError `DENIED` unless the request is for a single key, and the ticket allows the request's method on that key. */
 function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
   const { method, path } = context.req;
-  // With the id of another client's session, the holder could read that client's replies.
+  // A ticket holder may not use client sessions: with the id of another client's session, the ticket holder could read that client's
+  // replies.
   if (!path.startsWith(KEY_PATH) || context.req.header('smalti-session') !== undefined) {
     const text = `a ticket allows only requests for ${KEY_PATH}{key} without a client session: send a password instead`;
     throw new HttpError(403, 'DENIED', text, 'not-applied');
@@ -61,8 +62,8 @@ function authorize(context: Context<HttpEnv>, ticket: Ticket): void {
 }
 
 /**
- * Returns a single challenge, because Chromium shows no password prompt for a header with two. After a wrong bearer token the
- * dashboard shows its own error, so the browser must not prompt.
+ * Returns a single `WWW-Authenticate` challenge, because Chromium shows no password prompt if the header has two. After a wrong bearer
+ * token the dashboard shows its own error, so the browser must not prompt.
  */
 function challengeTo(authorization: string): string {
   return BEARER.test(authorization) ? 'Bearer' : 'Basic realm="smalti", charset="UTF-8"';

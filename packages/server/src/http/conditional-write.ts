@@ -18,9 +18,9 @@ import {
   type Resource,
 } from './preconditions.ts';
 
-/** A write is evaluated again when its key changes before it commits, at most this often. */
+/** The maximum number of attempts at a conditional write. The write is evaluated again whenever its key changes before the commit. */
 const MAX_ATTEMPTS = 100;
-/** A larger value is guarded instead of being copied into the log entry for comparison. */
+/** A larger value is not copied into the log entry for comparison. A `guard` command detects changes to its key instead. */
 const MAX_COMPARED_BYTES = 4 * 1024;
 
 /** The command of a `PUT` or a `DELETE`. */
@@ -29,7 +29,10 @@ export type KeyWrite = Extract<KvPlainCommand, { readonly op: 'set' | 'del' }>;
 /** The parts of the node and of the request that a conditional write needs. */
 export interface ConditionalWriteDeps {
   readonly machine: KvMachine;
-  /** True if the request has a session number. It must then submit exactly one entry, whose result a resent request gets again. */
+  /**
+   * True if the request has a sequence number in a client session. The request must then submit exactly one log entry, and a resent
+   * request gets that entry's result.
+   */
   readonly isNumbered: boolean;
   /** Resolves when `machine` has every write that was acknowledged before the call. */
   readBarrier(): Promise<unknown>;
@@ -61,7 +64,7 @@ export async function writeIf(
     await preparing(deps.readBarrier());
     const current = deps.machine.conditionOn(key);
     const resource = await resourceOf(current);
-    // RFC 9110, section 13.2.1: a request that gets 404 without its preconditions ignores them.
+    // RFC 9110, section 13.2.1: preconditions are ignored if the request would get 404 without them.
     const passes = (write.op === 'del' && !resource.exists) || failedHeader(preconditions, resource) === null;
     if (!passes && !deps.isNumbered) throw preconditionFailed('not-applied');
     const conditions = passes ? await preparing(unchanged(current, deps)) : [never(key)];
@@ -90,10 +93,10 @@ async function unchanged(current: KvCondition, deps: ConditionalWriteDeps): Prom
   if (conditionBytes(current) <= MAX_COMPARED_BYTES) return [current];
   try {
     const guarded = await deps.guard();
-    // The guard covers the time from its own entry on, and this check covers the time before.
+    // The guard detects changes made after its own log entry, and this check detects earlier changes.
     return deps.machine.holds(current) ? guardConditions([current.key], guarded) : [never(current.key)];
   } catch (error) {
-    // The gateway refuses guards before machine version 4, and when memory is full.
+    // The gateway refuses `guard` commands before state machine version 4, and when memory is full.
     if (error instanceof SmaltiError && ['REJECTED', 'OUT_OF_MEMORY'].includes(error.code)) return [current];
     throw error;
   }

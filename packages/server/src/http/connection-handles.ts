@@ -6,8 +6,8 @@ import type { HttpEnv } from './raw-path.ts';
 const handles = new WeakMap<Socket, { readonly group: KvGroup; readonly handle: KvHandle }>();
 
 /**
- * Returns the group handle of the request's connection. Each connection has its own credit and client session, which its requests
- * share until it closes.
+ * Returns the group handle of the request's connection. Each connection has its own flow-control credit and its own client session. All
+ * requests on the connection share them.
  */
 export function handleOf(context: Context<HttpEnv>, group: KvGroup): KvHandle {
   const { socket } = context.env.incoming;

@@ -6,8 +6,8 @@ import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
 /**
- * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. The WebSockets of clients have the
- * same limit, but are counted separately, so that they cannot keep health probes out.
+ * Limits the number of HTTP connections. A connection over the limit gets a 503, whatever it requests. Client WebSockets have the same
+ * limit, but are counted separately, so that they cannot use up the connections that health probes need.
  */
 export class ConnectionLimit {
   readonly #refused = new WeakSet<Socket>();
@@ -33,7 +33,7 @@ export class ConnectionLimit {
     });
   }
 
-  /** Counts a connection as a client's from now on. Returns false if it is refused. */
+  /** Counts a connection as a client WebSocket from now on. Returns false if it is refused. */
   admitClient(socket: Socket): boolean {
     if (this.hasRefused(socket)) return false;
     if (this.#clients >= this.#maxConnections) {

@@ -12,7 +12,7 @@ export interface Digest {
 /** A digest that callers wait for, or that is being computed. */
 interface Sought {
   callers: number;
-  /** The computation, from when the index is reached until the digest is known. */
+  /** The running computation. It is set from the moment the index is applied until the digest is known. */
   work: Promise<Digest> | null;
 }
 
@@ -22,7 +22,7 @@ const MAX_SOUGHT = 256;
 /** Digests that are requested without an index use at most 1/`SHARE` of the time. */
 const SHARE = 10;
 
-/** A custom machine's snapshot is hashed in batches of this many items, and in time slices of this length. */
+/** A custom state machine's snapshot is hashed in batches of this many items, and in time slices of this length. */
 const BATCH_ITEMS = 64;
 const SLICE_MS = 4;
 
@@ -33,7 +33,7 @@ export class Digests {
   readonly #sought = new Map<number, Sought>();
   #latest: Promise<Digest | null> | null = null;
   #newest: Digest | null = null;
-  /** The earliest time at which the next digest without a requested index may start. */
+  /** The earliest start time for the next digest that was requested without an index. */
   #restUntil = 0;
   #work: Promise<unknown> = Promise.resolve();
 
@@ -42,8 +42,8 @@ export class Digests {
   }
 
   /**
-   * Returns a digest of the current state, or null if there is no group or the machine has no snapshots. If digests take long, the result may be for a slightly
-   * older state, which its `index` identifies.
+   * Returns a digest of the current state, or null if there is no group or the state machine has no snapshots. If digests take long, the
+   * result may be for a slightly older state, which its `index` identifies.
    */
   latest(): Promise<Digest | null> {
     this.#latest ??= this.#now().finally(() => {
@@ -56,7 +56,7 @@ export class Digests {
    * Waits until `index` is applied, and returns the digest at exactly that index. A caller that times out can retry: a computation
    * that has started, or that other callers wait for, continues.
    *
-   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the machine has no snapshots.
+   * @throws SmaltiError `INDEX_PASSED`, `TIMEOUT`, `OVERLOADED`, `GROUP_CLOSED`; `BAD_OPTION` if the state machine has no snapshots.
    */
   async at(group: AnyGroup, index: number, timeoutMs: number): Promise<Digest> {
     const known = this.#known.get(index);
@@ -71,7 +71,7 @@ export class Digests {
     const sought = this.#seek(index);
     sought.callers += 1;
     try {
-      // The first caller starts the computation for all. After that, the machine may move past the index.
+      // The first caller starts the computation for all callers. After that, the state machine may move past the index.
       const begin = () => ({ work: this.#begin(index) });
       const work = sought.work ?? (await group.at(index, begin, { timeoutMs })).work;
       return await within(
@@ -112,7 +112,7 @@ export class Digests {
     if (callers === 0 && work === null) this.#sought.delete(index);
   }
 
-  /** Captures the state and queues its digest. The machine must be at exactly `index`. */
+  /** Takes a snapshot of the state and queues the computation of its digest. The state machine must be at exactly `index`. */
   #begin(index: number): Promise<Digest> {
     const sought = this.#seek(index);
     if (sought.work !== null) return sought.work;
@@ -153,7 +153,7 @@ export class Digests {
   }
 }
 
-/** Captures the state of a node's machine in O(1). */
+/** Takes a snapshot of a node's state machine in O(1). */
 function captureOf({ machine, group }: NodeService): { digest(): Promise<string>; release(): void } {
   if (isKeyspace(machine)) return machine.capture();
   if (!isSnapshotStateMachine(machine)) {

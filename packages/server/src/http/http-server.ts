@@ -58,7 +58,7 @@ export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
 const MAX_HEADER_BYTES = 64 * 1024;
 const HEADERS_TIMEOUT_MS = 10_000;
 const REQUEST_TIMEOUT_MS = 60_000;
-/** Load balancers keep idle connections for 60 s. If the node closed one first, a request that crossed the close would get a 502. */
+/** Load balancers keep idle connections for 60 s. If the node closed a connection first, a request sent at that moment would get a 502. */
 const KEEP_ALIVE_MS = 75_000;
 /** How often the header and request timeouts are checked. With Node's default, they can fire 30 s late. */
 const CHECK_MS = 1_000;
@@ -185,7 +185,7 @@ export class HttpServer {
     return boundAddress(this.#server);
   }
 
-  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, which names `setting`. */
+  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`. */
   listen(address: string, setting = '--http'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }

@@ -52,7 +52,7 @@ export function kvRoutes(service: KvService, maxValueBytes: number): Hono<HttpEn
   app.put(`${KEY_PATH}*`, async (context) => {
     const key = keyOf(context);
     const value = (await readBody(context, maxValueBytes)).toString('latin1');
-    // RFC 9110, section 14.5: otherwise a part would replace the whole value.
+    // RFC 9110, section 14.5: reject a partial PUT, because the partial content would replace the whole value.
     if (context.req.header('content-range') !== undefined) {
       const message = 'Content-Range is not supported in a PUT: send the whole value';
       throw new HttpError(400, 'BAD_REQUEST', message, 'not-applied');

@@ -14,7 +14,7 @@ type Wanted = Readonly<Record<string, string | undefined>>;
 
 /**
  * Parses the JSON body of a request to add a member. `id` is required. `incarnation`, `address` and `preference` default to what
- * this node knows from the configuration and its bonds.
+ * this node knows from the configuration and its peer connections.
  *
  * @throws HttpError `BAD_REQUEST`.
  */

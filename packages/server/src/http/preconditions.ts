@@ -24,7 +24,7 @@ export interface Resource {
   readonly etag: string | null;
 }
 
-/** Returns the strong entity tag of a value: the first 128 bits of its SHA-256. It is the same on every node and in every release. */
+/** Returns the strong entity tag of a value: the first 128 bits of its SHA-256. The tag is the same on every node and in every release. */
 export async function etagOf(latin1: string): Promise<string> {
   const hash = createHash('sha256');
   for (let at = 0; at < latin1.length; at += HASH_SLICE_BYTES) {

@@ -9,7 +9,7 @@ const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 /**
  * Protects writes against DNS rebinding, in which a foreign page points its own host name at this server, so that the browser
- * treats its requests as same-origin. Such a write needs the admin token, which the dashboard can have.
+ * treats its requests as same-origin. A write that could come from such a page needs the admin token, which the dashboard can send.
  *
  * Ordinary cross-origin writes fail their CORS preflight. A page served through a proxy is not affected, because its host has the
  * proxy's port or is not a valid name.

@@ -6,7 +6,7 @@ import type { HttpEnv } from './raw-path.ts';
 import { readBody } from './read-body.ts';
 import { wholeNumber } from './whole-number.ts';
 
-/** Enough for the longest reason with every byte escaped. */
+/** The maximum size of the request body. It fits the longest skip reason with every byte escaped. */
 const MAX_BYTES = 6 * MAX_SKIP_REASON_BYTES + 64;
 
 /** The entry to skip, and the reason. */

@@ -67,25 +67,28 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
 
 /** The fields that `/status` adds to the status of the group. */
 interface NodeFacts {
-  /** The number of the process. */
+  /** The process id. */
   readonly pid: number;
   /** The version of the program. */
   readonly version: string;
   /** The `name` and `signature` of the state machine. */
   readonly machine: { readonly name: string; readonly signature: string };
-  /** Where other nodes reach this one. */
+  /** The address at which other nodes reach this node. */
   readonly listen: string;
-  /** Where this one speaks the Redis protocol; empty if it does not. */
+  /** The address at which this node serves the Redis protocol; empty if it does not. */
   readonly resp: string;
-  /** True while the node leads or follows a leader, once it has applied what was committed before. `/readyz` answers 200 then, unless `unsafe` is set. */
+  /**
+   * True while the node leads or follows a leader, once it has applied the previously committed entries. `/readyz` then answers 200,
+   * unless `unsafe` is set.
+   */
   readonly online: boolean;
-  /** The ports that serve other machines without a password; null for none. */
+  /** The ports that accept remote clients without a password; null for none. */
   readonly exposed: string | null;
-  /** Memory of this node, `used` and `limit` in bytes, and `full`: the voters that have none left, so that writes are refused. */
+  /** This node's memory: `used` and `limit` in bytes. `full` lists the voters that are out of memory, which causes writes to be refused. */
   readonly memory: (MemoryUse & { readonly full: readonly string[] }) | null;
   /** The bytes that the data directory has `used`, and the `free` and `total` bytes of its file system, measured every ten seconds; null without a directory. */
   readonly disk: NonNullable<NodeService['disk']> | null;
-  /** `until` when the certificate is good, and whether TLS is `optional` for clients; null without TLS. */
+  /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
   /** The checkpoint archive: its `location`, and on the leader the `index` and `ageMs` of the last good backup and the last `error`; null without one. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;

@@ -27,11 +27,11 @@ const JOINABLE: ReadonlySet<KvCommand['op']> = new Set([
   'xadd',
   'xack',
 ]);
-/** The maximum size of a batch. A larger command is sent alone, because another copy of it costs more than a log entry. */
+/** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
 const MAX_BATCH_BYTES = 64 * 1024;
-/** The machine version that added transactions. */
+/** The state machine version that added transactions. */
 const SINCE = 2;
-/** The maximum encoding overhead of an argument and of a step in the log. */
+/** The maximum encoding overhead of an argument and of a transaction step in the log. */
 const WORD_BYTES = 8;
 const STEP_BYTES = 16;
 const LIMITS_BYTES = 32;
@@ -40,10 +40,10 @@ const LIMITS_BYTES = 32;
 const WAITS = 16;
 
 /**
- * Batches the commands that one connection sent together into one log entry, so that every node pays most of the cost per command
- * only once. If the client waits for its replies, its batch is merged with those of other clients from the same turn.
+ * Batches the commands that one connection sent together into one log entry, so that every node pays most of the per-command overhead only
+ * once per batch. If the client waits for its replies, its batch is merged with those of other clients from the same event loop turn.
  *
- * A shared batch is not ordered with the connection's other requests, so none of those starts until the batch is answered.
+ * A shared batch is not ordered with the connection's other requests, so none of those requests starts until the batch is answered.
  */
 export class CommandRun {
   readonly #server: Pick<ServerFacts, 'machineVersion' | 'connections' | 'writeBatcher'>;
@@ -53,7 +53,7 @@ export class CommandRun {
   #steps = new Steps();
   #isShared = false;
   readonly #lastShared: LastSent = { stretch: null };
-  /** How many more times the client must wait for its replies before its batches are shared. */
+  /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
   #toWait = WAITS;
 
   constructor(
@@ -70,7 +70,7 @@ export class CommandRun {
     return this.#steps.size;
   }
 
-  /** True while a shared batch is in flight. No other request of the connection may start then. */
+  /** True while a batch shared with other clients is in flight. No other request of the connection may start then. */
   get isShared(): boolean {
     return this.#isShared;
   }
@@ -90,12 +90,12 @@ export class CommandRun {
     this.flush();
   }
 
-  /** Records that data has arrived. If a shared batch is in flight, the client is pipelining. */
+  /** Records that data has arrived. If a batch shared with other clients is still in flight, the client is pipelining. */
   heard(): void {
     if (this.#isShared) this.#toWait = WAITS;
   }
 
-  /** Adds a command to the batch, or returns false if it must be sent alone. `words` is its request. */
+  /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
   take(command: KvCommand, words: readonly string[], answered: Answered): boolean {
     if (!this.#gathers || !isStep(command)) return false;
     let bytes = STEP_BYTES + (command.limits === undefined ? 0 : LIMITS_BYTES);
@@ -124,10 +124,10 @@ export class CommandRun {
     }
   }
 
-  /** Adds the batch to the shared one, or returns false if it must be sent alone. */
+  /** Adds this connection's batch to the batch that clients share, or returns false if it must be sent alone. */
   #share(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
-    // A single client would wait for the end of the turn without any benefit.
+    // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
     if (machineVersion < SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes)) return false;
     this.#isShared = true;
     writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {
@@ -138,7 +138,7 @@ export class CommandRun {
   }
 }
 
-/** Returns true if the command can be batched. One that returns the old value cannot, because that can have any size. */
+/** Returns true if the command can be batched. A command that returns the old value cannot, because that value can have any size. */
 function isStep(command: KvCommand): command is Step {
   if (command.op === 'set') return !command.get;
   return JOINABLE.has(command.op) && !(command.op === 'setat' && command.get === 'yes');

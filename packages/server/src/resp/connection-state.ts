@@ -76,7 +76,7 @@ export class ConnectionState {
     return this.subscriptions?.isEmpty === false;
   }
 
-  /** True if the client could not tell replies from messages, so that it may send only the commands of a subscriber. */
+  /** True if the client may send only subscriber commands, because it could not distinguish other replies from published messages. */
   get isSubscriberOnly(): boolean {
     return this.protocol === 2 && this.isSubscribed;
   }
@@ -91,7 +91,7 @@ export class ConnectionState {
     return this.subscriptions;
   }
 
-  /** False while there is no group. */
+  /** False while this node has not opened its Raft group. */
   get isServed(): boolean {
     this.#handle ??= this.service.group?.handle() ?? null;
     return this.#handle !== null;
@@ -103,7 +103,7 @@ export class ConnectionState {
     return this.isServed ? this.#handle : null;
   }
 
-  /** Sends a command without batching, if there is a group. */
+  /** Sends a command without batching, if this node's Raft group is open. */
   submit(command: KvCommand, answered: Answered, number?: CommandOptions): void {
     const { handle } = this;
     const settled = this.weakReads.write();
@@ -164,19 +164,22 @@ export function joinAddress(given = '', port = 0): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The part of a connection that commands can inspect and control, including those of other clients. */
+/** The part of a connection that commands can inspect and control, including commands sent by other clients. */
 export interface ClientLink {
   /** The address and port that the client has connected to. */
   readonly localAddress: string;
   /** True while the client waits in a blocking command. */
   readonly blocked: boolean;
-  /** The bytes of unparsed requests, of data that waits in the socket, and of all memory held. */
+  /** The size of the unparsed requests, in bytes. The next two fields are the data that waits in the socket, and all memory held. */
   readonly inputBytes: number;
   readonly outputBytes: number;
   readonly held: number;
   /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
   unblock(error: string | null): void;
-  /** Sends a message that answers no request, behind the pending replies except that of a blocked command. A client that falls too far behind is disconnected. */
+  /**
+   * Sends a message that answers no request, after the pending replies but ahead of the reply to a blocked command. A client that falls
+   * too far behind is disconnected.
+   */
   push(message: string): void;
   /** Closes the connection at once, or after its pending replies. */
   kill(afterReplies: boolean): void;
@@ -212,7 +215,7 @@ export interface ServerFacts {
   readonly maxReplyBytes: number;
   /** The maximum size of a command that the group accepts. */
   readonly maxCommandBytes: number;
-  /** The machine version that is active on this node. */
+  /** The state machine version that is active on this node. */
   readonly machineVersion: number;
   readonly gateway: Gateway;
   readonly broker: TopicBroker;

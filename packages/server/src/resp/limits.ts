@@ -10,7 +10,7 @@ export interface RespLimits extends RequestLimits {
   readonly maxOutstandingBytes: number;
   /** The bytes that all connections may hold together. Above this, the largest connection is closed. */
   readonly maxClientBytes: number;
-  /** The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A larger one is refused. */
+  /** The maximum bytes of values in a list reply that is not streamed, such as that of `EXEC` or `LPOP`. A larger reply is refused. */
   readonly maxReplyBytes: number;
 }
 

@@ -4,9 +4,12 @@ import type { ConnectionState } from './connection-state.ts';
 import { isFailure, nullArray, type Reply, type StreamedReply } from './reply.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
-/** From this many waiting bytes on, reads stream their replies, so that a pipeline cannot make one turn of the event loop encode much more. */
+/**
+ * Once this many bytes are waiting, reads stream their replies. A pipeline then cannot make the server encode much more than this in one
+ * event loop turn.
+ */
 const MAX_BACKLOG_BYTES = 512 * 1024;
-/** The nominal size of a waiting streamed reply, which bounds the number of snapshots that a connection holds. */
+/** The nominal size charged for each streamed reply that waits. This charge bounds the number of snapshots that a connection holds. */
 const STREAM_BYTES = 64 * 1024;
 /** A longer reply is not counted as an error, because inspecting it would copy the values that it shares with the state. */
 const MAX_INSPECTED_BYTES = 1_024;
@@ -32,7 +35,7 @@ export class ReplyQueue {
   #held = 0;
   #unanswered = 0;
   #pushedBytes = 0;
-  /** The streamed replies that have not ended. */
+  /** The streamed replies that have not finished. */
   readonly #streams = new Set<StreamedReply>();
   #closed = false;
   /** The blocking request that holds back later ones, and the function that stops it. */
@@ -55,12 +58,15 @@ export class ReplyQueue {
     return this.#unanswered;
   }
 
-  /** The memory of unanswered requests and of messages. Queued replies are not counted, because they mostly share their values with the state. */
+  /**
+   * The memory of unanswered requests and of queued push messages. Queued replies are not counted, because they mostly share their
+   * values with the state.
+   */
   get held(): number {
     return this.#held + this.#pushedBytes + (this.nextStream?.memory ?? 0);
   }
 
-  /** The memory of the messages that wait to be sent. */
+  /** The memory of the push messages that wait to be sent. */
   get pushedBytes(): number {
     return this.#pushedBytes;
   }
@@ -85,13 +91,13 @@ export class ReplyQueue {
     this.#waiting?.stop(gone);
   }
 
-  /** Makes the blocked request reply now, with `error` in place of the reply for a timeout unless it is null. */
+  /** Makes the blocked request reply now. It replies with `error`, or as if it had timed out if `error` is null. */
   unblock(error: string | null): void {
     if (this.#waiting !== null) this.#waiting.place.timeoutError = error;
     this.stop(false);
   }
 
-  /** Appends a message that answers no request. It goes ahead of a blocked request, which is always the last one. */
+  /** Appends a push message, which answers no request. It goes ahead of a blocked request, which is always the last one. */
   push(message: string): void {
     const place = new Place(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
     place.pushed = true;
@@ -131,7 +137,7 @@ export class ReplyQueue {
     return '';
   }
 
-  /** Releases all streamed replies, including those that are given later. */
+  /** Releases all streamed replies, including those that are supplied later. */
   close(): void {
     this.#closed = true;
     for (const stream of this.#streams) stream.release();
@@ -159,22 +165,22 @@ export class ReplyQueue {
     return text;
   }
 
-  /** For {@link Place}. */
+  /** The connection that owns this queue. Only {@link Place} uses this getter. */
   get owner(): ReplyQueueOwner {
     return this.#owner;
   }
 
-  /** For {@link Place}: its size has changed by `more` bytes. */
+  /** Called by a {@link Place} (a reply slot) when its size has changed by `more` bytes. */
   grown(more: number): void {
     this.#bytes += more;
   }
 
-  /** For {@link Place}: its request blocks. */
+  /** Called by a {@link Place} (a reply slot) when its request blocks. */
   hold(place: Place, stop: (gone: boolean) => void): void {
     this.#waiting = { place, stop };
   }
 
-  /** For {@link Place}: its reply is ready. */
+  /** Called by a {@link Place} (a reply slot) when its reply is ready. */
   filled(place: Place): void {
     if (this.#waiting?.place === place) this.#waiting = null;
     this.#held -= place.held;
@@ -188,9 +194,12 @@ export class ReplyQueue {
 class Place implements ClientCall {
   command: RespCommand | null = null;
   accepted = false;
-  /** The start of the request on the monotonic clock; null once it blocks, because waiting is not slowness. */
+  /**
+   * The start time of the request on the monotonic clock. It is null once the request blocks, because time spent blocked does not make a
+   * command slow.
+   */
   #startedAt: number | null;
-  /** Replaces the reply for a timeout, after `CLIENT UNBLOCK`. */
+  /** The error from `CLIENT UNBLOCK`, which is sent in place of the timeout reply. */
   timeoutError: string | null = null;
   /** True for a message that answers no request. */
   pushed = false;
@@ -199,7 +208,7 @@ class Place implements ClientCall {
   words: readonly string[];
   /** The reply, once it was given. */
   text: string | null = null;
-  /** The pieces that come before `text`, which is empty then. */
+  /** The pieces of a streamed reply. If this is set, `text` is empty. */
   stream: StreamedReply | null = null;
   bytes: number;
   /** The memory of the request's words. */
@@ -244,7 +253,7 @@ class Place implements ClientCall {
       stream?.release();
       return;
     }
-    // Check the command first, because inspecting a long reply flattens its string.
+    // Check the command before the reply, because inspecting a long reply flattens its string.
     if (this.#decides() && isFailure(text)) this.hangUp();
     this.#record(text);
     if (this.muted) stream?.release();

@@ -3,7 +3,7 @@ export type Protocol = 2 | 3;
 
 /* Replies are latin1 strings, because many are concatenated into one write and values are already stored in that form. */
 
-/** A reply that is too long to compute at once. The connection pulls its pieces in time slices, while the socket takes them. */
+/** A reply that is too long to compute at once. The connection pulls its pieces in time slices, as fast as the socket accepts them. */
 export interface StreamedReply {
   /** Each piece takes a bounded amount of work, and can be empty. */
   readonly pieces: Iterator<string>;
@@ -89,7 +89,7 @@ export function sharing(head: string, items: readonly string[]): string {
   return text;
 }
 
-/** Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with those of other subscribers. */
+/** Encodes a message that answers no request: a push, or an array in RESP2. Its items stay shared with the messages to other subscribers. */
 export function push(items: readonly string[], protocol: Protocol): string {
   return sharing(`${protocol === 3 ? '>' : '*'}${items.length}\r\n`, items);
 }

@@ -18,7 +18,7 @@ const WRITE_BYTES = 256 * 1024;
 const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
-/** A client is disconnected when this many bytes of messages wait for it. */
+/** A client is disconnected when this many bytes of push messages wait for it. */
 export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 /**
@@ -44,7 +44,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** True while the socket's write buffer is full. */
   #full = false;
   #marked = false;
-  /** True if the connection closes after the next reply that leaves no request in flight. */
+  /** True if the connection should close as soon as a reply is sent and no request remains in flight. */
   #leaving = false;
   #answered = false;
   /** A request that waits for the log to open. Later requests wait behind it. */
@@ -214,7 +214,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       const piece = this.#replies.takePiece();
       if (piece !== '') this.#write(piece);
     } catch (error) {
-      // A part of the reply may have left, so an error reply cannot follow.
+      // A part of the reply may have been sent, so an error reply cannot follow.
       this.#logger.error('closed a Redis connection: computing a reply failed', {
         client: this.client,
         error: String(error),
@@ -224,7 +224,10 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.flush();
   };
 
-  /** The snapshot of a streamed reply keeps overwritten and deleted data in memory, so a client cannot hold it indefinitely. */
+  /**
+   * The snapshot of a streamed reply keeps overwritten and deleted data in memory, so a client must not be allowed to hold the snapshot
+   * indefinitely.
+   */
   #closeStalled(): void {
     this.#logger.warn('closed a Redis connection: the client stopped reading a large reply', {
       client: this.client,
@@ -300,7 +303,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     return this.#answered && this.#parser.between && !this.state.transaction.open;
   }
 
-  /** While a request blocks or is in a shared batch, later requests are buffered but not started. */
+  /** While a request blocks or is in a write batch shared with other clients, later requests are buffered but not started. */
   #waits(): boolean {
     return this.#replies.waits || this.state.run.isShared;
   }

@@ -59,17 +59,17 @@ export class RespParser {
   #own = false;
   /** The position at which the search for a line end continues. */
   #searched = 0;
-  /** The current array's number of missing arguments, its parsed arguments, and their bytes. */
+  /** The state of the array being parsed: the number of arguments still missing, the parsed arguments, and their bytes. */
   #missing = 0;
   #arguments: string[] = [];
   #argumentBytes = 0;
   /** The memory of the parsed arguments. */
   #keptBytes = 0;
-  /** The length of the current bulk string, or -1 between two. */
+  /** The length of the current bulk string, or -1 between two bulk strings. */
   #bulkBytes = -1;
   /** True while the rest of the array is being discarded. */
   #passing = false;
-  /** The message for the limit that the last returned request exceeds, or null. */
+  /** The error message for the limit that the last returned request exceeded; null if it exceeded none. */
   #beyond: string | null = null;
 
   constructor(limits: RequestLimits) {
@@ -137,7 +137,8 @@ export class RespParser {
 
   /** Parses an inline command. Returns an empty array for a blank line, or null if the line is incomplete. */
   #inline(): string[] | null {
-    // A TLS handshake can contain lines that an attacker chose, in a session ticket from the attacker's server.
+    // Reject TLS handshakes, so that their bytes cannot run as commands. A handshake can contain lines that an attacker chose, in a
+    // session ticket from the attacker's server.
     if (this.#buffer[this.#at] === TLS_HANDSHAKE) throw new ProtocolError('this port does not use TLS');
     const line = this.#line();
     if (line === null) return null;
@@ -162,7 +163,7 @@ export class RespParser {
     return this.#arguments;
   }
 
-  /** Parses the elements of an array. Returns an empty array if none is kept, or null if the array is incomplete. */
+  /** Parses the elements of an array. Returns an empty array if the elements are being discarded, or null if the array is incomplete. */
   #bulks(): string[] | null {
     while (this.#missing > 0) {
       if (this.#bulkBytes < 0) {

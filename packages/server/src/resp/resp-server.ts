@@ -175,7 +175,7 @@ export class RespServer implements ServerFacts {
     return boundAddress(this.#server);
   }
 
-  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, which names `setting`. */
+  /** Starts listening and returns the port. @throws SmaltiError `ADDRESS_IN_USE` or `BAD_OPTION`, whose message names `setting`. */
   listen(address: string, setting = '--resp'): Promise<number> {
     return listenOn(this.#server, setting, address);
   }

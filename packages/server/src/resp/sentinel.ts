@@ -9,7 +9,7 @@ import type { ClientLink } from './connection-state.ts';
 
 type Link = Pick<ClientLink, 'localAddress'>;
 
-/** The name under which `SENTINEL MASTERS` lists the cluster. It is the one in Redis's examples, and the default of many clients. */
+/** The name under which `SENTINEL MASTERS` lists the cluster. It is the name in Redis's examples, and the default of many clients. */
 export const MASTER_NAME = 'mymaster';
 const SWITCH_CHANNEL = '+switch-master';
 
@@ -24,15 +24,15 @@ export interface SentinelNode {
 /** The nodes that a client can use now. */
 export interface Topology {
   readonly self: SentinelNode;
-  /** The leader, or this node while no leader is reachable: it holds commands until one is elected. */
+  /** The leader, or this node while no leader is reachable. In that case this node holds commands until a leader is elected. */
   readonly master: SentinelNode;
-  /** The reachable nodes, including those two. */
+  /** The reachable nodes, including this node and the master. */
   readonly nodes: readonly SentinelNode[];
   readonly quorum: number;
   readonly term: number;
 }
 
-/** A master that this node has named to a client. */
+/** A master that this node has reported to a client. */
 interface NamedMaster {
   readonly name: string;
   readonly node: SentinelNode;
@@ -40,8 +40,8 @@ interface NamedMaster {
 }
 
 /**
- * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node becomes unreachable. A change of leader alone
- * publishes nothing: the old leader still serves, and a client that switches resends or fails its commands in flight.
+ * Directs Sentinel clients to a working node, and publishes Sentinel's events when that node becomes unreachable. A change of leader
+ * alone publishes nothing: the old leader still serves, and switching nodes would make a client resend or fail its commands in flight.
  */
 export class Sentinel {
   readonly #service: KvService;
@@ -58,7 +58,7 @@ export class Sentinel {
   }
 
   /**
-   * Returns null while this node cannot reach a majority, so that the client asks another.
+   * Returns null while this node cannot reach a majority, so that the client asks another node.
    * @param name the client's name for the master, which the events repeat.
    */
   async topology(name: string, link: Link): Promise<Topology | null> {
@@ -70,7 +70,7 @@ export class Sentinel {
     return topology;
   }
 
-  /** Called for each subscription. A client may ask one node for the master, and expect the events from all of them. */
+  /** Called for each subscription. A client may ask one node for the master, and expect the events from every node. */
   subscribed(channel: string, link: Link): void {
     if (channel !== SWITCH_CHANNEL) return;
     const [named] = this.#named.values();
@@ -106,7 +106,7 @@ export class Sentinel {
     return { self, master: nodes.find((each) => each.id === leader) ?? self, nodes, quorum, term };
   }
 
-  /** Follows the group's events from the first Sentinel command on. */
+  /** Starts to follow the group's events when the first Sentinel command arrives. */
   #watch(): void {
     const { group } = this.#service;
     if (this.#watching !== null || group === null) return;
@@ -134,7 +134,10 @@ export class Sentinel {
   }
 }
 
-/** Returns the address of a member's Redis port for a client that has reached this node at `localHost`, or null if it cannot reach it. */
+/**
+ * Returns the address of a member's Redis port, for a client that has reached this node at `localHost`. Returns null if that client
+ * cannot reach the port.
+ */
 function reachableAt(
   resp: string,
   peerAddress: string,

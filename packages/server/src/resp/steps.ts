@@ -6,7 +6,8 @@ export type Answered = (error: unknown, result: KvResult | null) => void;
 /** A command that can be part of a batch. */
 export type Step = Exclude<KvCommand, { readonly op: 'transaction' }>;
 
-// These shared arrays are never appended to. Most clients send one command at a time, and the first push allocates 17 slots.
+// These shared empty arrays are never appended to. They save memory: most clients send one command at a time, and the first `push` to an
+// array allocates 17 slots.
 const NO_STEPS: Step[] = [];
 const NOBODY: Answered[] = [];
 
@@ -35,7 +36,7 @@ export class Steps {
     const [only] = this.#steps;
     if (only !== undefined && this.size === 1) return only;
     const batch = { op: 'transaction', conditions: [], steps: this.#steps } as const;
-    // Steps have no limits of their own in the log, so the newest apply to the whole batch.
+    // The log stores no limits for individual steps. So the whole batch uses the limits of the last step that has some.
     const limits = this.#steps.findLast((step) => step.limits !== undefined)?.limits;
     return limits === undefined ? batch : { ...batch, limits };
   }

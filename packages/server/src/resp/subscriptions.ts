@@ -33,7 +33,10 @@ export class Subscriptions implements Subscriber {
     return this.#names[kind];
   }
 
-  /** Returns the number in a confirmation. Redis counts channels and patterns together, and sharded channels apart. */
+  /**
+   * Returns the subscription count that a confirmation reports. Redis counts channels and patterns together, and sharded channels
+   * separately.
+   */
   count(kind: SubscriptionKind): number {
     const { channel, pattern, shard } = this.#names;
     return kind === 'shard' ? shard.size : channel.size + pattern.size;
@@ -66,7 +69,7 @@ export class Subscriptions implements Subscriber {
     this.#connection.link.push(push([...head, bulk(channel), bulk(payload)], this.#connection.protocol));
   }
 
-  /** RESP cannot report a gap, so the client is disconnected, as Redis does with one that falls behind. */
+  /** RESP cannot report lost messages, so the client is disconnected, as Redis does with a client that falls behind. */
   lost(): void {
     this.#connection.link.kill(false);
   }

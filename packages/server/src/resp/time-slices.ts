@@ -1,6 +1,6 @@
-/** How long all sliced work together may hold the event loop in one turn, in milliseconds. */
+/** How long all time-sliced work together may hold the event loop in one turn, in milliseconds. */
 const SLICE_MS = 4;
-/** How long the reads that are answered directly may take together in one turn, in milliseconds. */
+/** How long the reads that are answered directly may take together in one event loop turn, in milliseconds. */
 const MAX_DIRECT_MS = 8;
 /** How long {@link inSlices} works before it gives up, in milliseconds. */
 const MAX_WAIT_MS = 1_000;
@@ -8,12 +8,12 @@ const MAX_WAIT_MS = 1_000;
 /** The steps that wait, in order. There is one queue for the process, as there is one event loop. */
 const queue = new Set<() => void>();
 let scheduled = false;
-/** The time that {@link withinTurn} has measured in this turn; null before its first call. */
+/** The time that {@link withinTurn} has measured in this event loop turn; null before its first call. */
 let directMs: number | null = null;
 
 /**
- * Runs a short step of some long work, once, when its turn comes. A step that has more to do schedules itself again. All steps share one time
- * slice in each turn of the event loop, so many large reads delay other clients no more than one does.
+ * Runs a short step of some long work, once, when it reaches the head of the queue. A step that has more to do schedules itself again.
+ * All steps share one time slice in each turn of the event loop, so many large reads delay other clients no more than one does.
  */
 export function scheduleStep(step: () => void): void {
   queue.add(step);
@@ -25,7 +25,7 @@ export function scheduleStep(step: () => void): void {
 function runSlice(): void {
   const end = performance.now() + SLICE_MS;
   try {
-    // The iteration also reaches the steps that are added during it.
+    // The iteration also reaches the steps that are added while it runs.
     for (const step of queue) {
       queue.delete(step);
       step();
@@ -38,7 +38,7 @@ function runSlice(): void {
 }
 
 /**
- * Runs work that is short by itself, but of which a pipeline or many clients can ask for a lot at once. `overBudget` is true if such work has
+ * Runs a short piece of work. A pipeline or many clients can request many such pieces at once. `overBudget` is true if such work has
  * used up its time in this turn of the event loop; the work should then continue through {@link scheduleStep}.
  */
 export function withinTurn<Result>(work: (overBudget: boolean) => Result): Result {

@@ -2,12 +2,12 @@ import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace'
 import type { RespCommand } from './commands/command.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
-/** The overhead per argument that makes a request's size an upper bound on its size in the log. */
+/** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
 const WORD_BYTES = 8;
 
-/** The bytes of the condition on a guard, besides the guarded key. */
+/** The size of a condition that checks a guard (a replicated change detector for a watched key), in bytes, excluding the guarded key. */
 const GUARD_BYTES = 24;
-/** Tracking a watched key takes about as much memory as this many words. */
+/** Tracking a watched key takes about as much memory as this many command arguments. */
 const WATCHED_KEY_WORDS = 8;
 
 /** A command that waits for `EXEC`. */
@@ -18,7 +18,7 @@ export interface QueuedCommand {
 
 /** A connection's next transaction: its watched keys, and the commands since `MULTI`. */
 export class Transaction {
-  /** The longest entry, in bytes. */
+  /** The maximum size of a log entry, in bytes. */
   readonly #maxBytes: number;
   #watch: KeyWatch | null = null;
   #released = false;
@@ -63,7 +63,7 @@ export class Transaction {
   /**
    * Starts to watch the keys that are not watched yet. Returns false if their conditions do not fit into a log entry.
    *
-   * @param guarded is true if the conditions will name guards, instead of containing the values of strings.
+   * @param guarded is true if the conditions will refer to guards (replicated change detectors), instead of containing the values of strings.
    */
   watch(machine: KvMachine, keys: readonly string[], guarded: boolean, db = 0): boolean {
     // The connection has closed while the WATCH waited.
@@ -92,9 +92,12 @@ export class Transaction {
     this.takeWatch()?.release();
   }
 
-  /** Queues a command. If that makes the transaction too large, it spoils the transaction and returns false. */
+  /**
+   * Queues a command. If that makes the transaction too large, marks the transaction as failed, so that `EXEC` aborts, and returns
+   * false.
+   */
   add(command: RespCommand, words: readonly string[]): boolean {
-    // A spoiled transaction never runs, and queueing its commands would use unbounded memory.
+    // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
     if (this.#spoiled) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
     this.#words += words.length;

@@ -3,13 +3,13 @@ export interface Flushable {
   flush(): void;
 }
 
-/** Up to this many connections are flushed without waiting for the end of the turn. */
+/** Up to this many connections are flushed without waiting for the end of the event loop turn. */
 const FEW = 4;
 
 /**
- * Flushes the marked connections at the end of the event loop's turn, so that each sends that turn's replies in one write. With
- * many clients, this lets their next commands go to the group first. With only a few, the group has little else to do, so their
- * replies are flushed in a microtask.
+ * Flushes the connections passed to `mark` at the end of the event loop's turn, so that each sends that turn's replies in one write.
+ * With many clients, the delay lets their next commands go to the group first. With only a few, the group has little else to do, so
+ * their replies are flushed in a microtask.
  */
 export class TurnFlusher {
   #marked: Flushable[] = [];

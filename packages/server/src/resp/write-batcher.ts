@@ -5,7 +5,10 @@ import { ActiveClients, type LastSent } from './active-clients.ts';
 import type { RespLimits } from './limits.ts';
 import { Steps } from './steps.ts';
 
-/** Called before results are delivered. If the batch could not be encoded, it receives this client's commands, to be resent separately. */
+/**
+ * Called before results are delivered. If the batch could not be encoded, the callback receives this client's commands, to be resent
+ * separately.
+ */
 type Over = (refused: Steps | null) => void;
 
 interface Run {
@@ -17,11 +20,15 @@ interface Run {
 const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
- * While this many clients have commands in flight, new commands wait for their results, because an entry costs every node more
- * than its contents do. With fewer clients, batching would make each wait for another's fsync while the CPU is idle.
+ * Once this many clients have commands in flight, new commands are held until those commands have their results. Larger batches pay off
+ * because on every node the fixed cost of a log entry exceeds the cost of its contents. With fewer clients, batching would make each
+ * client wait for another client's fsync while the CPU is idle.
  */
 const MANY = 8;
-/** The maximum wait for those results, in milliseconds. It is small compared with the latency of a slow disk or network. */
+/**
+ * The maximum wait for the results of the commands in flight, in milliseconds. It is small compared with the latency of a slow disk or
+ * network.
+ */
 const GATHER_MS = 4;
 /**
  * While at least `OTHERS` other clients are likely to send soon, a batch waits for them until `APART_MS` after the last send or
@@ -33,8 +40,8 @@ const APART_MS = 2;
 const MIN_WAIT_MS = 0.3;
 
 /**
- * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go
- * to the group as one command, in order of arrival. If its outcome is unknown, all of them get that error.
+ * Group commit across connections. The commands that arrive in one turn of the event loop, or while many others are in flight, go to the
+ * group as one command, in order of arrival. If the outcome of that command is unknown, all the batched commands get that error.
  */
 export class WriteBatcher {
   readonly #service: Pick<KvService, 'group'>;
@@ -47,14 +54,14 @@ export class WriteBatcher {
   /** The number and bytes of batches in flight. */
   #calls = 0;
   #callBytes = 0;
-  /** The number of connections with commands in those batches. */
+  /** The number of connections with commands in the batches in flight. */
   #underWay = 0;
   /** The timer that ends the wait for more commands, and its deadline. */
   #gathering: Timer | null = null;
   #gathersUntil = 0;
-  /** True if a check whether to send the batch is scheduled for the end of this turn. */
+  /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
   #looks = false;
-  /** The time when that check was scheduled, and the time of the last send or result. */
+  /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
   #now = 0;
   #lastAt = 0;
   readonly #clients = new ActiveClients();
@@ -70,12 +77,15 @@ export class WriteBatcher {
     this.#limits = limits;
   }
 
-  /** Returns false if there is no group, or if `bytes` more would exceed the limits of one connection, which also apply here. */
+  /**
+   * Returns false if the Raft group is not open, or if adding `bytes` would exceed the limits. The batcher has the same limits as a
+   * single connection.
+   */
   canTake(bytes: number): boolean {
     const { maxOutstanding, maxOutstandingBytes } = this.#limits;
     this.#handle ??= this.#service.group?.handle() ?? null;
     if (this.#handle === null) return false;
-    // The new commands may not fit into the pending batch, which makes two calls.
+    // Leave room for two calls, because the new commands may not fit into the pending batch.
     return this.#calls + 2 <= maxOutstanding && this.#callBytes + this.#bytes + bytes <= maxOutstandingBytes;
   }
 

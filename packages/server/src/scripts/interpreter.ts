@@ -6,15 +6,21 @@ import { LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';
 import { writeReply } from './reply-bytes.ts';
 
-/** The interpreter reports to its host after this much fuel, which lasts about a millisecond. */
+/**
+ * The interpreter calls its host each time a script has used this much fuel (a measure of executed instructions). Using this much fuel
+ * takes about a millisecond.
+ */
 export const FUEL_PER_SLICE = 100_000;
-/** The module's own C stack has 64 KiB and no guard. This one outlasts the native stack, whose overflow throws. */
+/**
+ * The size of the C stack that replaces the WebAssembly module's own, which has only 64 KiB and no overflow guard. The replacement is
+ * large enough that the native stack overflows first, and that overflow throws an exception.
+ */
 const STACK_BYTES = 8 * 1024 * 1024;
 /** The argument of `exit` when the fuel has run out. */
 const OUT_OF_FUEL = -1;
 /** The tags of the module's replies: a string, and no value. */
 const [BULK, NULL] = [2, 0];
-/** The bytes of a reply's tag and length. */
+/** The combined size of a reply's tag and length, in bytes. */
 const HEAD_BYTES = 5;
 
 const OUT_OF_MEMORY = 'ERR the script was stopped and has no effect: it needs more than 56 MiB of Lua memory';
@@ -95,7 +101,8 @@ export class Interpreter {
     wasm.__wasm_call_ctors();
     wasm._emscripten_stack_restore((this.#allocate(STACK_BYTES) + STACK_BYTES) & ~15);
     this.#result = this.#allocate(8);
-    // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch it.
+    // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch the error that it
+    // raises.
     wasm.set_compat(0);
     wasm.set_limits(2 ** 32 - 1, 0, 0);
     if (wasm.init() !== 0) throw new Error('the Lua interpreter did not start');
@@ -157,7 +164,7 @@ export class Interpreter {
 
   #imports(): Record<string, (...args: never[]) => void> {
     return {
-      // The module asks for constants while its globals are still writable, which is the moment to run the prelude.
+      // Run the prelude now: when the module asks for its constants, the Lua globals are still writable.
       host_redis_props: (result: number) => {
         const code = `math.randomseed(${randomInt(2 ** 31)}) assert(loadstring(ARGV[1], '=redis'))()`;
         this.#evaluate(code, [], [PRELUDE], IDLE);

@@ -12,12 +12,15 @@ import { ScriptClient } from './script-client.ts';
 
 /** A script gets this much fuel for each millisecond of its time limit. A Lua instruction takes one or two units. */
 const FUEL_PER_MS = 200_000;
-/** A short script is not stopped because the process was paused. This much fuel lasts about 10 ms. */
+/**
+ * The time limit is not checked until a script has used this much fuel (a measure of executed instructions), which takes about 10 ms. A
+ * pause of the process therefore cannot stop a short script.
+ */
 const UNTIMED_FUEL = 1_000_000;
-/** The interpreter is replaced when the scripts that it has compiled count for more than this. Each counts for 1 KiB besides its source. */
+/** The interpreter is replaced when its compiled scripts exceed this many bytes. Each script counts as its source plus 1 KiB. */
 const MAX_COMPILED_BYTES = 4 * 1024 * 1024;
 const COMPILED_OVERHEAD_BYTES = 1024;
-/** The most messages, and characters of each, that one script writes to the node's log. */
+/** The maximum number of messages that one script writes to the node's log, and the maximum characters in each. */
 const MAX_LOG_MESSAGES = 100;
 const MAX_LOG_LENGTH = 1024;
 
@@ -28,7 +31,10 @@ const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cro
 export class LuaEngine implements ScriptEngine {
   readonly #logger: Logger;
   #interpreter: Interpreter | null = new Interpreter();
-  /** The shebang flags of each compiled script; null if it has no shebang. The replicated cache, not this, decides whether a script exists. */
+  /**
+   * The shebang flags of each compiled script; null if it has no shebang. The replicated script cache, not this map, decides whether a
+   * script exists.
+   */
   readonly #compiled = new Map<string, readonly string[] | null>();
   #compiledBytes = 0;
 
@@ -67,7 +73,7 @@ export class LuaEngine implements ScriptEngine {
     return failure(`${message} script: ${sha}, on @user_script:${line}.`);
   }
 
-  /** An exception leaves the interpreter in the middle of its work, so it is discarded. */
+  /** An exception leaves the interpreter in the middle of its work, so the interpreter is then discarded. */
   #use<Result>(work: (lua: Interpreter) => Result): Result {
     try {
       this.#interpreter ??= new Interpreter();
@@ -110,7 +116,10 @@ export class LuaEngine implements ScriptEngine {
   }
 }
 
-/** Splits off a first line such as `#!lua flags=no-writes`, or returns Redis's error for it. The line break stays, for line numbers. */
+/**
+ * Splits off a first line such as `#!lua flags=no-writes`, or returns Redis's error for it. The line break is kept, so that line numbers
+ * stay correct.
+ */
 function parseShebang(source: string): { code: string; flags: readonly string[] | null } | string {
   if (!source.startsWith('#!')) return { code: source, flags: null };
   const end = source.indexOf('\n');
@@ -127,7 +136,10 @@ function parseShebang(source: string): { code: string; flags: readonly string[] 
   return { code: source.slice(end), flags };
 }
 
-/** Lua drops the frame of a function that ends in `return redis.call(...)`, so an error there is reported at the first such line. */
+/**
+ * Lua drops the frame of a function that ends in `return redis.call(...)`, so the line of an error in that call is unknown. The error is
+ * reported at the first line with such a tail call.
+ */
 function lineOfTailCall(source: string): number {
   return source
     .slice(0, Math.max(0, source.search(/return\s+(redis\.|string\.format|struct\.|tonumber)/)))

@@ -9,10 +9,16 @@ import { failure, type Protocol, type Reply } from '../resp/reply.ts';
 
 const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script');
 
-/** A short script is not stopped because the process was paused. The work limit bounds these calls. */
+/**
+ * The time limit is not checked during this many initial calls, so that a pause of the process cannot stop a short script. The work
+ * limit still bounds these calls.
+ */
 const UNTIMED_CALLS = 64;
 
-/** Besides the commands that read or write keys, scripts may call these. The others need a client's connection or a server. */
+/**
+ * Besides the commands that read or write keys, scripts may call these commands. All other commands need a client's connection or a
+ * server.
+ */
 const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
   'ping',
   'echo',
@@ -32,7 +38,7 @@ type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {
   };
 };
 
-/** Runs the commands that one script calls, on the leader's fork, with the same code that serves clients. */
+/** Runs the commands that one script calls, on the leader's fork of the state, with the same code that serves clients. */
 export class ScriptClient {
   readonly #host: ScriptHost;
   readonly #readOnly: boolean;
@@ -48,7 +54,7 @@ export class ScriptClient {
       db,
       transaction: { open: false },
       server: { machineVersion: machine.version, maxReplyBytes: DEFAULT_RESP_LIMITS.maxReplyBytes },
-      // Time stands still while a script runs.
+      // Group time does not advance while a script runs.
       service: { machine, group: { time: machine.time } },
     };
   }

@@ -8,9 +8,9 @@ const SHARE = 1 / 4;
 const SAY_EVERY_MS = 60_000;
 
 /**
- * Determines how much of the reserve a connection may use. Redis clients, whose connections are long-lived, get none of it. The
- * first quarter is for sending them their refusal, and the second for HTTP, so that an operator can still inspect the node. The
- * third is for refusing HTTP clients with an error, and no client gets the last.
+ * Determines how much of the descriptor reserve a connection may use. Redis clients, whose connections are long-lived, get none of it.
+ * The first quarter of the reserve is for sending refusals to Redis clients. The second is for HTTP, so that an operator can still
+ * inspect the node. The third is for refusing HTTP clients with an error. No client gets the last quarter.
  */
 export type ClientKind = 'redis' | 'refused redis' | 'http' | 'nobody';
 const KEPT_FROM: Readonly<Record<ClientKind, number>> = {
@@ -52,7 +52,10 @@ export class DescriptorReserve {
   }
 }
 
-/** Returns the socket's descriptor, or -1 if it has none, as on Windows. The OS assigns the lowest free one, so all below it are in use. */
+/**
+ * Returns the socket's descriptor, or -1 if it has none, as on Windows. The OS assigns the lowest free descriptor, so all lower ones are
+ * in use.
+ */
 function descriptorOf(socket: Socket): number {
   return (socket as { readonly _handle?: { readonly fd?: number } | null })._handle?.fd ?? -1;
 }
@@ -66,7 +69,7 @@ function descriptorLimit(): number {
 
 function readLimit(report: NodeJS.ProcessReport & { excludeNetwork?: boolean }): number {
   const { excludeNetwork = false } = report;
-  // The report would otherwise do DNS lookups.
+  // Node's diagnostic report would otherwise do DNS lookups.
   report.excludeNetwork = true;
   const { userLimits } = report.getReport() as { userLimits?: { open_files?: { soft?: unknown } } };
   report.excludeNetwork = excludeNetwork;

@@ -25,7 +25,7 @@ export function changeRoutes(service: KvService, token: string | null): Hono<Htt
       const record = (outcome: string): void =>
         service.recordOrder?.({ order: 'jobs', detail: detail(), by: askerOf(context), outcome });
       try {
-        // The change selects its jobs from the local state.
+        // Do a linearizable read first, because the change selects its jobs from the local state.
         await handleOf(context, await openGroup(service)).query({ op: 'dbsize' }, 'strong', { timeoutMs });
         const answer = await run();
         record(answer.done ? 'done' : 'TIMEOUT the request ended before it had reached all jobs');

@@ -49,7 +49,10 @@ export class JobChanges {
     return { changed: this.changed, done: true };
   }
 
-  /** Changes the jobs in a state, but no more than it had at the start, because producers may keep adding jobs. */
+  /**
+   * Changes the jobs that are in a given state. It changes at most as many as were in that state at the start, because producers may
+   * keep adding jobs.
+   */
   async byState(state: ChangeableState, shouldStop: () => boolean): Promise<JobsChanged> {
     const name = this.#name;
     const total = queueView(this.#machine, name)[state];
@@ -57,7 +60,7 @@ export class JobChanges {
       if (after !== '' && shouldStop()) return { changed: this.changed, done: false };
       const count = Math.min(JOBS_PER_ENTRY, total - this.changed);
       const { jobs, next } = storedJobs(this.#machine, { op: 'listjobs', name, state, after, count });
-      // A run of empty pages must not block the event loop.
+      // A long series of empty pages must not block the event loop.
       await (jobs.length === 0 ? setImmediate() : this.#change(jobs));
       after = next;
     }
@@ -66,7 +69,7 @@ export class JobChanges {
 
   async #change(jobs: readonly JobView[]): Promise<void> {
     const [name, isRetry] = [this.#name, this.#action === 'retry'];
-    // Dead jobs have an operation of their own, which machine version 3 has too.
+    // Jobs in the dead-letter queue have their own operation, which also works at state machine version 3.
     const dead = jobs.filter(({ state }) => state === 'dead').map(({ id }) => id);
     if (dead.length > 0)
       await this.#count({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });

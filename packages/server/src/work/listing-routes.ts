@@ -13,10 +13,13 @@ import { idsOf, nameOf, stateOf } from './parameters.ts';
 const DEFAULT_JOBS_PER_PAGE = 20;
 const MAX_JOBS_PER_PAGE = 100;
 
-/** The machine version that tracks running jobs, totals, schedules and the waiters of locks. */
+/** The first state machine version that tracks running jobs, totals, schedules and the waiters of locks. */
 const TRACKING_VERSION = 4;
 
-/** `/queues`, `/jobs`, `/schedules` and `/locks`. They read the local state, and have the same guards as the dashboard's list of keys. */
+/**
+ * `/queues`, `/jobs`, `/schedules` and `/locks`. They read the local state, and have the same access checks as the dashboard's list of
+ * keys.
+ */
 export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const { machine } = service;

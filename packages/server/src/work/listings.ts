@@ -14,7 +14,7 @@ import { jobSummary, objectIn, stringOr } from './job-summary.ts';
 
 /* Each function reads one page of the local state, with work that does not depend on the number of jobs or keys. Names and cursors are latin1. */
 
-/** The bytes shown of a job's data in a list, and when one job is requested. */
+/** How many bytes of a job's data are shown: in a list, and when a single job is requested. */
 const LISTED_DATA_BYTES = 2_048;
 const SINGLE_DATA_BYTES = 1024 * 1024;
 /** A schedule is overdue when its next occurrence is this late. */
@@ -22,7 +22,7 @@ const OVERDUE_MS = 60_000;
 
 type Page<Whole extends Listing> = Omit<Whole, 'node' | 'time' | 'notices'>;
 
-/** Jobs as the machine describes them, with their payloads. */
+/** Jobs as the state machine describes them, with their payloads. */
 export interface StoredJobs extends JobPage {
   readonly payloads: readonly (string | null)[];
 }
@@ -70,7 +70,7 @@ export function jobPage(
   count: number,
 ): Page<JobListing> {
   const found = storedJobs(machine, { op: 'listjobs', name, state, after, count });
-  // A full page has a cursor even if no job follows.
+  // Peek at the next job, because a full page has a cursor even if no job follows.
   const rest =
     found.next === null
       ? found
@@ -108,7 +108,7 @@ function jobListing(machine: KvMachine, name: string, found: StoredJobs, maxByte
   };
 }
 
-/** The machine marks the end with an empty page, so this looks one page ahead. */
+/** The state machine marks the end of a listing with an empty page, so this function reads one page ahead. */
 function pageOf<View extends { readonly name: string }>(
   machine: KvMachine,
   query: Extract<KvQuery, { op: 'queues' | 'locks' }>,

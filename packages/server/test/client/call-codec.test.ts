@@ -63,7 +63,7 @@ const CONDITIONS = [
   { key: 'k0', member: 'k1', held: 'a' },
   { key: 'lk0', member: 'k1', token: 1 },
 ];
-/** A thorough run tries every variant of more operations. */
+/** A thorough run uses more operations, and tries every variant of each. */
 const IS_THOROUGH = process.env.SMALTI_THOROUGH === '1';
 
 /** Yields every copy of a value in which one part is replaced by an odd value, or left out. */
@@ -80,8 +80,8 @@ function* variantsOf(value: unknown): Generator<unknown> {
 }
 
 /**
- * Returns a function that decodes a value, or returns null if it is refused. It fails if the result depends on uninitialized memory, or if
- * the encoder parses a string as a bigint, which takes seconds for a long one.
+ * Returns a function that decodes a value, or returns null if the value is refused. The function fails the test if the result depends on
+ * uninitialized memory. It also fails the test if the encoder parses a string as a bigint, which takes seconds for a long string.
  */
 function strictly<T>(decode: (bytes: Uint8Array) => T): (value: unknown) => T | null {
   let [filler, parsed] = [0, 0];
@@ -126,13 +126,13 @@ it.each(operations.filter(({ op }) => op !== 'effects'))(
       : fc.sample(fc.noBias(fc.constantFrom(...all)), { seed: 45, numRuns: 60 });
     const accepted = variants.map(decode).filter((each) => each !== null);
     expect(accepted.length).toBeLessThan(variants.length);
-    // A node adds limits to a command before it is logged.
+    // A node adds limits to a command before the command enters the log.
     const limits = { work: 100_000, allowance: 1_000_000, spent: 0, spare: 1_000_000 };
     for (const type of TYPES) {
       const machine = machineWith(type);
       for (const operation of accepted.filter(({ op }) => op !== 'eval')) {
         touchesOf(operation);
-        // The endpoint denies such a read to a ticket.
+        // The endpoint denies a read that exceeds the work limit to a client with a ticket.
         if (asks && machine.estimate(operation as KvCommand, limits) === TOO_MUCH_WORK) continue;
         // Every replica must be able to decode the entry, and to apply it without an exception.
         const logged = asks

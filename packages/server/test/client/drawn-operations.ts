@@ -12,7 +12,7 @@ import fc from 'fast-check';
 export type Row = (typeof operations)[number];
 export type Operation = KvCommand | KvQuery;
 
-/** The keys of {@link machineWith}. Drawn operations use them for every string, including members and values. */
+/** The keys of {@link machineWith}. Randomly generated operations use them for every string, including members and values. */
 export const NAMES = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
 export const TYPES = ['string', 'hash', 'list', 'set', 'zset', 'stream'] as const;
 
@@ -27,7 +27,10 @@ function narrowed(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, narrowed(part)]));
 }
 
-/** Returns seeded, valid operations of a row. Its fields decode them from a reader of random values, so a new row needs no sample here. */
+/**
+ * Returns seeded, valid operations for one row of the operation table. The row's own field decoders build the operations from a reader
+ * that returns random values, so a new row needs no sample here.
+ */
 export function drawOperations(row: Row, count: number, names = NAMES): Operation[] {
   const random = fc.sample(fc.noBias(fc.nat()), { seed: row.number, numRuns: 1_009 });
   let drawn = 0;
@@ -54,7 +57,7 @@ export function drawOperations(row: Row, count: number, names = NAMES): Operatio
   return found;
 }
 
-/** Returns a machine in which each of {@link NAMES} holds a value of this type. */
+/** Returns a state machine in which each of {@link NAMES} holds a value of this type. */
 export function machineWith(type: (typeof TYPES)[number]): KvMachine {
   const machine = new KvMachine();
   const members = NAMES.slice(0, 4);

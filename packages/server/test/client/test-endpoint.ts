@@ -63,7 +63,7 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
   return endpoint;
 }
 
-/** A client that sends the requests of the protocol as they are, and keeps every reply. */
+/** A client that sends raw protocol requests unchanged, and records every reply. */
 export class RawClient {
   readonly connection: ClientConnection;
   readonly replies: Reply[] = [];
@@ -129,7 +129,7 @@ export class RawClient {
     return (await this.ask({ openSession: true })).answer?.results[0] as Uint8Array;
   }
 
-  /** Returns the request for an operation. A command takes the next number of the session. */
+  /** Returns the request for an operation. A command takes the session's next sequence number. */
   requestOf(operation: object): OutgoingRequest {
     const bytes = encodePlain(operation);
     if (isQuery(operation as Operation)) return { read: { query: bytes } };

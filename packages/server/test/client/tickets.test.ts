@@ -18,13 +18,16 @@ import {
 
 useMember();
 
-/** Returns every grant that has patterns, with this one. */
+/** Returns every grant that takes patterns, each set to `pattern`. */
 function everyRightOn(pattern: string): TicketGrants {
   const names = Object.entries(GRANTS).filter(([, { kind }]) => kind === 'patterns');
   return Object.fromEntries(names.map(([name]) => [name, [pattern]]));
 }
 
-/** Operations of every row that use only the names k0 to k7. The barrier names nothing, and is always allowed. */
+/**
+ * Random operations for every row of the operation table. They use only the names k0 to k7. The read barrier names no key, and is always
+ * allowed.
+ */
 const DRAWN = operations
   .filter(({ op }) => op !== 'effects')
   .flatMap((row) => drawOperations(row, 2))

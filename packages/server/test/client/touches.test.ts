@@ -24,7 +24,10 @@ const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
   rename: ['write', 'write'],
   copy: ['read', 'write'],
 };
-/** The counter of fencing tokens and the guards hold no data of any name. */
+/**
+ * The system keys of the fencing token counter and of the guards (change detectors for watched keys). They hold no data that belongs to
+ * a named key.
+ */
 const SHARED_SYSTEM_KEYS = ['t', 'w'];
 
 function recording(database: Database, uses: Use[], isSystem = false): Database {
@@ -54,7 +57,10 @@ function covers(touches: Touches, [needed, key]: Use): boolean {
   );
 }
 
-/** These rows reach keys that they do not name. A script's effects cannot be drawn, and no gateway admits them. */
+/**
+ * These operations reach keys that they do not name. A script's effects cannot be generated randomly, and the gateway never accepts them
+ * from a client.
+ */
 const UNSCOPED = operations.filter(({ op }) => op === 'effects');
 const ROWS = operations.filter((row) => !UNSCOPED.includes(row));
 

@@ -167,7 +167,7 @@ describe('smalti backup', () => {
     const lines: string[] = [];
     let finish = (): void => {};
     checkpoints.taking = () => new Promise((resolve) => (finish = resolve));
-    // Five polls take longer than the client waits for a silent node.
+    // Five polls together last longer than the client's timeout for a node that does not respond.
     const show = (line: string): void => void (lines.push(line) === 5 && finish());
     const output = { out: () => {}, error: () => {}, lastLine: { width: 100, show } as never };
     const settings = { file, http: [here], token, fresh: false, force: false, timeoutMs: 1, json: false };

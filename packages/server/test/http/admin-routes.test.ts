@@ -61,7 +61,7 @@ describe('GET /admin/members', () => {
     Object.assign(known ?? {}, { bonded: false, heard: false, heardMs: null, match: null, lag: null });
     Object.assign(group.says, { role: 'follower', leader: 'n3' });
     const members = async () => (await call('GET', '/admin/members')).json.members;
-    // The leader is of another release, or does not answer.
+    // This is the result when the leader runs another release, or does not answer.
     expect(await members()).toMatchObject([{ id: 'n2', heard: false, match: null }]);
     const led = new FakeGroup();
     const reported = { id: 'n2', incarnation: n2, heard: true, heardMs: 9, match: 4, lag: 1 };

@@ -298,7 +298,7 @@ describe('/kv/{key}', () => {
       expect(await client.rest()).toMatch(/^HTTP\/1.1 204 /);
       expect(group.machine.query({ op: 'get', key: 'a' })).toEqual({ kind: 'value', value });
     }
-    // Without a body at all, not even one of no bytes.
+    // A request without any body, not even an empty one.
     const client = new RawClient(port);
     client.send('PUT /kv/b HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
     expect(await client.rest()).toMatch(/^HTTP\/1.1 204 /);

@@ -35,7 +35,7 @@ describe('a page in a browser', () => {
     ['POST', '/sessions', { host: 'evil.example:PORT', origin: 'http://evil.example:PORT' }, 403],
     // A browser sends this CORS preflight before any non-simple cross-origin request, and stops if it is refused.
     ['OPTIONS', '/kv/a', { host: '127.0.0.1:PORT', origin: 'http://evil.example' }, 405],
-    // Non-browser clients, and pages behind a proxy that serves pages.
+    // These cases are non-browser clients, and web pages that are served through a proxy.
     ['PUT', '/kv/a', { host: 'node1.example:PORT' }, 204],
     ['PUT', '/kv/a', { host: '127.0.0.1:PORT', origin: 'https://app.example' }, 204],
     ['PUT', '/kv/a', { host: 'app.example', origin: 'http://app.example' }, 204],

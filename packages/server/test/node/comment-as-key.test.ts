@@ -8,7 +8,7 @@ import type { WsTransportOptions } from '@smalti/transport-ws';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';
 
-// Shortens the time for which a lone node listens before it bootstraps.
+// Shortens the time that a lone node listens for peers before it bootstraps.
 vi.mock('@smalti/transport-ws', async (load) => {
   const { wsTransport, ...more } = await load<typeof import('@smalti/transport-ws')>();
   const limits = { redialMaxMs: 50 };
@@ -37,7 +37,7 @@ async function place(name: string, contact?: Place): Promise<Place> {
   return contact === undefined ? own : { ...own, join: [contact.listen], preference: 'observer' };
 }
 
-/** Starts a node that takes every line as a key, as releases up to 0.2.0 do. */
+/** Starts a node that treats every line of the key file as a key, even a comment, as releases up to 0.2.0 do. */
 async function startWithKeys(at: Place, ...lines: string[]): Promise<Member> {
   const keys = lines.map((line) => Buffer.from(line));
   const node = await KvNode.start(memberSettings({ ...at, key: KEY }), keys, silentLogger, {
@@ -82,7 +82,7 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
   const joined = await open(second, `${COMMENT}\n${KEY}\n`);
   expect(joined).toMatchObject({ cluster, warning: undefined });
 
-  // With the group id, neither the comment nor the old key is needed. The second node still connects with the old key.
+  // If the group id is given, neither the comment nor the old key is needed. The second node still connects with the old key.
   await upgraded.member.close();
   const rotating = await open(first, `${NEW_KEY}\n${KEY}`, { group });
   expect(rotating).toMatchObject({ cluster, warning: undefined });
@@ -92,7 +92,7 @@ it('opens a group whose first key was a comment, keeps strangers out, and rotate
   await rotating.member.close();
   expect(await open(first, NEW_KEY, { group })).toMatchObject({ cluster, warning: undefined });
 
-  // A node that joined stores its log under an id of its own first key, and the error names that id.
+  // A node that joined stores its log under an id derived from its own first key, and the error names that id.
   const refusal = await open(second, NEW_KEY, { group }).then(String, String);
   const stored = /set group (\w{64})/.exec(refusal)?.[1] ?? '';
   expect(await open(second, NEW_KEY, { group: stored })).toMatchObject({ cluster });

@@ -11,7 +11,7 @@ import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { KvNode } from '../../src/index.ts';
 
-// Before it bootstraps, a lone node listens for as long as peers may pause between two dials.
+// Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
   const { wsTransport, ...more } = await load<typeof import('@smalti/transport-ws')>();
   const limits = { redialMaxMs: 50 };

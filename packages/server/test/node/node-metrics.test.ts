@@ -22,7 +22,7 @@ beforeEach(() => {
   metrics = new NodeMetrics(service, () => now);
 });
 
-/** Returns the lines of one metric, without the parts common to all. */
+/** Returns the lines of one metric, without the metric name and the node label. */
 async function lines(name: string): Promise<string[]> {
   const text = await metrics.text();
   return text

@@ -9,7 +9,7 @@ import { Redis } from 'ioredis';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { KvNode, type Member, type MemberOptions, openMember } from '../../src/index.ts';
 
-// Before it bootstraps, a lone node listens for as long as peers may pause between two dials.
+// Before it bootstraps, a lone node waits for peers for one maximum redial interval. Shorten that interval.
 vi.mock('@smalti/transport-ws', async (load) => {
   const { wsTransport, ...more } = await load<typeof import('@smalti/transport-ws')>();
   const limits = { redialMaxMs: 50 };
@@ -123,6 +123,6 @@ it('waits for its group until it is aborted', async () => {
   const opening = open({ listen, peers: ['127.0.0.1:1'], signal: given.signal });
   given.abort();
   await expect(opening).rejects.toMatchObject({ code: 'ABORTED' });
-  // Nothing was left open.
+  // The same address can be used again, so nothing was left open.
   await open({ listen });
 });

@@ -29,7 +29,7 @@ afterEach(async () => {
 });
 
 describe('a server with passwords', () => {
-  // As Redis 7.0.15 answers them.
+  // The expected replies are those of Redis 7.0.15.
   it.each([
     ['SET a 1\r\nGET a\r\nPING\r\nCOMMAND\r\nCLIENT ID\r\nINFO\r\nSUBSCRIBE a', NO_AUTH.repeat(7)],
     ['SELECT 0\r\nMULTI\r\nSET a 1\r\nWATCH a\r\nPING', NO_AUTH.repeat(5)],
@@ -133,7 +133,7 @@ describe('a server without a password', () => {
     const none =
       '-ERR AUTH <password> called without any password configured for the default user. ' +
       'Are you sure your configuration is correct?\r\n';
-    // As Redis 7.0.15 answers them.
+    // The expected replies are those of Redis 7.0.15.
     const expected = `${none}+OK\r\n${WRONG}${WRONG}+PONG\r\n`;
     const sent = 'AUTH x\r\nAUTH default x\r\nAUTH other x\r\nHELLO 3 AUTH other x\r\nPING\r\n';
     expect(await stranger.ask(sent, expected)).toBe(expected);

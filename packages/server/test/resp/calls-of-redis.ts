@@ -802,7 +802,7 @@ export const commonCalls = lines(`
   FLUSHALL
 `);
 
-/** Arguments that Redis checks only if the key exists, unusual numbers, and questions about the server. */
+/** Arguments that Redis checks only if the key exists, unusual numbers, and commands that inspect the server. */
 export const edgeCalls = lines(`
   GETEX none EX 0
   GETEX none EX x

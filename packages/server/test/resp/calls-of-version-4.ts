@@ -1,6 +1,6 @@
 import { lines } from './calls-of-redis.ts';
 
-/* Calls of the commands that need machine version 4, in the form of `calls-of-redis.ts`. */
+/* Calls of the commands that need state machine version 4, in the same format as `calls-of-redis.ts`. */
 
 export const databaseCalls = lines(`
   SET k zero

@@ -30,7 +30,10 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   ),
 };
 
-/** Session commands send other commands. Scripts are logged even if they only read. `SMOVE` has the flags that Redis gives it, although it can create a key. */
+/**
+ * The commands that are exempt from this check. Session commands send other commands. Scripts go through the log even if they only read.
+ * `SMOVE` has the flags that Redis gives it, although it can create a key.
+ */
 const EXCEPTIONS = ['smalti.session', 'smalti.exec', 'smove', 'eval_ro', 'evalsha_ro'];
 
 /** Returns the operation that a command sends, as `EXEC` collects it. */

@@ -47,7 +47,7 @@ function templates(text: string): readonly string[] {
 const WORDS: Readonly<Record<string, readonly string[]>> = {
   M: ['a', 'b', 'ab', 'c', '7', "''"],
   V: ['a', 'b', 'x', '5', '-2', '1.5', "''"],
-  // Halves have the same digits in any notation.
+  // Use multiples of 0.5, which both servers print with the same digits.
   S: ['0', '1', '-1', '2.5', '-0.5', '10', 'inf', '-inf'],
   I: ['0', '1', '2', '5', '-1', '-2', '-3', '-9'],
   O: ['0', '1', '7', '8', '13', '31', '70'],
@@ -71,7 +71,7 @@ export function drawnCalls(
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
     return choices[(state >>> 8) % choices.length] ?? '';
   };
-  // Usually choose a key that has the call's type, if it exists.
+  // Usually choose a key that either holds the call's type or does not exist.
   const keysOf = (type: string): readonly string[] => {
     return [...types, ...Array.from({ length: 30 }, (_, at) => type + ['', '2', '3'][at % 3])];
   };

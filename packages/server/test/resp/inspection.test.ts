@@ -30,7 +30,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Returns the fields of the line of `CLIENT LIST` about `client`. */
+/** Returns the fields of `client`'s line in `CLIENT LIST`. */
 async function listed(): Promise<Record<string, string>> {
   const line = String(await admin.call('CLIENT', 'LIST', 'ID', '1'));
   return Object.fromEntries(

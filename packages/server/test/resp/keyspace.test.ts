@@ -34,7 +34,7 @@ function fill(count: number): string[] {
   return keys;
 }
 
-/** The bulk strings of a reply. */
+/** Returns the bulk strings of a reply. */
 function bulks(reply: string): string[] {
   return [...reply.matchAll(/\$\d+\r\n([^\r]*)\r\n/g)].map(([, text = '']) => text);
 }

@@ -37,7 +37,10 @@ afterAll(async () => {
   await redis?.stop();
 });
 
-/** Unordered replies, which RESP2 does not mark, and the number of items that belong together. */
+/**
+ * The commands whose replies are unordered, which RESP2 does not mark. The value is the number of consecutive items that belong
+ * together.
+ */
 const UNORDERED: Readonly<Record<string, 1 | 2>> = {
   HGETALL: 2,
   HKEYS: 1,
@@ -104,7 +107,7 @@ describe('replies match those of Redis', () => {
   );
 });
 
-/** What exists before `WATCH k`, and what another client does between that and `EXEC`. */
+/** What exists before `WATCH k`, and what another client does between `WATCH` and `EXEC`. */
 const WATCHED: readonly (readonly [before: string, between: string])[] = [
   ['PING', 'RPUSH k job;LPOP k'],
   ['PING', 'HSET k f 1;DEL k'],
@@ -125,7 +128,7 @@ const WATCHED: readonly (readonly [before: string, between: string])[] = [
   ['ZADD k 1 a', 'ZADD k 1 a'],
 ];
 
-/** The same with other databases, which need machine version 4. */
+/** `WATCH` cases like those of `WATCHED`, but across databases. They need state machine version 4. */
 const WATCHED_ACROSS_DATABASES: typeof WATCHED = [
   ['PING', 'SELECT 1;SET k 1;FLUSHDB'],
   ['PING', 'SELECT 1;SET k 1;MOVE k 0'],

@@ -52,7 +52,7 @@ describe('the members of a large collection', () => {
         { op: 'sadd', key: 's', members: [`new${calls}`] },
         { op: 'srem', key: 's', members: [`m${calls}`] },
       );
-      // A new scan rebuilds the order, and the first scan continues in it.
+      // A new scan rebuilds the scan order, and the first scan continues in the rebuilt order.
       await page(ports[0] ?? 0, 'SSCAN', 's', '0');
     } while (cursor !== '0');
     expect(calls).toBeGreaterThan(5);

@@ -24,7 +24,7 @@ afterEach(async () => {
   await server.close(10);
 });
 
-/** Sends commands, which `;` separates, and `QUIT` on a new connection. Resolves with all replies. */
+/** Sends the `;`-separated commands and then `QUIT` on a new connection. Resolves with all replies. */
 function run(commands: string): Promise<string> {
   const client = new RawClient(port);
   clients.push(client);
@@ -32,7 +32,7 @@ function run(commands: string): Promise<string> {
   return client.rest();
 }
 
-/** Starts commands of which the last blocks, and resolves once it has found nothing. */
+/** Sends commands, the last of which blocks. Resolves once that command has found no data and is waiting. */
 async function blocked(commands: string): Promise<{ readonly replies: Promise<string> }> {
   const before = server.blockedClients;
   const replies = run(commands);

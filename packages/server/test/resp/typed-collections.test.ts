@@ -153,7 +153,7 @@ describe('written by the typed API or by Redis clients, and read by both', () =>
         model.set(key, { priority, value: each });
         await queue.set(key, priority, each);
       },
-      // A Redis client does not interpret the value, and leaves it unchanged.
+      // A Redis client does not interpret the item's value, so `ZADD` changes only the priority.
       async () => {
         const [key, priority] = [name(), value()];
         model.set(key, { priority, value: model.get(key)?.value });

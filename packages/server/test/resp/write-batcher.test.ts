@@ -7,7 +7,7 @@ import { WriteBatcher } from '../../src/resp/write-batcher.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient } from '../support/raw-client.ts';
 
-/** How often a client must wait for its replies before its writes are batched with others. */
+/** How many times a client must wait for its replies before its writes are batched with others. */
 const WAITS = 16;
 
 describe('the commands that clients send in one turn', () => {
@@ -29,7 +29,7 @@ describe('the commands that clients send in one turn', () => {
     now = 1_000;
   });
 
-  /** Clients that have waited for their replies. */
+  /** Returns clients that have waited for their replies often enough for their writes to be batched together. */
   function clients(count: number, limits = DEFAULT_RESP_LIMITS): readonly CommandRun[] {
     alone = 0;
     const scheduler = { endOfTurn: (work: () => void) => void endOfTurn.push(work), nextTurn: setImmediate };
@@ -140,7 +140,7 @@ describe('the commands that clients send in one turn', () => {
     now += 3;
     expect(send(0, 1)).toBe(4);
 
-    // Few are active by now.
+    // By now, few clients count as active.
     for (const ms of [8, 8, 0]) {
       now += ms;
       send(0, 10);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 
-/* Calls of scripts, which the differential test sends to Smalti and to redis-server. */
+/* Script calls, which the differential test sends to Smalti and to redis-server. */
 
 type Calls = readonly (readonly string[])[];
 

@@ -30,7 +30,7 @@ beforeAll(async () => {
   const plugins = {
     transport: (given: WsTransportOptions) => wsTransport({ ...given, limits: { redialMaxMs: 50 } }),
   };
-  // Scripts get 2 s, so that a busy machine stops none of them.
+  // Scripts get 2 s, so that none of them times out on a busy host.
   [redis, member] = await Promise.all([
     startRedis(),
     openMember({ ...options, plugins, timing: { electionMinMs: 8_000 } }),

@@ -5,7 +5,7 @@ import { type ClientKind, DescriptorReserve } from '../../src/sockets/descriptor
 
 const socket = (fd: number) => ({ _handle: { fd } }) as unknown as Socket;
 
-/** The lowest descriptor with which such a client is refused. */
+/** Returns the lowest file descriptor at which a client of this kind is refused. */
 function firstRefused(reserve: DescriptorReserve, kind: ClientKind, limit: number): number {
   return Array.from({ length: limit }, (_, fd) => fd).findIndex((fd) =>
     reserve.isTouchedBy(socket(fd), kind),

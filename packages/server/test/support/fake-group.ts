@@ -38,7 +38,7 @@ export class FakeGroup implements KvGroup {
   readonly id: GroupId = toGroupId('0'.repeat(64));
   readonly machine = new KvMachine();
   applied = 0;
-  /** The session numbers that commands carried. */
+  /** The session sequence numbers that commands carried. */
   readonly numbers: string[] = [];
   /** How often a handle was closed. */
   closed = 0;
@@ -97,7 +97,7 @@ export class FakeGroup implements KvGroup {
     return when as When;
   }
 
-  /** Counts the waits for another leader. */
+  /** The number of calls that waited for a new leader. */
   waits = 0;
 
   /** The membership requests, in order. */

@@ -36,7 +36,7 @@ export class RawClient {
     return text;
   }
 
-  /** Sends `text`, waits for a reply as long as `expected`, and returns the actual reply. */
+  /** Sends `text`, waits for as many bytes as `expected` has, and returns the actual reply. */
   async ask(text: string, expected: string): Promise<string> {
     this.send(text);
     return await this.take(expected.length);

@@ -159,7 +159,7 @@ export class Namespace {
   }
 }
 
-/** Makes a change durable as far as it still applies, since earlier changes may have been lost. */
+/** Makes a change durable to the extent that it still applies, because the earlier changes that it depends on may have been lost. */
 function settle({ appears, disappears, thing }: NameChange): void {
   if (disappears !== undefined && disappears.folder.durable.get(disappears.name) === thing) {
     disappears.folder.durable.delete(disappears.name);

@@ -16,7 +16,7 @@ export function blockBytes(offset: number, length: number): number {
 interface Version {
   readonly id: number;
   readonly bytes: Uint8Array;
-  /** True if a truncate zeroed the sector. This version survives a crash only together with that change of length. */
+  /** True if a truncate zeroed the sector. This version survives a crash only together with that truncate. */
   readonly cut: boolean;
   /** True if a sync of this version failed. As on Linux, later syncs succeed without writing it. */
   orphan: boolean;

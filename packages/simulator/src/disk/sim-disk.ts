@@ -21,7 +21,7 @@ export interface DiskHost {
   schedule(delayMs: number, label: string, run: () => void): Scheduled;
 }
 
-/** A process that uses a disk, normally a `SimProcess`. Callbacks run in it, and once it is dead it has no further effect. */
+/** A process that uses a disk, normally a `SimProcess`. Callbacks run in that process. A dead process can no longer affect the disk. */
 export interface DiskUser {
   readonly alive: boolean;
   post(delayMs: number, label: string, run: () => void): Scheduled;
@@ -46,7 +46,7 @@ export interface SimDiskOptions {
   readonly copyOnWrite?: boolean;
   /** Makes file syncs succeed without making anything durable, to check that a test detects data loss. The default is false. */
   readonly ignoreSync?: boolean;
-  /** Does the same for directory syncs. The default is false. */
+  /** Like `ignoreSync`, but for directory syncs. The default is false. */
   readonly ignoreDirectorySync?: boolean;
 }
 
@@ -76,7 +76,8 @@ export interface Submission<T> {
  * drops each unsynced 512-byte sector, file length and directory change, and each operation in flight, as its {@link CrashChoice}
  * decides.
  *
- * Used directly as a `Disk`, it acts for a built-in process that dies on `crash`. A node's code should use `node.ports.disk`
+ * When this class is used directly as a `Disk`, it acts on behalf of a built-in process that dies on `crash`. A node's code should use
+ * `node.ports.disk`
  * instead, which belongs to the node's process.
  */
 export class SimDisk implements Disk {
@@ -141,9 +142,9 @@ export class SimDisk implements Disk {
   }
 
   /**
-   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes.
-   * The listener may crash the node, or this disk if it has no node. An operation at the `submitted` stage then counts as in
-   * flight.
+   * Calls `listener` before each operation, and again between its effect and its callback. Returns a function that unsubscribes. The
+   * listener may crash the node, or crash this disk if the disk belongs to no node. An operation at the `submitted` stage then counts as
+   * in flight.
    */
   onOperation(listener: (operation: DiskOperation, stage: DiskStage) => void): () => void {
     this.#listeners.add(listener);
@@ -302,7 +303,7 @@ export class SimDisk implements Disk {
     return this.#locks;
   }
 
-  /** @internal Counts a user of a file, so that an unlinked one keeps its blocks while it is open. */
+  /** @internal Counts a user of a file, so that an unlinked file keeps its blocks while it is open. */
   opened(file: SectorFile, user: DiskUser): void {
     const users = this.#open.get(file);
     if (users === undefined) this.#open.set(file, new Set([user]));
@@ -408,7 +409,7 @@ export class SimDisk implements Disk {
   }
 }
 
-/** Applies an interrupted operation, ignoring disk errors: it may fail as well as be lost. */
+/** Applies an interrupted operation, ignoring disk errors: an interrupted operation may have failed anyway. */
 function attempt(effect: () => void): void {
   try {
     effect();

@@ -17,7 +17,7 @@ export class EventList {
       { at: operation.call, returns: false, number },
       { at: returnOf(operation), returns: true, number },
     ]);
-    // At equal times, calls come before returns, so operations that touch count as concurrent.
+    // At equal times, calls come before returns, so an operation that starts just as another returns counts as concurrent with it.
     events.sort((a, b) => a.at - b.at || Number(a.returns) - Number(b.returns) || a.number - b.number);
     const places = events.length + 1;
     this.#operationAt = new Int32Array(places);

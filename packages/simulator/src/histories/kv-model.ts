@@ -10,7 +10,7 @@ export type KvInput =
   | { readonly op: 'set'; readonly key: string; readonly value: string }
   /** Returns whether the key existed. */
   | { readonly op: 'delete'; readonly key: string }
-  /** Sets the value (or deletes the key, for null) if the current value is `expected`. Returns whether it was. */
+  /** Sets the value (or deletes the key, for null) if the current value is `expected`. Returns whether the value matched. */
   | {
       readonly op: 'cas';
       readonly key: string;
@@ -90,7 +90,7 @@ export const kvModel: SequentialModel<KvState, KvInput, KvOutput> = {
 
   mayServe(state, operation) {
     const { input, output } = operation;
-    // With several keys, a change to one may be needed for the sake of another.
+    // With several keys, do not prune: an operation on one key may become linearizable only after a change to another key.
     if (state.size > 1) return true;
     switch (input.op) {
       case 'get':

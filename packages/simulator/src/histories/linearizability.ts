@@ -11,7 +11,7 @@ export interface Violation<Input, Output> {
   readonly keys: readonly string[];
   /** The longest valid order. It includes every operation that returned before {@link stuck} did, and possibly more. */
   readonly placed: readonly Operation<Input, Output>[];
-  /** The operation that no such order can include. Operations that returned later are irrelevant. */
+  /** The operation that no valid order can include. Operations that returned later are irrelevant. */
   readonly stuck: Operation<Input, Output>;
   /** The operations outside `placed` that could also have taken effect before `stuck` returned. */
   readonly pending: readonly Operation<Input, Output>[];

@@ -8,9 +8,9 @@ import type { SequentialModel } from './sequential-model.ts';
 export interface Progress<State, Input, Output> {
   /** The linearized operations, in order. */
   readonly placed: readonly Operation<Input, Output>[];
-  /** The model's state after them. */
+  /** The model's state after the `placed` operations. */
   readonly state: State;
-  /** The operation that must be linearized before any later one, but does not fit. */
+  /** The operation that must be linearized before any later one, but that the model rejects in this state. */
   readonly stuck: Operation<Input, Output>;
   /** The unplaced operations that could have come before `stuck`, with open operations last. */
   readonly pending: readonly Operation<Input, Output>[];
@@ -21,7 +21,10 @@ export type SearchResult<State, Input, Output> =
   | { readonly found: 'order' | 'out of steps'; readonly steps: number }
   | { readonly found: 'no order'; readonly steps: number; readonly progress: Progress<State, Input, Output> };
 
-/** The candidates for the next operation. A completed operation is given by its number, and an open one by the bitwise complement. */
+/**
+ * The candidates for the next operation. A completed operation is given by its number, and an open one by the bitwise complement of its
+ * number.
+ */
 interface Choices {
   readonly list: readonly number[];
   /** The number of candidates tried so far. */
@@ -32,7 +35,7 @@ interface Choices {
 interface Placement<State> {
   /** The state before the decision. */
   readonly state: State;
-  /** As in {@link Choices}. */
+  /** The chosen operation, encoded as in {@link Choices}. */
   readonly choice: number;
   /** The candidates at this point, or undefined if no alternative could be better. */
   readonly among: Choices | undefined;
@@ -43,11 +46,12 @@ interface Placement<State> {
  * with Lowe's memoization. It places one candidate at a time until all completed operations are placed, and backtracks at dead
  * ends.
  *
- * Open operations need not be placed. Four pruning rules, none of which loses a valid order, keep dozens of them cheap:
+ * Open operations need not be placed. Four pruning rules, none of which loses a valid order, keep the search cheap even with dozens of open
+ * operations:
  * - Using more open operations is never better than using a subset of them.
  * - Equivalent open operations are used in call order.
  * - An open operation is used as late as possible, and not at all if the next operation gives the same state without it.
- * - The model may declare that no later operation can need it.
+ * - The model may declare that no later operation can need a given open operation.
  *
  * In addition, a read-only operation is placed as soon as it fits.
  */
@@ -67,7 +71,10 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   #best: Progress<State, Input, Output> | undefined;
   #bestReturn = 0;
 
-  /** The search may exceed `budget` only slightly. A step is one call of the model, or one comparison with a memoized entry. */
+  /**
+   * The search may exceed `budget` only slightly. The budget counts steps. A step is one call of the model, or one comparison with a
+   * memoized entry.
+   */
   constructor(
     model: SequentialModel<State, Input, Output>,
     operations: readonly Operation<Input, Output>[],
@@ -106,7 +113,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return { found: 'order', steps: this.#steps };
   }
 
-  /** Places a read-only operation that fits the current state. Placing it later could never be better. */
+  /** Places a read-only operation that the model accepts in the current state. Placing it later could never be better. */
   #placeReadOnly(): boolean {
     for (const number of this.#events.callable()) {
       const operation = this.#operation(number);
@@ -119,8 +126,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Returns the candidates, most promising first. If the operation that returns earliest does not fit yet, candidates that make
-   * it fit come first. Then come completed operations in return order, and then open ones.
+   * Returns the candidates, most promising first. If the model does not yet accept the operation that returns earliest, the candidates
+   * that make it acceptable come first. Then come completed operations in return order, and then open ones.
    */
   #choose(): number[] {
     const stuck = this.#events.operationAt(this.#events.firstReturn());
@@ -145,7 +152,7 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return [...helpful, ...all.filter((choice) => !helpful.has(choice))];
   }
 
-  /** Places the first untried candidate that fits. */
+  /** Places the first untried candidate that the model accepts. */
   #place(choices: Choices): boolean {
     while (choices.tried < choices.list.length) {
       if (this.#try(choices.list[choices.tried++] as number, choices)) return true;
@@ -170,8 +177,8 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
   }
 
   /**
-   * Returns true if the last placement was an open operation that is pointless just before `choice`, because the same state `key`
-   * results without it or with the two swapped. Of two open operations that commute, the one called first goes first.
+   * Returns true if the last placement was an open operation that is pointless just before `choice`. It is pointless if the same state
+   * `key` results without it, or with the two operations swapped. If two open operations commute, the one called first goes first.
    */
   #lastWasTooEarly(choice: number, key: string): boolean {
     const last = this.#placements.at(-1);
@@ -233,7 +240,10 @@ export class OrderSearch<State extends NonNullable<unknown>, Input, Output> {
     return this.#model.readOnly?.(input, output) ?? false;
   }
 
-  /** Records this dead end if it is the furthest so far: its first remaining return is later, or equal with more operations placed. */
+  /**
+   * Records this dead end if it is the furthest so far. A dead end is further if its first remaining return event is later, or if that
+   * event is the same and more operations are placed.
+   */
   #noteProgress(): void {
     const firstReturn = this.#events.firstReturn();
     const placed = this.#best?.placed.length ?? -1;

@@ -11,7 +11,7 @@ export class SearchMemory {
   /**
    * Records a configuration, unless the same or a better one has been seen.
    *
-   * @param left the unplaced completed operations that may come next, which determine the placed ones
+   * @param left the unplaced completed operations that may come next, which also determine the set of placed operations
    * @param used the open operations used so far; the set is copied
    * @returns whether the configuration is new, and how many others it was compared with
    */

@@ -28,12 +28,12 @@ export interface SequentialModel<State extends NonNullable<unknown>, Input, Outp
   inputKey?(input: Input): string;
   /**
    * A pruning hint, needed for histories with many open operations. An open operation has just led to `state`; returns whether
-   * that state may be useful to `operation`, which would come next or after further open operations. An open operation whose
-   * state is useful to none is not tried. Return true if in doubt, which is also the default.
+   * that state may be useful to `operation`, which would come next or after further open operations. An open operation is not tried if its
+   * state is useful to no operation. Return true if unsure, which is also the default.
    *
    * For a completed operation, return false if it overwrites the whole state, or if its output cannot match even after any open
-   * operations for which this method returns false. For an open operation, return true if it may lead to a state that completed
-   * operations need, in a way that the answers for those do not account for.
+   * operations for which this method returns false. For an open operation, return true if it may lead to a state that completed operations
+   * need, and this method's results for those completed operations do not already account for that.
    */
   mayServe?(state: State, operation: Operation<Input, Output>): boolean;
   /** Describes an operation briefly, for explanations. The default is its input and output as JSON. */

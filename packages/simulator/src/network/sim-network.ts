@@ -27,7 +27,7 @@ const DEFAULTS: LinkConditions = {
   ordered: true,
 };
 
-/** A message in flight in a direction with reduced bandwidth. */
+/** A message in flight over a link direction whose bandwidth is limited. */
 interface Delayed {
   readonly bytes: number;
   readonly arrival: number;
@@ -58,7 +58,7 @@ interface Direction {
   epoch: number;
   /** True if a reset check is scheduled. */
   resetting: boolean;
-  /** The fraction of the next message's transit time at which the connection is reset, or null for no reset. */
+  /** The point at which the connection will be reset, as a fraction of the next message's transit time. Null for no reset. */
   resetAt: number | null;
   lanes: Map<string, LaneState>;
 }
@@ -73,7 +73,7 @@ export class SimNetwork implements Medium {
   detectionMs: number;
   #conditions: LinkConditions;
   readonly #sim: Simulation;
-  /** The directions by source and destination, and as a list in order of first use. */
+  /** All directions, indexed by source and destination, and also as a list in order of first use. */
   readonly #directions = new Map<string, Map<string, Direction>>();
   readonly #ways: Direction[] = [];
   readonly #listeners = new Set<(a: string, b: string) => void>();

@@ -29,8 +29,8 @@ export interface SimPorts {
 }
 
 /**
- * A simulated machine with a disk and one process. Pass {@link ports} to the code under test. After a restart there are new
- * ports, and those of the old process do nothing.
+ * A simulated host with a disk and one process. Pass {@link ports} to the code under test. After a restart there are new ports, and
+ * those of the old process do nothing.
  */
 export class SimNode {
   readonly name: string;

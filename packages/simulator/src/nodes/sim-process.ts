@@ -37,7 +37,7 @@ export class SimProcess {
     return this.#paused;
   }
 
-  /** Schedules work in this process after `delayMs`. It waits while the process is paused, and is dropped if the process dies. */
+  /** Schedules work in this process after `delayMs`. The work waits while the process is paused, and is dropped if the process dies. */
   post(delayMs: number, label: string, run: () => void): Scheduled {
     return this.#post(delayMs, `${this.node} ${label}`, run);
   }
@@ -63,7 +63,7 @@ export class SimProcess {
     };
   }
 
-  /** Runs work in this process within the current event. It waits if the process is paused, and is dropped if the process is dead. */
+  /** Runs work in this process within the current event. The work waits if the process is paused, and is dropped if the process is dead. */
   run(label: string, work: () => void): void {
     if (!this.#alive) return;
     if (this.#paused) this.#held.push({ label: `${this.node} ${label}`, run: work });
@@ -113,7 +113,7 @@ export class SimProcess {
         if (!this.#alive) return;
         this.#sim.endOfTurn(() => {
           if (!this.#alive) return;
-          // A process paused in the middle of a turn finishes that turn when it is resumed.
+          // A process paused in the middle of an event loop turn finishes that turn when it is resumed.
           if (this.#paused) this.#held.push({ label: `${this.node} turn`, run: work });
           else work();
         });

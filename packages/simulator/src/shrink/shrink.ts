@@ -10,8 +10,8 @@ export interface ShrinkOptions<Item> {
   /** The time of the failure, and a function that returns each item's time. Items after the failure are dropped first. */
   readonly failure?: { readonly at: number; readonly timeOf: (item: Item) => number };
   /**
-   * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must terminate. It is called once
-   * per item.
+   * Returns simpler replacements for an item, simplest first, or none. Repeated simplification must terminate. This function is called
+   * once per item.
    */
   readonly simpler?: (item: Item) => readonly Item[];
   /** The maximum number of calls to `fails`. The default is 1,000. */
@@ -81,7 +81,8 @@ async function ddmin<Item>(items: readonly Item[], runs: ShrinkRuns<Item>): Prom
     const ranges = cuts.slice(1).map((end, i) => [cuts[i] as number, end] as const);
     const part = (from: number, to: number): readonly Item[] => best.slice(from, to);
     const rest = (from: number, to: number): readonly Item[] => best.toSpliced(from, to - from);
-    // Skip this for one or two parts: a single part is the whole list, and each of two is the other's complement.
+    // Do not try each part alone if there are only one or two parts: a single part is the whole list, and with two parts, each is the
+    // other's complement.
     const alone =
       parts > 2
         ? await firstFailing(

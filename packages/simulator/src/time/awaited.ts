@@ -13,7 +13,7 @@ interface Waiting {
   readonly giveUp: (error: Error) => void;
 }
 
-/** The number of extra settling rounds in which a promise chain may finish once no events are left. */
+/** Once no events are left, microtasks are drained this many more times, so that a long promise chain can still finish. */
 const LAST_ROUNDS = 16;
 
 /** The promises being awaited on virtual time. One loop drives them all, so that waits can overlap. */

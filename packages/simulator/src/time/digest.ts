@@ -3,7 +3,10 @@ export class Digest {
   #a = 0x811c9dc5;
   #b = 0x01000193;
 
-  /** Adds a string. Further pieces of it can be passed in `end`, because concatenating them costs more than hashing them. */
+  /**
+   * Adds a string. Pass any further pieces of the string in `end`: hashing the pieces separately is cheaper than concatenating them
+   * first.
+   */
   add(text: string, ...end: readonly string[]): void {
     this.#mix(text);
     for (const piece of end) this.#mix(piece);

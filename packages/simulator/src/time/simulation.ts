@@ -128,7 +128,7 @@ export class Simulation {
     this.#endOfTurn.push(work);
   }
 
-  /** Adds text to the digest, for anything else that a test considers part of the run. */
+  /** Adds text to the run's digest. A test uses it to include its own data in the comparison of runs. */
   note(text: string): void {
     this.#digest.add(text);
   }

@@ -34,7 +34,7 @@ const WAIT_MS = 600_000;
 /** How far the clock moves between two checks of a condition. */
 const POLL_MS = 50;
 
-/** Starts a test cluster that runs a machine from `defineMachine`. */
+/** Starts a test cluster that runs a state machine from `defineMachine`. */
 export function testCluster<Commands, Queries>(
   options: TestClusterOptions & { readonly machine: MachineDefinition<Commands, Queries> },
 ): Promise<TestCluster<DefinedMember<Commands, Queries>>>;
@@ -43,7 +43,7 @@ export function testCluster<Command, Query, Result>(
   options: TestClusterOptions & { readonly machine: () => NodeMachine<Command, Query, Result> },
 ): Promise<TestCluster<MachineMember<Command, Query, Result>>>;
 /**
- * Starts a cluster of whole nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when every
+ * Starts a cluster of complete Smalti nodes in this process, on virtual time, with a simulated network and stores in memory. Resolves when every
  * node can read and write. The cluster uses no port, file or real timer.
  *
  * @throws SmaltiError `BAD_OPTION`.
@@ -54,8 +54,8 @@ export function testCluster(options: TestClusterOptions = {}): Promise<TestClust
 }
 
 /**
- * A cluster on virtual time. The clock stands still, except during `advance`, `run`, `leader`, `restart` and a node's `close`, and while a
- * read or a write has to wait, as in a failover.
+ * A cluster on virtual time. The clock moves only during `advance`, `run`, `leader`, `restart` and a node's `close`, and while a read or
+ * a write has to wait, as in a failover.
  */
 export class TestCluster<Node = Smalti> implements AsyncDisposable {
   /** The names of all nodes, running or not. */
@@ -81,7 +81,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#nodes = ids.map((id) => new TestNode(id, { time, hub, ids, options }));
   }
 
-  /** `testCluster` calls it. */
+  /** Starts a cluster. Tests use `testCluster`, which calls this method. */
   static async start(options: TestClusterOptions): Promise<TestCluster<unknown>> {
     checkOptions('testCluster', options, OPTIONS);
     const cluster = new TestCluster<unknown>(options);
@@ -142,7 +142,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     await this.#time.drive(this.sleep(ms));
   }
 
-  /** Resolves once the clock has moved by `ms` milliseconds, without moving it. Use it for work that takes time, such as a job. */
+  /**
+   * Resolves once the clock has moved by `ms` milliseconds. This method does not move the clock itself. Use it to simulate work that
+   * takes time, such as a job.
+   */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.#time.simulation.schedule(ms, 'sleep', resolve);
@@ -151,7 +154,8 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
   }
 
   /**
-   * Moves the clock until `work` settles, and settles like it. Use it for a wait that only time can end, such as for the lock of a crashed
+   * Moves the clock until `work` settles, and passes on its result or error. Use this method for a wait that only time can end, such as the
+   * wait for the lock of a crashed
    * node. `work` must not wait for real I/O or timers.
    *
    * @param timeoutMs in virtual milliseconds. Default: ten minutes.
@@ -169,7 +173,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     );
   }
 
-  /** Kills a node as a power loss would. It keeps its acknowledged writes. Its locks and jobs stay held until their leases end. */
+  /** Kills a node as a power loss would. The node keeps its acknowledged writes. Its locks and jobs stay held until their leases end. */
   crash(id: string): void {
     this.#find(id).crash();
     this.#time.wake();
@@ -182,7 +186,10 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     return this.node(id);
   }
 
-  /** Splits the network, so that a node reaches only its own group. The unlisted nodes form one more group. It replaces an earlier split. */
+  /**
+   * Splits the network, so that a node reaches only its own group. The unlisted nodes form one more group. A new partition replaces any
+   * earlier one.
+   */
   partition(...groups: readonly (readonly string[])[]): void {
     for (const group of groups) {
       if (!Array.isArray(group))

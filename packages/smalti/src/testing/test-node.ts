@@ -26,7 +26,7 @@ interface Process {
   readonly end: () => void;
 }
 
-/** A simulated machine that runs a whole node. Its stores outlive its processes. */
+/** A simulated host that runs a complete Smalti node. Its stores outlive its processes. */
 export class TestNode {
   readonly id: string;
   /** Null while the node is down. */
@@ -95,12 +95,12 @@ export class TestNode {
       listen: this.id,
       peers: Object.fromEntries(ids.map((id) => [id, id])),
       bootstrap: ids.length === 1,
-      // Followers must learn of a commit while the clock stands still.
+      // Disable the commit delay, because followers must learn of a commit even while the virtual clock is stopped.
       timing: { ...settings.timing, commitDelayMs: 0 },
     };
   }
 
-  /** Makes the reads, the writes and the `close` of a process move the clock. */
+  /** Wraps a process so that its reads, its writes and its `close` advance the virtual clock while they wait. */
   #driven(member: Member<AnyStateMachine>, api: MemberApi): Process {
     const { time } = this.#deps;
     const pending = new Set<() => void>();

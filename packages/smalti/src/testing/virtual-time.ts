@@ -8,13 +8,13 @@ const MICROTASK_TURNS = 64;
  * Runs a simulation in the background. Events that are due run by themselves, as real I/O would. The clock moves only while a promise that
  * was passed to {@link drive} is pending.
  *
- * Everything runs on promises, which no library of fake timers replaces.
+ * Everything runs on promises, which fake-timer libraries do not replace.
  */
 export class VirtualTime {
   readonly simulation: Simulation;
-  /** The number of pending promises for which the clock moves. */
+  /** The number of pending promises that keep the clock moving. */
   #driven = 0;
-  /** True from the moment that the clock moves until it comes to rest. */
+  /** True from the moment that the clock starts to move until it stops again. */
   #isMoving = false;
   #isRunning = false;
   /** Callbacks that wait until no event is due. */
@@ -45,7 +45,10 @@ export class VirtualTime {
     };
   }
 
-  /** Moves the clock until `work` settles or `abandoned` resolves. Settles like `work`, after the events of that moment have run. */
+  /**
+   * Moves the clock until `work` settles or `abandoned` resolves. Passes on the result or error of `work`, once all events due at that
+   * time have run.
+   */
   async drive<T>(work: Promise<T>, abandoned?: Promise<unknown>): Promise<T> {
     this.#driven += 1;
     this.wake();
@@ -59,8 +62,8 @@ export class VirtualTime {
   }
 
   /**
-   * Drives a read or a write, unless it starts while the clock moves. Such a call comes from a timer, like the renewal of a lock, and an
-   * isolated node's retries would otherwise keep the clock moving forever.
+   * Moves the clock until a read or a write settles, unless the call starts while the clock is already moving. Such a call comes from a
+   * timer, like the renewal of a lock. If it moved the clock too, an isolated node's retries would keep the clock moving forever.
    */
   driveCall<T>(call: Promise<T>, abandoned: Promise<unknown>): Promise<T> {
     return this.#isMoving ? call : this.drive(call, abandoned);

@@ -78,7 +78,7 @@ export function* ownerIn(disk: Disk, hasher: Hasher): Steps<ChunksOwner | null> 
   return { node: toPeerId(node), incarnation: toIncarnation(incarnation), group: toGroupId(group) };
 }
 
-/** @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; `STORAGE_FOREIGN` naming both sides. */
+/** @throws SmaltiError `STORAGE_CORRUPT`; `STORAGE_VERSION`; `STORAGE_FOREIGN` naming both the expected and the actual owner. */
 function checkIdentity(lines: readonly string[], owner: ChunksOwner, location: string): void {
   const ours = linesOf(owner);
   if (lines.join('\n') === ours.join('\n')) return;

@@ -1,14 +1,14 @@
 import { ByteWriter } from '@smalti/core';
 
-/** The largest writer that is kept for reuse. It fits a batch of 4 MiB plus one more part. */
+/** The largest writer that is kept for reuse. It fits a batch of 4 MiB plus one more chunk. */
 const KEPT_BYTES = 5 * 1024 * 1024;
 
-/** All stores in a process share one spare writer: there may be thousands of stores, but few write at the same time. */
+/** All stores in a process share one spare `ByteWriter`: there may be thousands of stores, but few write at the same time. */
 let kept: ByteWriter | null = null;
 
 /**
- * Returns a writer for a batch, reusing the last one's buffer if it is free. New buffers would be allocated off-heap, and V8 runs
- * a full garbage collection for about every 64 MiB of such memory.
+ * Returns a writer for a batch, reusing the previous writer's buffer if that buffer is free. New buffers would be allocated off-heap,
+ * and V8 runs a full garbage collection for about every 64 MiB of such memory.
  */
 export function takeWriter(): ByteWriter {
   const writer = kept ?? new ByteWriter();
@@ -16,7 +16,10 @@ export function takeWriter(): ByteWriter {
   return writer;
 }
 
-/** Offers a writer for reuse once its bytes are no longer needed. Do not call it after an error: the write may still be in flight. */
+/**
+ * Offers a writer for reuse once its bytes are no longer needed. Do not call this function after an error: the write may still be in
+ * flight.
+ */
 export function returnWriter(writer: ByteWriter): void {
   if (writer.length <= KEPT_BYTES) kept = writer;
 }

@@ -21,10 +21,10 @@ import { PartReads } from './part-reads.ts';
 /** For batches smaller than this, disk space is preallocated in steps of this many bytes. */
 const ALLOCATION = 256 * 1024;
 
-/** A part and its name. */
+/** A chunk and its name. */
 export type NamedPart = readonly [PartName, Uint8Array];
 
-/** The pack files of a store. Writes must not overlap; reads may be concurrent. */
+/** The pack files of a store, which hold its chunks. Writes must not overlap; reads may be concurrent. */
 export class PackFiles {
   readonly #env: Environment;
   readonly #index: PartIndex;
@@ -60,14 +60,14 @@ export class PackFiles {
   }
 
   /**
-   * Reads a part. `done` is called once, asynchronously, with null if the part is missing or damaged. A damaged part is removed
-   * from the index.
+   * Reads a chunk. `done` is called once, asynchronously, with null if the chunk is missing or damaged. A damaged chunk is removed from
+   * the index.
    */
   get(name: PartName, done: (bytes: Uint8Array | null) => void): void {
     this.#reads.get(name, done);
   }
 
-  /** Reads several parts, each as {@link get} does. */
+  /** Reads several chunks, each as {@link get} does. */
   read(names: readonly PartName[]): Steps<(Uint8Array | null)[]> {
     return call((done) => {
       const answers: (Uint8Array | null)[] = names.map(() => null);
@@ -84,10 +84,10 @@ export class PackFiles {
   }
 
   /**
-   * Writes parts in as many batches as needed, and indexes each part as soon as it is durable. A part that was already stored
+   * Writes chunks in as many batches as needed, and indexes each chunk as soon as it is durable. A chunk that was already stored
    * moves to the new location.
    *
-   * @throws DiskError `full` if space ran out: some parts may be stored, and the call can be retried. Any other error is fatal.
+   * @throws DiskError `full` if space ran out: some chunks may be stored, and the call can be retried. Any other error is fatal.
    */
   *write(parts: readonly NamedPart[]): Steps<void> {
     const { batchBytes } = this.#env.options;
@@ -108,7 +108,7 @@ export class PackFiles {
     if (this.#current === pack) this.#current = null;
   }
 
-  /** Removes a pack that has no parts left in the index. The removal need not be durable. */
+  /** Removes a pack that has no chunks left in the index. The removal need not be durable. */
   *remove(pack: Pack): Steps<void> {
     invariant(pack.parts === 0, `${pack.file.path} is removed only when it holds no chunks`);
     this.seal(pack);
@@ -126,7 +126,7 @@ export class PackFiles {
     const { clock, scheduler, hasher, meter } = this.#env;
     const pack = yield* this.#packToWrite();
     const began = clock.now();
-    // Never reuse a number, even that of a failed batch: it may be on disk.
+    // Never reuse a batch's sequence number, even if the batch failed: that batch may still be on disk.
     this.#sequence += 1;
     const head = { sequence: this.#sequence, pack: pack.number };
     const writer = takeWriter();

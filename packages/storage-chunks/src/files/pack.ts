@@ -1,6 +1,6 @@
 import type { DiskFile } from '@smalti/core';
 
-/** An open file of parts. */
+/** An open file of chunks. */
 export interface Pack {
   readonly number: number;
   readonly file: DiskFile;
@@ -8,11 +8,11 @@ export interface Pack {
   end: number;
   /** The length up to which the file has disk blocks allocated. */
   allocated: number;
-  /** The number of indexed parts in this pack. */
+  /** The number of indexed chunks in this pack. */
   parts: number;
   /** The number of reads in flight. The file stays open until they finish. */
   reading: number;
-  /** True once it was removed from the store. */
+  /** True once the pack was removed from the store. */
   removed: boolean;
 }
 

@@ -4,12 +4,12 @@ import type { PartIndex } from '../part-index.ts';
 import { type Environment, TURN_MS } from './environment.ts';
 import type { Pack } from './pack.ts';
 
-/** Parts at most this many bytes apart are read together, because reading the gap costs less than another read. */
+/** Chunks at most this many bytes apart are read together, because reading the gap costs less than another read. */
 const MAX_GAP = 16 * 1024;
-/** The maximum bytes in one read, unless a single part is larger. */
+/** The maximum bytes in one read, unless a single chunk is larger. */
 const MAX_RUN = 512 * 1024;
 
-/** A pending request for a part. */
+/** A pending request for a chunk. */
 interface PartRequest {
   readonly name: PartName;
   readonly pack: Pack;
@@ -26,8 +26,8 @@ interface Found {
 }
 
 /**
- * Reads parts, and verifies each against its name. Requests made in the same turn of the event loop are coalesced if the parts
- * are close together in a pack: parts are small, and neighbours are usually requested together.
+ * Reads chunks, and verifies each against its name. Requests made in the same turn of the event loop are coalesced if the chunks are
+ * close together in a pack: chunks are small, and neighbours are usually requested together.
  */
 export class PartReads {
   readonly #env: Environment;
@@ -41,7 +41,7 @@ export class PartReads {
     this.#index = index;
   }
 
-  /** Reads a part. `done` receives null if the part is missing or damaged. A damaged part is removed from the index. */
+  /** Reads a chunk. `done` receives null if the chunk is missing or damaged. A damaged chunk is removed from the index. */
   get(name: PartName, done: (bytes: Uint8Array | null) => void): void {
     const place = this.#index.get(name);
     if (place === null) {
@@ -73,7 +73,7 @@ export class PartReads {
     const used = run.reduce((sum, part) => sum + part.length, 0);
     pack.file.readAt(at, length, (error, bytes) => {
       if (error !== null && run.length > 1) {
-        // Retry each part separately, so that one unreadable sector does not lose the neighbouring parts.
+        // Retry each chunk separately, so that one unreadable sector does not lose the neighbouring chunks.
         for (const one of run) this.#read([one]);
         return;
       }
@@ -89,8 +89,8 @@ export class PartReads {
   }
 
   /**
-   * Verifies and delivers the parts of one read. There can be hundreds, so the work is spread over several turns. It counts as background
-   * work but never pauses: the callers pause before they request more.
+   * Verifies and delivers the chunks of one read. There can be hundreds, so the work is spread over several event loop turns. The time
+   * is charged as background work, but this method never waits for the pacer: the callers do that before they request more chunks.
    */
   *#deliver(run: readonly PartRequest[], found: Found | null, error: Error | null): Steps<void> {
     const { clock, scheduler } = this.#env;
@@ -113,7 +113,7 @@ export class PartReads {
 
   #damaged({ name, pack, at, done }: PartRequest, error: Error | null): void {
     const { logger, meter, disk } = this.#env;
-    // The part may have been copied during the read. In that case its new location stays valid.
+    // The chunk may have been copied to another pack during the read. In that case its new location stays valid.
     this.#index.lose(name, pack, at);
     meter.count('chunks.damaged_parts');
     const where = { file: `${disk.location}/${pack.file.path}`, offset: at, part: name };

@@ -1,12 +1,12 @@
 import { ByteReader, ByteWriter, fromHex, type Hasher, type PartName, toHex } from '@smalti/core';
 
-// A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed by parts. Each batch
-// is written and synced before the next one is written.
+// A pack is a sequence of batches. Each starts at a multiple of 512 bytes, and has a 32-byte header followed by chunks. Each batch is
+// written and synced before the next one is written.
 
 /** The alignment of batches. */
 export const SECTOR_BYTES = 512;
 export const HEAD_BYTES = 32;
-/** The overhead of a part in a batch: its name and length. */
+/** The overhead of a chunk in a batch: its name and length. */
 const PART_HEAD = 36;
 const MAGIC = 0x6b_63_61_70;
 
@@ -19,14 +19,14 @@ export interface BatchHead {
   readonly bodyCrc: number;
 }
 
-/** A part and its offset within its batch. */
+/** A chunk and its offset within its batch. */
 export interface PlacedPart {
   readonly name: PartName;
   readonly bytes: Uint8Array;
   readonly at: number;
 }
 
-/** Returns the space that a part of `length` bytes takes in a batch. */
+/** Returns the space that a chunk of `length` bytes takes in a batch. */
 export function bytesInBatch(length: number): number {
   return PART_HEAD + length;
 }
@@ -36,7 +36,7 @@ export function roundUp(bytes: number): number {
   return Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
-/** Encodes a batch into the buffer of `writer`. Returns the bytes and the offset of each part. */
+/** Encodes a batch into the buffer of `writer`. Returns the bytes and the offset of each chunk. */
 export function encodeBatch(
   parts: readonly (readonly [PartName, Uint8Array])[],
   { sequence, pack }: { readonly sequence: number; readonly pack: number },
@@ -70,7 +70,7 @@ export function decodeHead(bytes: Uint8Array, pack: number, hasher: Hasher): Bat
   return { sequence: reader.u64(), bodyBytes: reader.u32(), bodyCrc: reader.u32() };
 }
 
-/** Decodes as many parts of a batch body as possible, without verifying them. */
+/** Decodes as many chunks of a batch body as possible, without verifying them. */
 export function readBody(body: Uint8Array): readonly PlacedPart[] {
   const parts: PlacedPart[] = [];
   const reader = new ByteReader(body);

@@ -24,7 +24,7 @@ export const MAX_GROUPS_IN_NEW_FILE = 2048;
 const MAGIC = 0x616d_5332;
 const HEAD_BYTES = 12;
 
-/** The position after which the rest of a segment has been abandoned, or is about to be. */
+/** A position in a segment. The rest of the segment after this position has been abandoned, or is about to be. */
 export interface Cut {
   readonly segment: number;
   readonly sectors: number;
@@ -34,7 +34,7 @@ export interface Cut {
 export interface DurablePosition {
   /** The sequence number of a batch that was already durable. */
   readonly sequence: number;
-  /** The segment that was current. It is removed only after this field names a later one. */
+  /** The segment that was being written at that time. That segment is removed only after this field names a later segment. */
   readonly segment: number;
 }
 
@@ -56,7 +56,7 @@ export interface HardStateSlot extends DurablePosition {
  * Writes alternate between the slots, so that a torn write leaves the previous one intact.
  */
 
-/** The file with the second copy of each group's term, vote and doubt flag. */
+/** The file with the second copy of each group's term, vote and doubt flag (possible log loss). */
 export class HardStateFile {
   readonly #file: DiskFile;
   readonly #hasher: Hasher;
@@ -117,9 +117,9 @@ export class HardStateFile {
   }
 
   /**
-   * Makes the slot that was read durable. A killed process may have left it only in the page cache, and the next write overwrites
-   * the other slot, so a power loss could destroy both. The slot is rewritten because, after a failed fsync, the next fsync
-   * succeeds without writing the lost data.
+   * Makes the slot that was read durable. A killed process may have left that slot only in the page cache, and the next write overwrites
+   * the other slot, so a power loss could destroy both. The slot is rewritten because, after a failed fsync, the next fsync succeeds
+   * without writing the lost data.
    */
   *settle(): Steps<void> {
     const at = (this.#version % 2) * this.#slotBytes;

@@ -16,7 +16,7 @@ import type { StorePorts } from './environment.ts';
 
 /** The name of the file that holds the node record. */
 export const RECORD_FILE = 'node-record';
-/** The temporary name of that file while it is being written. */
+/** The temporary name of the node record's file while it is being written. */
 export const UNFINISHED_RECORD_FILE = 'node-record.new';
 
 const MAGIC = 0x7253_6d61;
@@ -58,7 +58,8 @@ export class RecordFile implements NodeRecord {
     }
     yield* close(file);
     if (bytes === null) {
-      // A node without its record is treated as rolled back to an older copy, and recovers what it may have lost from its peers.
+      // A node that has lost its node record is treated as rolled back to an older copy, and recovers what it may have lost from its
+      // peers.
       const cause = unreadable === null ? {} : { error: unreadable };
       ports.logger.warn('the record file of this node is damaged, and is treated as empty', {
         file: RECORD_FILE,

@@ -33,7 +33,10 @@ export interface Segment {
 
 /** Segments are allocated and synced in pieces of this size, so that a concurrent log sync never waits for a whole segment. */
 const PIECE_BYTES = 1024 * 1024;
-/** The pause between two pieces while no write needs the segment. It spreads out I/O that all nodes of a group do at the same time. */
+/**
+ * The pause between allocating two pieces, while no write needs the segment. All nodes of a group preallocate at the same time, and the
+ * pause spreads out that I/O.
+ */
 const PIECE_PAUSE_MS = 100;
 
 /** Preallocates, hands out and removes the segments of a store. */
@@ -91,7 +94,7 @@ export class SegmentFiles {
     return found;
   }
 
-  /** Starts to preallocate the next segment, unless that has already happened. Never throws: `take` reports any failure. */
+  /** Starts to preallocate the next segment, unless preallocation has already started. Never throws: `take` reports any failure. */
   prepare(): void {
     if (this.#ready !== null || this.#preparing || this.#stopped) return;
     this.#preparing = true;
@@ -110,7 +113,10 @@ export class SegmentFiles {
     );
   }
 
-  /** Pauses only if the allocated bytes exceed twice those written to the current segment, so the next segment is ready in time. */
+  /**
+   * Pauses the preallocation, but only while it is well ahead: the bytes allocated so far (`made`) must exceed twice the bytes written
+   * to the current segment. This way the next segment is ready in time.
+   */
   *#pause(made: number): Steps<void> {
     if (this.#isAwaited || made <= 2 * this.current.sectors * SECTOR_BYTES) return;
     yield (resume) => {
@@ -152,7 +158,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Grows the prepared segment. Other callers must wait meanwhile, because one that took the segment might discard and close it. */
+  /** Grows the prepared segment. Other callers must wait meanwhile, because a caller that took the segment might discard and close it. */
   *#extend(segment: Segment, bytes: number): Steps<void> {
     const whole = Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
     this.#preparing = true;
@@ -166,7 +172,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Syncs the segment, or discards it on failure: after a failed fsync, no later fsync makes its new length durable. */
+  /** Syncs the segment, or discards it on failure: after a failed fsync, no later fsync makes the file's new length durable. */
   *#syncOrDrop(segment: Segment): Steps<void> {
     try {
       yield* sync(segment.file);
@@ -178,7 +184,7 @@ export class SegmentFiles {
   }
 
   /**
-   * Tests for free space by writing `bytes` zeros to the next segment, which leaves its contents unchanged. On a copy-on-write
+   * Tests for free space by writing `bytes` zeros to the next segment, which is already zero-filled. The test is needed because, on a copy-on-write
    * file system, preallocation does not guarantee that a write succeeds.
    *
    * @throws DiskError if there is no space.
@@ -207,7 +213,7 @@ export class SegmentFiles {
     yield* syncDirectory(this.#env.disk);
   }
 
-  /** Removes the oldest segment in the background. No log may still have entries in it. */
+  /** Removes the oldest segment in the background. The segment must hold no live entries of any group's log. */
   dropOldest(): void {
     const segment = this.#segments.shift();
     invariant(segment !== undefined && this.#segments.length > 0, 'the current segment stays');
@@ -247,7 +253,7 @@ export class SegmentFiles {
         yield* unlink(this.#env.disk, segmentName(segment.number));
         if (this.#unneeded.length === 1) yield* syncDirectory(this.#env.disk);
       } catch (error) {
-        // This only wastes space: the next start removes the leftover file.
+        // A failed removal only wastes space: the next start removes the leftover file.
         this.#env.logger.warn('an old segment could not be removed', { error });
       }
       segment.dropped = true;

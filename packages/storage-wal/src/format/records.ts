@@ -23,7 +23,7 @@ export interface SegmentRecord {
   readonly node: PeerId;
   readonly incarnation: Incarnation;
   readonly number: number;
-  /** The segment's size, which was durable before the first write. A shorter file has therefore lost data. */
+  /** The segment's size. The file was synced at this size before the first write, so a shorter file has lost data. */
   readonly bytes: number;
   /** The number of the preceding segment, or 0 for the first segment. */
   readonly previous: number;
@@ -31,7 +31,7 @@ export interface SegmentRecord {
   readonly previousSectors: number;
 }
 
-/** A group's complete state at the start of a segment, except for the locations of its entries. */
+/** A record of a group's complete state at the start of a segment, except for the locations of its entries. */
 export interface GroupRecord {
   readonly kind: 'group';
   readonly group: GroupId;
@@ -238,7 +238,7 @@ function readCursor(reader: ByteReader): Cursor {
   return { term: reader.varint() as Term, index: reader.varint() as Index };
 }
 
-/** Encodes term, commit index, doubt flag and vote. */
+/** Encodes term, commit index, doubt flag (possible log loss) and vote. */
 export function writeHardState(writer: ByteWriter, state: HardState): void {
   writer.varint(state.term).varint(state.commit);
   writer.u8((state.doubt ? 1 : 0) + (state.vote === null ? 0 : 2));
@@ -257,7 +257,7 @@ export function readHardState(reader: ByteReader): HardState {
 const known = new Map<GroupId, Uint8Array>();
 const KNOWN_GROUPS = 1024;
 
-/** Returns the 32 bytes of a group id. They are cached because nearly every record includes them. */
+/** Returns the 32 bytes of a group id. The bytes are cached because nearly every record includes a group id. */
 export function groupBytes(group: GroupId): Uint8Array {
   let bytes = known.get(group);
   if (bytes === undefined) {

@@ -55,7 +55,10 @@ export class SectorWriter {
     }
   }
 
-  /** Writes the stamp and CRC of every sector. Returns the digest of the batch: the CRC of its sectors' CRCs. */
+  /**
+   * Writes the header (sequence and sector numbers) and CRC of every sector. Returns the digest of the batch: the CRC of its sectors'
+   * CRCs.
+   */
   seal(hasher: Hasher, sequence: number, salt: number): number {
     const { bytes } = this;
     const view = new DataView(bytes.buffer);
@@ -117,7 +120,7 @@ export class SectorReader {
     return this.#view.getUint32(sector * SECTOR_BYTES, true);
   }
 
-  /** Returns the sector's number within its batch, or -1 if its stamp is invalid. */
+  /** Returns the sector's number within its batch, or -1 if its header is invalid. */
   numberOf(sector: number): number {
     const word = this.#view.getUint32(sector * SECTOR_BYTES + 4, true);
     return word < WRITTEN ? -1 : word - WRITTEN;

@@ -18,11 +18,14 @@ export function newLogIndex(): LogIndex<Entry> {
   return new LogIndex<Entry>((entry) => (bringsConfiguration(entry) ? detached(entry) : null));
 }
 
-/** Returns the entry with a frame that owns its memory. A slice of a Buffer would keep the whole batch alive. */
+/**
+ * Returns the entry, copied if necessary so that its frame (its encoded bytes) has its own memory. A frame that is a slice of a Buffer
+ * would keep the whole batch in memory.
+ */
 export function detached(entry: Entry): Entry {
   const { index, term, kind, stamp, frame } = entry;
   if (frame.byteLength === frame.buffer.byteLength) return entry;
-  // A spread would assign `frame` twice, which makes V8 deoptimize all code that reads an entry.
+  // List the fields explicitly: an object spread would assign `frame` twice, which makes V8 deoptimize all code that reads an entry.
   return { index, term, kind, stamp, frame: Uint8Array.from(frame) };
 }
 

@@ -14,7 +14,7 @@ interface Pending {
 export interface Choice {
   /** The number of leading entries that must be read from disk. */
   readonly onDisk: number;
-  /** The entries that follow those, which are still in memory. */
+  /** The remaining entries, which are still in memory. */
   readonly inMemory: readonly Entry[];
 }
 
@@ -28,7 +28,7 @@ export class PendingEntries {
     this.#state = state;
   }
 
-  /** Adds a write, which truncates durable and pending entries from `cut` on. Returns the ticket to pass to `settle`. */
+  /** Adds a write, which truncates durable and pending entries from `cut` on. Returns the id to pass to `settle`. */
   add(entries: readonly Entry[], cut: Index | null): number {
     if (cut !== null) {
       for (const write of this.#writes) {

@@ -2,7 +2,7 @@
 export class SegmentUse {
   readonly #entries = new Map<number, number>();
   readonly #bytes = new Map<number, number>();
-  /** The total size of all live frames. */
+  /** The total size of the frames of all live entries. */
   total = 0;
 
   add(segment: number, bytes: number): void {

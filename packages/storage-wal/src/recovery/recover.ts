@@ -77,7 +77,8 @@ export function* recover(
   const { segment, end, tail } = logEnd;
   const isClean = tail.kind === 'clean';
   const cut = isClean ? null : { segment: segment.number, sectors: segment.sectors };
-  // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look like lost data.
+  // Sync the data before recording it as synced. Otherwise a crash in between would make unsynced data look like synced data that was
+  // lost.
   yield* settleLastBatch(logEnd);
   yield* syncDirectory(env.disk);
   yield* promises.settle();
@@ -97,7 +98,8 @@ export function* recover(
   });
   const continued = { previous: segment.number, previousSectors: segment.sectors };
   const fresh = yield* beginSegment(env, highest + 1, end, continued, groups);
-  // The sequence number in the hard-state file is a lower bound on what is synced, and numbering continues from the cut.
+  // The sequence number in the hard-state file is a lower bound on what is synced. Batch numbering continues from the point where the
+  // damaged tail was cut off, so update the file.
   yield* promises.write({ sequence: fresh.end.sequence, segment: fresh.segment.number }, states, null);
   return { ...parts, segments: new SegmentFiles(env, [...kept, fresh.segment], highest + 2), end: fresh.end };
 }
@@ -207,9 +209,9 @@ function* walk(
 }
 
 /**
- * Checks the segments that have no valid header. A segment is started only after the previous segment's last batch was synced, or
- * after a cut was recorded. So a non-blank segment may hold no more than a torn header, and may follow a damaged batch only if
- * that cut was recorded.
+ * Checks the segments that have no valid header. A segment is started only after the previous segment's last batch was synced, or after
+ * a truncation of that segment's tail was recorded. So a non-blank segment may hold no more than a torn header. Such a segment may
+ * follow a damaged batch only if the truncation was recorded.
  */
 function* checkNotBegun(env: Environment, found: SegmentChain, logEnd: LogEnd, cut: Cut | null): Steps<void> {
   const { segment: last, tail, end } = logEnd;
@@ -275,7 +277,10 @@ function doubtfulGroups(tail: Tail, all: readonly GroupId[]): Set<GroupId> {
   return new Set(tail.kind === 'doubtful' ? (tail.groups ?? all) : []);
 }
 
-/** Returns each group's hard state: the newer of the two copies, in doubt if either copy is. Adds missing groups to `groups`. */
+/**
+ * Returns each group's hard state, which is the newer of its copies in the log and in the hard-state file. The doubt flag (possible log
+ * loss) is set if either copy has it. Adds missing groups to `groups`.
+ */
 function mergeHardStates(
   env: Environment,
   groups: Map<GroupId, GroupState>,
@@ -309,8 +314,8 @@ function* removeUnused(env: Environment, { leftOver, notBegun }: SegmentChain): 
 }
 
 /**
- * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy,
- * which is never behind the other. Returns null if the copies hold different votes in one term, which no crash can cause.
+ * Merges the two copies of a hard state. Term and vote come from the newer copy. The commit index comes from the log's copy, which is
+ * never behind the hard-state file's. Returns null if the copies hold different votes in one term, which no crash can cause.
  */
 function higher(log: HardState, second: HardState): HardState | null {
   const doubt = log.doubt || second.doubt;

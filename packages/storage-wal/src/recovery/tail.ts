@@ -19,8 +19,8 @@ export type Tail =
  * the highest sequence number known to have been synced.
  *
  * At most one batch is unsynced at any time, so any trace of batch n + 1 proves that batch n was synced. Each sector is stamped
- * with its batch and its position in that batch. Damage to one of these fields cannot imitate a later batch, because both would
- * have to change.
+ * with its batch and its position in that batch. Damage to one of these fields cannot imitate a later batch, because both fields would have
+ * to change.
  */
 export function judgeTail(sectors: SectorReader, first: number, end: ChainEnd, synced: number): Tail {
   const wasSynced = synced > end.sequence;

@@ -9,24 +9,24 @@ import type { Operation } from './operation.ts';
 
 /** The maximum bytes of entries copied in one batch, unless a single entry is larger. */
 const SLICE_BYTES = 1024 * 1024;
-/** The number of segments' worth of garbage that is tolerated before any entry is copied. */
+/** Live entries are not copied out of old segments until the garbage exceeds the size of this many segments. */
 const SPARE_SEGMENTS = 4;
 /** The maximum space amplification: bytes of segments per byte of live entries. */
 const MAX_SPREAD = 2.5;
 
 /**
- * Removes old segments that hold no live entries. If a quiet group's entries keep the oldest segment alive, copies them to the
- * end of the log.
+ * Removes old segments that hold no live entries. If entries of a rarely written group keep the oldest segment alive, the housekeeper
+ * copies them to the end of the log.
  *
- * It never copies more bytes than were newly written. Without that limit, a log whose segments cannot be filled well, because
- * their headers or single writes are large, would be copied forever without shrinking.
+ * It never copies more bytes than were newly written. Without this limit, a log whose segments cannot be filled well, because of large
+ * headers or large writes, would be copied forever without shrinking.
  */
 export class Housekeeper {
   readonly #segments: SegmentFiles;
   readonly #groups: ReadonlyMap<GroupId, GroupState>;
   readonly #use: SegmentUse;
   readonly #reader: FrameReader;
-  /** The bytes that may still be copied. Earlier writes are unknown after a start, so the whole log may be copied once. */
+  /** The bytes that may still be copied. After a restart, the volume of earlier writes is unknown, so the whole log may be copied once. */
   #allowance = Number.POSITIVE_INFINITY;
 
   constructor(

@@ -28,7 +28,10 @@ export interface JournalDeps {
   readonly end: ChainEnd;
 }
 
-/** Sectors in each segment reserved for writes without entries, so that logs can still be pruned when the disk is full. */
+/**
+ * The number of sectors in each segment that are reserved for writes without entries, so that logs can still be pruned when the disk is
+ * full.
+ */
 const RESERVED_SECTORS = 4;
 /** The minimum ratio of a segment's size to its header's size. It keeps headers a small share of all writes. */
 const HEAD_SHARE = 4;
@@ -42,7 +45,7 @@ export class Journal {
   readonly groups: ReadonlyMap<GroupId, GroupState>;
   readonly #segments: SegmentFiles;
   readonly #hardStateFile: HardStateFile;
-  /** Called after each batch and when the journal is idle. Returns the store's own operations to write, or null. */
+  /** Called after each batch and when the journal is idle. Returns the housekeeping operations to write, or null. */
   housekeeping: (written: number) => Steps<readonly Operation[]> | null = () => null;
   #onFault: (error: SmaltiError) => void = () => {};
   #end: ChainEnd;
@@ -50,13 +53,13 @@ export class Journal {
   #busy = false;
   #scheduled = false;
   #closing = false;
-  /** Batches and housekeeping alternate. */
+  /** True if housekeeping runs next. Batches and housekeeping take turns. */
   #housekeepingIsNext = true;
   /** The bytes written since housekeeping last ran, excluding its own writes. */
   #written = 0;
   /** True if a failed write may have left data at the end of the current segment. */
   #spoiled = false;
-  /** True until the hard-state file names the current segment. Meanwhile no segment is removed and no batch is written. */
+  /** True until the hard-state file records the current segment's number. Meanwhile no segment is removed and no batch is written. */
   #unnamed = false;
   #fault: SmaltiError | null = null;
   #idle: (() => void)[] = [];
@@ -78,7 +81,7 @@ export class Journal {
     this.#onFault = listener;
   }
 
-  /** Queues an operation. Its callback runs in a later turn, after those of all earlier operations. */
+  /** Queues an operation. Its callback runs in a later event loop turn, after the callbacks of all earlier operations. */
   submit(operation: Operation): void {
     const { refusal } = this;
     if (refusal !== null) {
@@ -89,7 +92,7 @@ export class Journal {
     this.#schedule();
   }
 
-  /** Fails a request with `error` in a later turn, after all earlier operations have completed. */
+  /** Fails a request with `error` in a later event loop turn, after all earlier operations have completed. */
   refuse(group: GroupId, error: SmaltiError, done: Operation['done']): void {
     const nothing = (): void => {};
     if (this.#isIdle()) this.env.scheduler.endOfTurn(() => done(error));
@@ -127,7 +130,8 @@ export class Journal {
   *probe(bytes: number): Steps<void> {
     const { current } = this.#segments;
     const sectors = batchSectors(256, bytes) + RESERVED_SECTORS;
-    // A write to preallocated space has failed, as it can on a copy-on-write file system, so only a real write proves anything.
+    // If a write to preallocated space has failed, as it can on a copy-on-write file system, only a real write proves that there is
+    // space.
     const wasRefused = this.#spoiled || this.#unnamed;
     if (!wasRefused && (current.sectors + sectors) * SECTOR_BYTES <= current.bytes) return;
     const wanted = this.#bytesOfNext(sectors);
@@ -230,7 +234,10 @@ export class Journal {
     }
   }
 
-  /** Writes and syncs one batch, and then the hard-state file if the batch changes a term, vote or doubt flag, or adds a group. */
+  /**
+   * Writes and syncs one batch, and then the hard-state file if the batch changes a term, vote or doubt flag (possible log loss), or
+   * adds a group.
+   */
   *#write(
     table: Uint8Array,
     operations: readonly Operation[],
@@ -262,7 +269,7 @@ export class Journal {
     return { segment: current.number, place };
   }
 
-  /** Updates the hard-state file if the operations change a term, vote or doubt flag, or add a group. */
+  /** Updates the hard-state file if the operations change a term, vote or doubt flag (possible log loss), or add a group. */
   *#recordHardStates(operations: readonly Operation[], end: ChainEnd): Steps<void> {
     let changed = false;
     const touched = new Map<GroupId, HardState>();
@@ -390,7 +397,10 @@ export class Journal {
   }
 }
 
-/** Returns true if the fields that are stored twice differ: term, vote or doubt flag. */
+/**
+ * Returns true if term, vote or doubt flag (possible log loss) differ. These fields are stored twice: in the log and in the hard-state
+ * file.
+ */
 function duplicatedFieldsDiffer(a: HardState, b: HardState): boolean {
   return a.term !== b.term || a.vote !== b.vote || a.doubt !== b.doubt;
 }

@@ -9,9 +9,12 @@ export interface Operation {
   /** The frames that the record refers to. */
   readonly frames: readonly Uint8Array[];
   readonly frameBytes: number;
-  /** Called once the batch is durable, with the location of the first frame. Runs for the whole batch before any `done`. */
+  /**
+   * Called once the batch is durable, with the location of the first frame. It is called for every operation of the batch before any
+   * `done` is called.
+   */
   apply(segment: number, place: number): void;
-  /** Called if this operation and all later ones are refused. Runs for all of them before any `done`. */
+  /** Called if this operation and all later ones are refused. It is called for every refused operation before any `done` is called. */
   revert(): void;
   /** Reports the result to the submitter. */
   done(error: SmaltiError | null): void;

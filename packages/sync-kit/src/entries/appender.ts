@@ -2,7 +2,10 @@ import { type Cursor, type Entry, type PeerId, SmaltiError } from '@smalti/core'
 import type { Run } from '../run-assembler.ts';
 import { blame, type Episode, type SessionContext } from './episode.ts';
 
-/** These limits are below the runtime's, so that a slow disk causes backpressure rather than rejected appends or a failed session. */
+/**
+ * The limits on appends in flight. They are below the runtime's limits, so that a slow disk causes backpressure rather than rejected
+ * appends or a failed session.
+ */
 const MAX_PENDING = 256;
 const MAX_PENDING_BYTES = 32 * 1024 * 1024;
 
@@ -27,13 +30,14 @@ export class Appender {
 
   appendJoined(cx: SessionContext): void {
     const { runs, claims } = this.#episode;
-    // Resynchronize with `verified`: a rejected append moves it back, and other writers may have advanced it.
+    // Realign the reorder buffer with `cx.verified`. A rejected append moves `verified` back, and other writers may have advanced it.
     if (runs.next !== cx.verified.index + 1) runs.moveTo(cx.verified.index + 1);
     let before: Cursor = cx.verified;
     for (let run = runs.peek(); run !== undefined && this.failure === null; run = runs.peek()) {
       const claim = claims.get(run.first);
       if (claim !== undefined && claim.prevTerm !== before.term) {
-        // The entries on both sides were checked against the leader's term table, so the peer's claim must be wrong.
+        // This run of entries and the entry before it were both checked against the leader's term table, so the `prevTerm` that the peer
+        // sent must be wrong.
         runs.discard();
         claims.delete(run.first);
         const reason = `it claims term ${claim.prevTerm} before entry ${run.first}, but the term is ${before.term}`;

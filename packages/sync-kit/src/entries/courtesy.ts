@@ -3,14 +3,15 @@ import { Pace } from '../pace.ts';
 import type { Request } from '../request-table.ts';
 import type { EntrySettings } from './entry-settings.ts';
 
-/** The fetch rate for entries is at least this multiple of the group's commit rate, so that catch-up ends. */
+/** The fetch rate for entries is at least this multiple of the group's commit rate, so that the node eventually catches up. */
 const COMMIT_RATE_FACTOR = 4;
 /** Up to this many commits do not count as load. Adding a member takes one or two. */
 const JOIN_ENTRIES = 2;
 
 /**
- * Applies the optional `busyBytesPerSecond`: a cap on the fetch rate while the group is committing, for a network that catch-up must not
- * fill. It does nothing by default, because the serving peers protect their own clients with their `Pacer`.
+ * Throttles catch-up to the optional `busyBytesPerSecond`, which limits the fetch rate while the group is committing. Set that limit if
+ * catch-up must not saturate the network. There is no limit by default, because the serving peers protect their own clients with their
+ * `Pacer`.
  */
 export class Courtesy {
   readonly #settings: EntrySettings;
@@ -19,13 +20,16 @@ export class Courtesy {
   readonly #pace = new Pace();
   readonly #firstCeiling: number;
   #ceiling: number;
-  /** The group counts as busy until this time. At first it is assumed to be busy, because commits show only with the next heartbeats. */
+  /**
+   * The group counts as busy until this time. At first it is assumed to be busy, because this node learns of commits only from the next
+   * heartbeats.
+   */
   #busyUntil: number;
-  /** The group's commit rate, and the start of the interval in which it is being measured again. */
+  /** The group's last measured commit rate, and the start of the current measurement interval. */
   #entriesPerSecond = 0;
   #counted: { readonly ceiling: number; readonly at: number };
 
-  /** @param fetches the kind of data requested. Only the rate for entries follows the commit rate. */
+  /** @param fetches the kind of data requested. The rate limit rises with the group's commit rate only when entries are fetched. */
   constructor(
     settings: EntrySettings,
     ceiling: number,
@@ -42,7 +46,7 @@ export class Courtesy {
     this.#counted = { ceiling, at: now };
   }
 
-  /** Updates the commit rate from the ceiling that the leader announced. Call it on each poll. */
+  /** Updates the commit rate from `ceiling`, the commit index that the leader announced. Call it on each poll. */
   notice(ceiling: number, now: number): void {
     if (ceiling > Math.max(this.#ceiling, this.#firstCeiling + JOIN_ENTRIES)) {
       this.#busyUntil = now + this.#timing.electionMs;
@@ -54,14 +58,14 @@ export class Courtesy {
     this.#counted = { ceiling: this.#ceiling, at: now };
   }
 
-  /** Charges a response against the cap. */
+  /** Charges a response against the rate limit. */
   received(entries: number, bytes: number, now: number): void {
     if (!this.isBusy(now) || entries === 0) return;
     const growth = this.#fetches === 'entries' ? (this.#entriesPerSecond * bytes) / entries : 0;
     this.#pace.spend(bytes, Math.max(this.#settings.busyBytesPerSecond, COMMIT_RATE_FACTOR * growth), now);
   }
 
-  /** Returns true if the cap applies. */
+  /** Returns true if the rate limit applies. */
   isBusy(now: number): boolean {
     return this.#settings.busyBytesPerSecond > 0 && now < this.#busyUntil;
   }
@@ -71,12 +75,12 @@ export class Courtesy {
     return this.isBusy(now) ? Math.min(this.#pace.waitMs(now), this.#busyUntil - now) : 0;
   }
 
-  /** Returns the number of requests that a peer may have in flight. Under the cap it is 1, which limits bursts. */
+  /** Returns the number of requests that a peer may have in flight. While the rate limit applies, the number is 1, which limits bursts. */
   requestsPerPeer(now: number): number {
     return this.isBusy(now) ? 1 : this.#settings.requestsPerPeer;
   }
 
-  /** Returns the maximum size of a response. Under the cap it is one heartbeat interval's worth of bytes. */
+  /** Returns the maximum size of a response. While the rate limit applies, the size is one heartbeat interval's worth of bytes. */
   batchBytes(now: number): number {
     const { batchBytes, busyBytesPerSecond } = this.#settings;
     const capped = Math.ceil((busyBytesPerSecond * this.#timing.heartbeatMs) / 1000);

@@ -22,7 +22,7 @@ export interface EntryRange {
   readonly nonce: number;
   readonly first: number;
   readonly last: number;
-  /** The size of the committed entries from the `first` of the question on, if the peer knows it. */
+  /** The total size of the committed entries from index `EntryAsk.first` on, if the peer knows it. */
   readonly bytes?: number;
 }
 
@@ -117,7 +117,7 @@ function positive(value: number, what: string): number {
   return value;
 }
 
-/** Indices begin at 1; an empty range ends right before its first. */
+/** Indices begin at 1. An empty range has `last` equal to `first - 1`. */
 function range(first: number, last: number, leastLength: number): { first: number; last: number } {
   if (first < 1 || last - first + 1 < leastLength)
     throw new DecodeError(`a range from ${first} to ${last}`, 0);

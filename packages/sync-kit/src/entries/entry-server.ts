@@ -31,14 +31,14 @@ interface Reply {
   readonly since: number;
 }
 
-/** A peer that catches up. */
+/** The server's state for one peer that is catching up. */
 interface PeerState {
   nonce: number;
   /** The peer's `ask`, if the response could not be sent yet. */
   owed: EntryAsk | null;
   queue: EntryFetch[];
   reading: number;
-  /** The responses that are waiting for send capacity. */
+  /** The responses that are waiting for space in the send buffer. */
   kept: Reply[];
 }
 
@@ -51,7 +51,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   readonly #pacing = new ResponsePacing();
   /** The peers, in round-robin order. */
   readonly #peers = new Map<PeerId, PeerState>();
-  /** The bytes of buffered responses. A read in flight counts with its maximum size. */
+  /** The bytes of buffered responses. A read in flight is counted at its maximum size. */
   #bytes = 0;
   #reads = 0;
   #closed = false;
@@ -115,7 +115,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
   #sendKept(peer: PeerId, state: PeerState, cx: Context): void {
     if (state.owed !== null && cx.sendTo(peer, availability(state.owed, cx))) state.owed = null;
     for (let reply = state.kept[0]; reply !== undefined; reply = state.kept[0]) {
-      // Drop a response that has been blocked for too long: the peer has asked elsewhere, and other peers need the memory.
+      // Drop a response that has been blocked for too long: the peer has asked another node by now, and other peers need the memory.
       if (!cx.sendTo(peer, reply.message)) {
         if (cx.clock.now() - reply.since < 4 * cx.timing.electionMs) return;
         cx.logger.debug('timed out sending entries to a peer', { peer });

@@ -23,18 +23,21 @@ const SAMPLE = 64;
 const TYPICAL_BYTES = 256;
 
 /**
- * Fetches the entries after `verified`, up to the ceiling, from all peers that have them, and appends them in order. Verified entries stay
- * valid across leader changes.
+ * Fetches the entries after `verified`, up to the ceiling (the commit index that the leader announced), from all peers that have them,
+ * and appends them in order. Verified entries stay valid across leader changes.
  */
 export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> {
   readonly #episode: Episode;
   readonly #appender: Appender;
   readonly #rate = new RateMeter();
-  /** Since when no request or append has been in flight, or null. */
+  /** The time since which no request or append has been in flight, or null. */
   #idleSince: number | null = null;
-  /** Since when no responding peer has had the next entry while some have compacted it, or null. */
+  /**
+   * The time since which the next entry has been unavailable, or null. Unavailable means that no responding peer has the entry, and that
+   * some have compacted it.
+   */
   #prunedSince: number | null = null;
-  /** True if some bonded peers are not responding. */
+  /** True if some connected peers are not responding. */
   #someSilent = false;
   #reported = '';
   #weighed = false;
@@ -61,7 +64,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     this.#episode.requests.giveUp(sender);
   }
 
-  /** Samples the size of the leader's entries. A new member has no others to estimate from. */
+  /** Samples the size of the leader's entries. A new member has no entries of its own to estimate from. */
   buffer(_: Cursor, count: number, bytes: number): void {
     this.#sample.count += count;
     this.#sample.bytes += bytes;
@@ -115,8 +118,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   /**
-   * Returns true if none of these peers has the next entry and at least one has compacted it. Peers that are merely behind cannot get it
-   * either, and two lagging nodes would otherwise wait for each other.
+   * Returns true if none of these peers has the next entry and at least one has compacted it. Peers that are merely behind cannot get
+   * the entry either, and two lagging nodes would otherwise wait for each other.
    */
   #isPruned(answering: readonly PeerId[]): boolean {
     const { peers, runs } = this.#episode;
@@ -139,7 +142,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     });
   }
 
-  /** Asks the peers that are due for their available range. Returns true if some missing entries are not on offer anywhere. */
+  /** Asks each peer that is due to be polled which entries it has. Returns true if some missing entries are not available from any peer. */
   #ask(cx: SessionContext, now: number): boolean {
     const { nonce, peers, runs } = this.#episode;
     const { heartbeatMs, electionMs } = cx.timing;
@@ -151,7 +154,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return urgent;
   }
 
-  /** Tracks since when the session has been idle or stuck. */
+  /** Tracks when the session became idle or stuck. */
   #notice(cx: SessionContext, now: number): void {
     const { peers, requests, runs } = this.#episode;
     const busy = this.#appender.pending > 0 || requests.live.length > 0;
@@ -172,7 +175,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
     const { fetchTimeoutMs } = settings;
     const timeoutMs = Math.min(fetchTimeoutMs, 4 * electionMs);
-    // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms.
+    // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms of the entries.
     const isUntold = untold !== null && (cx.mustInstall || now - untold.since >= timeoutMs);
     const isThere = this.#appender.pending === 0 && cx.verified.index >= cx.position.index;
     if (isThere && !cx.mustInstall) {

@@ -9,16 +9,16 @@ import type { EntrySettings } from './entry-settings.ts';
 
 export type SessionContext = SyncSessionContext<AnyStateMachine, EntryMessage>;
 
-/** What an entry in memory costs besides its frame, in bytes. */
+/** The memory overhead of an entry besides its frame, in bytes. */
 export const ENTRY_OVERHEAD_BYTES = 256;
 
-/** The `prevTerm` that a peer sent with a run, kept until the preceding entry is available to check it. */
+/** The `prevTerm` that a peer sent with a run of entries, kept until the preceding entry is available to check it. */
 export interface Claim {
   readonly peer: PeerId;
   readonly prevTerm: Term;
 }
 
-/** The state shared by the components of one session. None of it depends on which node is the leader. */
+/** The state shared by the components of one sync session. None of it depends on which node is the leader. */
 export interface Episode {
   readonly settings: EntrySettings;
   /** Identifies the session. Responses with another nonce are ignored. */
@@ -26,11 +26,14 @@ export interface Episode {
   readonly peers: KnownPeers;
   readonly requests: RequestTable;
   readonly throttle: Courtesy;
-  /** Entries that were verified, until they are durable. */
+  /** The entries that are verified but not yet durable. */
   readonly runs: RunAssembler<Entry>;
-  /** By the index of the first entry of the run. */
+  /** The `prevTerm` that came with each buffered run, keyed by the index of the run's first entry. */
   readonly claims: Map<number, Claim>;
-  /** Set while responses contain only entries whose terms no leader has announced: when that began, and when it last happened. */
+  /**
+   * Set while responses cannot be verified, because no leader has announced the terms of their entries. It holds the times of the first
+   * and the latest such response.
+   */
   untold: { readonly since: number; readonly at: number } | null;
 }
 
@@ -58,7 +61,7 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
   };
 }
 
-/** Returns the ranges up to the ceiling that are neither appended nor buffered. */
+/** Returns the ranges that are neither appended nor buffered, up to the commit index that the leader announced. */
 export function missingOf({ runs }: Episode, cx: SessionContext): Span[] {
   return holesOf({ first: runs.next, last: cx.ceiling }, runs.spans);
 }
@@ -69,7 +72,7 @@ export function missingIn({ runs }: Episode, { span }: Request): Span[] {
   return ahead === null ? [] : holesOf(ahead, runs.spans);
 }
 
-/** Logs an invalid response and backs off from the peer. After several, all its requests are reassigned. */
+/** Logs an invalid response and backs off from the peer. After several invalid responses, all the peer's requests are reassigned. */
 export function blame({ peers, requests }: Episode, peer: PeerId, reason: string, cx: SessionContext): void {
   cx.logger.warn('a peer gave a wrong answer', { peer, reason });
   if (peers.wrong(peer, cx.clock.now())) requests.giveUp(peer);

@@ -52,7 +52,7 @@ function takeRun(
   const { peers, runs, claims } = episode;
   const { peer } = request;
   if (missingIn(episode, request).length === 0) {
-    // Another peer was faster, so skip verification.
+    // Another peer has already delivered these entries, so skip verification.
     peers.good(peer, inTime);
     return;
   }
@@ -108,8 +108,9 @@ function entriesOf(
 }
 
 /**
- * Returns the entries whose terms a leader has announced, a description of what is invalid, or null if no term is known. The leader's term
- * table may end in the middle of a response. The next table arrives when this node reaches that point.
+ * Returns the entries whose terms a leader has announced. Returns a description instead if the response is invalid, and null if no term
+ * is known. The leader's term table may end in the middle of a response. The next table arrives when this node's log reaches the end of
+ * the current table.
  */
 function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {
   try {

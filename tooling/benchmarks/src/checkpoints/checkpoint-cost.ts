@@ -1,7 +1,7 @@
 /**
- * `node src/checkpoints/checkpoint-cost.ts [MiB] [rounds] [seconds]` compares write latency, at a quarter of peak
- * throughput, with and without a checkpoint being created on all three nodes at the default rate. The two kinds of round
- * alternate, and each checkpoint is of a state that has never been chunked.
+ * `node src/checkpoints/checkpoint-cost.ts [MiB] [rounds] [seconds]` measures how a checkpoint affects write latency at a quarter of
+ * peak throughput. Rounds without a checkpoint alternate with rounds in which all three nodes create one at the default rate. Each
+ * checkpoint covers a state that has never been chunked before.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quantile, Steps } from '../distribution.ts';
@@ -12,7 +12,7 @@ const [mebibytes = 1024, rounds = 2, seconds = 15] = process.argv.slice(2).map(N
 const VALUE_BYTES = 1024;
 const IN_FLIGHT = 256;
 const TOP_MS = 4_000;
-/** Latencies are measured per second, so that one stall of the machine affects one sample and not the result. */
+/** Latencies are measured in one-second windows, so that a stall of the host affects only one sample and not the result. */
 const WINDOW_MS = 1_000;
 const { cutBytesPerSecond: _, abandonMs: __, ...checkpoints } = FAST_CUTTING;
 

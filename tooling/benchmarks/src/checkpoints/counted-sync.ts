@@ -9,7 +9,10 @@ export interface Counts {
   readonly parts: number;
 }
 
-/** Wraps a sync strategy and counts its traffic. The received count is also written to a file, so that it survives a kill. */
+/**
+ * Wraps a sync strategy and counts its traffic. The count of received bytes is also written to a file, so that it is still available
+ * after the process is killed.
+ */
 export class CountedSync {
   sent = 0;
   received = 0;

@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/delta.ts [keys] [valueBytes]` measures how much of a checkpoint a node fetches if it has the
- * previous one and 1% of the keys have changed, both for adjacent keys and for evenly spread keys.
+ * `node src/checkpoints/delta.ts [keys] [valueBytes]` measures how much of a checkpoint a node fetches if it has the previous checkpoint
+ * and 1% of the keys have changed. The changed keys are adjacent in one run and evenly spread in the other.
  */
 import { KEY_BYTES } from './filled-machine.ts';
 import { Peers, print } from './peers.ts';

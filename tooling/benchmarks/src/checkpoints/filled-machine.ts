@@ -53,8 +53,8 @@ export function keyOf(number: number): string {
 }
 
 /**
- * The reference cluster's state machine plus a fill command. Sending a large state through the log would take minutes,
- * and the benchmarks measure what comes afterwards.
+ * The reference cluster's state machine plus a fill command. Sending a large state through the log would take minutes, and the
+ * benchmarks measure what happens once the state exists.
  */
 export class FilledMachine implements SnapshotStateMachine<FilledCommand, KvQuery, KvResult> {
   readonly signature = 'bench/filled-kv/1';

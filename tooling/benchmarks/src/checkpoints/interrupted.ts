@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/interrupted.ts [MB]` measures the total bytes fetched when the fetching node is killed at 10, 50
- * and 90% progress, when a provider is killed, and when the leader changes every five seconds.
+ * `node src/checkpoints/interrupted.ts [MB]` measures the total bytes fetched when the fetching node is killed at 10, 50 and 90%
+ * progress, when a node that serves the data is killed, and when the leader changes every five seconds.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../systems/child.ts';
@@ -12,7 +12,7 @@ const [megabytes = 500] = process.argv.slice(2).map(Number);
 const ITEM_BYTES = 1_000;
 const POINTS = [0.1, 0.5, 0.9];
 const LEADER_MS = 5_000;
-/** Just slow enough to hit each kill point and to see several leader changes. */
+/** The intended duration of a checkpoint fetch: just long enough to hit each kill point and to see several leader changes. */
 const FETCH_SECONDS = 15;
 const PROVIDERS = 3;
 const SYNC = {
@@ -48,7 +48,7 @@ try {
     peers.leave(peer);
   };
 
-  /** Waits for a follower that serves the peer. Returns undefined if the fetch finishes first. */
+  /** Waits for a follower that is serving checkpoint data to `peer`. Returns undefined if the fetch finishes first. */
   const serving = async (peer: Peer): Promise<Peer | undefined> => {
     while ((await share(peer, target)) < 1) {
       const { session, leader } = await peer.ask('status');

@@ -1,6 +1,6 @@
 /**
- * `node src/checkpoints/join-under-load.ts [MB] [perSecond] [seconds]` adds an empty sixth node as a voter to five
- * nodes under a steady write load. It measures write latency and the size of the logs on disk meanwhile.
+ * `node src/checkpoints/join-under-load.ts [MB] [perSecond] [seconds]` puts five nodes under a steady write load, and adds an empty
+ * sixth node as a voter. During the join, it measures write latency and the size of the logs on disk.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * `node src/checkpoints/large-state.ts [GiB] [bytes]` fills one voter that has default settings with 5 GiB in keys and values of 250
- * bytes, takes checkpoints until its log is compacted, and adds a member. It needs three times the state in memory, and six times on disk.
+ * `node src/checkpoints/large-state.ts [GiB] [bytes]` starts one voter with default settings, and fills it with 5 GiB of key-value pairs
+ * of 250 bytes. It then takes checkpoints until the log is compacted, and adds a member. It needs three times the state's size in
+ * memory, and six times the state's size on disk.
  */
 import { fill } from '../load/run-load.ts';
 import { caughtUp } from '../systems/members.ts';

@@ -4,16 +4,16 @@ import { quantile } from '../distribution.ts';
 /** How long the event loop was blocked, in milliseconds. */
 export interface Held {
   readonly max: number;
-  /** The longest CPU time of this thread in one turn. It excludes other processes that compete for the cores. */
+  /** The longest CPU time of this thread in one event loop turn. It excludes other processes that compete for the cores. */
   readonly maxBusy: number;
   readonly p99Busy: number;
-  /** The longest CPU time in one turn, excluding garbage collection. */
+  /** The longest CPU time in one event loop turn, excluding garbage collection. */
   readonly maxOwn: number;
   /** The longest garbage collection pause. */
   readonly maxCollection: number;
 }
 
-/** Turns with more CPU time than this are analysed in detail. */
+/** Event loop turns with more CPU time than this are analysed in detail. */
 const LONG_MS = 3;
 
 interface Span {

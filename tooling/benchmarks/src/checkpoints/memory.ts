@@ -15,8 +15,8 @@ export interface Memory {
 }
 
 /**
- * Returns the memory use after this many forced garbage collections. Several are needed because one can release objects
- * that retain others. With `all`, they are V8's last-resort collections, which also release empty pages.
+ * Forces `collections` garbage collections and returns the memory use. Several are needed because one collection can release objects
+ * that retain others. With `all`, it uses V8's last-resort collections, which also release empty pages.
  */
 export async function memoryAfter(collections: number, all = false): Promise<Memory> {
   for (let i = 0; i < collections; i++) {

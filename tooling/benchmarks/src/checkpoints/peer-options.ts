@@ -43,7 +43,7 @@ export interface PeerStatus {
   readonly cpuMs: number;
   /** The number of keys in the state. */
   readonly keys: number;
-  /** The agreed checkpoints that this node has. */
+  /** The agreed checkpoints that this node stores. */
   readonly kept: readonly { readonly index: number; readonly bytes: number }[];
   readonly cutting: boolean;
   readonly session: SessionView | null;
@@ -53,7 +53,7 @@ export interface PeerStatus {
   readonly counts: Counts;
 }
 
-/** The calls that a node accepts. Results arrive as messages. */
+/** The calls that a node process accepts from its parent. Each result is sent back as a message. */
 export interface PeerCalls {
   status(): PeerStatus;
   applied(): number;
@@ -67,7 +67,7 @@ export interface PeerCalls {
   promote(id: string): void;
   /** Measures a leader's peak writes per second with `inFlight` concurrent writes. */
   top(ms: number, inFlight: number, keys: number): number;
-  /** Starts a steady write load over `keys` of the state's keys. */
+  /** Starts a steady write load that overwrites existing keys. `keys` is the number of keys to write. */
   load(perSecond: number, keys: number): void;
   /** Returns the load's latencies since the previous call. */
   latencies(): Latencies;
@@ -76,7 +76,10 @@ export interface PeerCalls {
   loop(): Held;
   /** See {@link memoryAfter}. */
   memory(collections: number, all?: boolean): Memory;
-  /** Returns the peak of `external` since the previous call. The first call starts sampling it every few milliseconds. */
+  /**
+   * Returns the peak off-heap memory (`external`) since the previous call. The first call starts sampling that memory every few
+   * milliseconds.
+   */
   maxExternal(): number;
   end(): void;
 }

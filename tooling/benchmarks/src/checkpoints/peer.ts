@@ -22,7 +22,7 @@ export class Peer {
   readonly #process: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();
   #calls = 0;
-  /** Resolves when it has joined its group. */
+  /** Resolves when the node has joined its group. */
   readonly up: Promise<unknown>;
 
   constructor(options: PeerOptions) {
@@ -31,7 +31,7 @@ export class Peer {
       execArgv: EXEC_ARGV,
     });
     this.up = new Promise((resolve, reject) => this.#waiting.set(0, { resolve, reject }));
-    // Nobody awaits `up` for a node that gets killed.
+    // Avoid an unhandled rejection: `up` is never awaited for a node that gets killed.
     this.up.catch(() => {});
     this.#process.on(
       'message',

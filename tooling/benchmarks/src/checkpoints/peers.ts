@@ -6,7 +6,7 @@ import { Peer } from './peer.ts';
 import type { PeerOptions } from './peer-options.ts';
 
 const MIB = 1024 * 1024;
-/** Unthrottled checkpoint creation, for benchmarks that do not measure it. */
+/** Unthrottled checkpoint creation, for benchmarks that do not measure the creation itself. */
 export const FAST_CUTTING = {
   everyMs: 86_400_000,
   everyBytes: 2 ** 40,
@@ -62,12 +62,12 @@ export class Peers {
     );
   }
 
-  /** Removes a killed node from the members to wait for, until it is restarted. */
+  /** Stops waiting for a killed node in later calls, until that node is restarted. */
   leave(peer: Peer): void {
     this.members.splice(this.members.indexOf(peer), 1);
   }
 
-  /** Restarts a node that has left, in a new process. */
+  /** Restarts a node that was passed to `leave`, in a new process. */
   again(peer: Peer): Peer {
     const next = new Peer({ ...peer.options, bootstrap: false });
     this.members.push(next);
@@ -92,8 +92,8 @@ export class Peers {
   }
 
   /**
-   * Takes two checkpoints, because logs are kept back to the second-newest, and waits until every member's log starts
-   * after the first. Returns the size of one checkpoint in bytes.
+   * Takes two checkpoints, and waits until every member's log starts after the first checkpoint. Two are needed because the log is kept
+   * back to the second-newest checkpoint. Returns the size of one checkpoint in bytes.
    */
   async checkpoint(): Promise<number> {
     const leader = await this.leader();

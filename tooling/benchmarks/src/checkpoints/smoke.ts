@@ -1,5 +1,5 @@
 /**
- * `node src/checkpoints/smoke.ts` runs each checkpoint benchmark at a size that takes seconds, and fails if one does. The
+ * `node src/checkpoints/smoke.ts` runs each checkpoint benchmark at a size that takes seconds, and fails if any of them fails. The
  * figures that they print are meaningless.
  */
 import { spawnSync } from 'node:child_process';

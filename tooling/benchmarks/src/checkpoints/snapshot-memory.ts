@@ -65,7 +65,7 @@ try {
   const began = performance.now();
   const live = { joiner: 0, provider: 0 };
   const look = async (peer: Peer, before: Memory): Promise<number> =>
-    // Memory freed by the first collection may be counted until the second.
+    // Memory freed by the first collection may still be reported as used until the second collection.
     (await peer.ask('memory', 2)).external - before.external;
   for (let next = began + COLLECT_MS / 5; (await joiner.ask('applied')) < target; ) {
     if (performance.now() >= next) {
@@ -84,7 +84,7 @@ try {
   const after = { joiner: await afterwards(joiner), provider: await afterwards(provider) };
   const before = { joiner: joinerBefore, provider: providerBefore };
   for (const who of ['joiner', 'provider'] as const) {
-    // The memory that remains is the index of the chunks on disk.
+    // The buffer memory that is never freed holds the index of the checkpoint chunks on disk.
     const stays = after[who].all.external - before[who].external;
     print(
       `  buffers of the ${who}: ${mib(live[who])} live, ${mib(most[who])} including garbage, ` +

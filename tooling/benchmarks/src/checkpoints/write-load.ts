@@ -19,7 +19,10 @@ export const NO_LATENCIES: Latencies = { count: 0, failed: 0, p50: 0, p99: 0, ma
 
 const VALUE = 'v'.repeat(112);
 
-/** Overwrites keys that are far apart, so that each is in a different node of the tree that a snapshot shares. */
+/**
+ * Overwrites keys that are far apart. The live state shares a tree with its snapshot, and each of these keys is in a different node of
+ * that tree.
+ */
 function write(number: number, { spread, keys }: Keys): FilledCommand {
   const key = keyOf((number % spread) * Math.max(1, Math.floor(keys / spread)));
   return { op: 'set', key, value: VALUE, when: 'always', expiry: 'never', get: false };

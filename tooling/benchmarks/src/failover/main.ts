@@ -8,7 +8,7 @@ import { showDistribution } from '../distribution.ts';
 const [kills = 100, stops = 20, size = 3] = process.argv.slice(2).map(Number);
 /** The library's default. */
 const ELECTION_MAX_MS = 2_000;
-/** The writes that must succeed before each fault, so that all rounds start alike. */
+/** The number of writes that must succeed before each fault, so that all rounds start alike. */
 const CALM = 300;
 
 const cluster = await Cluster.start({ nodes: size });

@@ -1,7 +1,7 @@
 import type { LoadTask } from './load-task.ts';
 import type { Prepared } from './prepared.ts';
 
-/** The part of a load's settings that a connection needs. */
+/** The part of the load generator's settings that a connection needs. */
 export type ClientTask = Pick<LoadTask, 'endpoint' | 'operation' | 'depth' | 'together' | 'bytes'>;
 
 /** A connection that sends a pipeline of commands and calls back when all are answered. */

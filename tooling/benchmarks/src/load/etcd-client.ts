@@ -31,16 +31,16 @@ function requestsOf({
 }
 
 /**
- * A minimal gRPC client for etcd. Each request is a stream of prepared frames in which only numbers change. Node.js's own
- * HTTP/2 uses two to four times as much CPU per request, which etcd would lose on the shared cores.
+ * A minimal gRPC client for etcd. Each request is a stream of prepared frames in which only numbers change. Node.js's own HTTP/2 uses
+ * two to four times as much CPU per request. Client and server share the cores, so that CPU time would be taken from etcd.
  */
 export class EtcdClient implements Client {
   readonly prepared: Prepared;
   readonly #socket: Socket;
   readonly #failed: Failed;
-  /** The two offsets of each stream's id. */
+  /** For each HTTP/2 stream, the two offsets in the prepared request at which its stream id is written. */
   readonly #streams: (readonly [number, number])[] = [];
-  /** The size of the requested value, or a lower bound on any response. */
+  /** The minimum size of a successful response: the size of the requested value for a `get`, and otherwise 1. */
   readonly #leastBytes: number;
   #nextStream = 1;
   #rest: Buffer = NOTHING;
@@ -126,7 +126,7 @@ export class EtcdClient implements Client {
     }
   }
 
-  /** A response with an error or a missing key lacks the requested content. */
+  /** Checks a complete response. A response that reports an error or a missing key is recognised by its lack of the requested content. */
   #end(): void {
     this.#ended += 1;
     if (this.#contents < this.#ended)

@@ -1,4 +1,4 @@
-/** The destination and protocol of a load. */
+/** The server to which the load generator connects, and the protocol to use. */
 export interface Endpoint {
   readonly protocol: 'resp' | 'etcd';
   /** A port on 127.0.0.1. */
@@ -10,7 +10,7 @@ export interface LoadTask {
   readonly endpoint: Endpoint;
   readonly operation: 'set' | 'get' | 'script';
   readonly connections: number;
-  /** The pipeline depth: a connection sends this many commands, and the next ones when all are answered. */
+  /** The pipeline depth: a connection sends this many commands, and waits for all replies before it sends more. */
   readonly depth: number;
   /** Whether each pipeline goes to etcd as one transaction. This is for filling a state, not for measuring. */
   readonly together: boolean;

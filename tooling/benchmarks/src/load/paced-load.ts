@@ -6,7 +6,7 @@ import { STRIDE } from './prepared.ts';
 
 const SECOND_MS = 1_000;
 
-/** The latencies of a load over a period, in milliseconds. It sorts nothing, because that would delay the load. */
+/** The latencies of a load over a period, in milliseconds. The samples are never sorted, because sorting would delay the load generator. */
 export class Seen {
   readonly #all = new Steps();
   readonly #seconds: number[] = [];
@@ -77,7 +77,7 @@ export class PacedLoad {
     this.#timer = setInterval(() => this.#turn(), 1);
   }
 
-  /** @param connections must exceed the writes in flight at this rate, or writes wait for a free connection. */
+  /** @param connections must exceed the number of writes in flight at this rate, or writes wait for a free connection. */
   static async start(endpoint: Endpoint, pace: Pace, connections: number): Promise<PacedLoad> {
     const task = { endpoint, operation: 'set', depth: 1, together: false, bytes: pace.bytes } as const;
     let load: PacedLoad | null = null;

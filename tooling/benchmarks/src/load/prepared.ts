@@ -1,4 +1,4 @@
-/** The placeholder for a key's eight-digit number in prepared bytes. It occurs nowhere else in them. */
+/** The placeholder for a key's eight-digit number in a pre-encoded request. It occurs nowhere else in the request. */
 const NUMBER = '########';
 /** The size of each key in bytes. Keys sort by number. */
 export const KEY_BYTES = 16;

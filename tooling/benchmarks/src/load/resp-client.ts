@@ -14,7 +14,7 @@ function command(...words: readonly (string | Buffer)[]): Buffer {
   ]);
 }
 
-/** The script of the operation `script`: a read, a decision and a write. It must be loaded first. */
+/** The Lua script that the benchmark operation `script` runs: a read, a decision and a write. It must be loaded first. */
 export const SCRIPT = `local before = redis.call('GET', KEYS[1])
 if before and #before > #ARGV[1] then
   return redis.error_reply('ERR the value would shrink')
@@ -82,7 +82,7 @@ export class RespClient implements Client {
   }
 
   #hear(chunk: Buffer): void {
-    // An error or a missing key differs from the expected reply in the first two bytes.
+    // Check only the first two bytes of each reply. They are enough to tell an error or a missing key from the expected reply.
     const size = this.#reply.length;
     for (const offset of [0, 1]) {
       const first = (offset + size - (this.#got % size)) % size;

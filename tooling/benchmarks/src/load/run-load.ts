@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { Worker } from '../systems/child.ts';
 import type { LoadFigures, LoadTask } from './load-task.ts';
 
-/** Far longer than any load takes. It prevents an endless wait for a response. */
+/** This timeout is far longer than any load run takes. It prevents an endless wait for a response. */
 const WAIT_TIMEOUT_MS = 600_000;
 
 /** Runs a load in a child process. @throws Error if any response is unexpected. */
@@ -27,7 +27,7 @@ export async function fill(
   bytes: number,
   { together = false }: { readonly together?: boolean } = {},
 ): Promise<LoadFigures> {
-  // A transaction must fit in one frame to etcd, and the data in flight must fit in a connection's window.
+  // A transaction must fit in one HTTP/2 frame to etcd, and the data in flight must fit in a connection's flow-control window.
   const fits = (depth: number): boolean => depth * (bytes + 24) <= 14_000 && keys % depth === 0;
   const depth = [100, 50, 20, 10, 5, 2].find(fits) ?? 1;
   return runLoad({

@@ -24,7 +24,10 @@ function quoted(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;');
 }
 
-/** Draws a bar chart for each line of each row that compares systems. Bar length is speed relative to the line's fastest system. */
+/**
+ * Draws one bar chart for each test case (line) of each benchmark that compares systems. A bar's length is the system's speed relative
+ * to the fastest system in that test case.
+ */
 export function chart(all: readonly Result[]): string {
   const results = all.filter(({ lines }) => lines.some(({ systems }) => systems.length > 1));
   const parts: string[] = [];

@@ -3,20 +3,20 @@ import { chart } from './chart.ts';
 import { withFigures } from './page.ts';
 import type { Result } from './result.ts';
 
-/** A row's result, with the run that produced it. */
+/** A benchmark's result, with a description of the run that produced it. */
 export interface KeptResult extends Result {
-  /** A description of when, where and with what it was measured. */
+  /** A description of when, where and with what software the result was measured. */
   readonly machine: string;
 }
 
-/** The files with the latest figures of all rows, and the page and chart that show them. */
+/** The paths of the file that stores the latest figures of all benchmarks, and of the page and chart that show those figures. */
 export interface FigureFiles {
   readonly figures: string;
   readonly page: string;
   readonly chart: string;
 }
 
-/** Replaces the saved figures of one row. `rows` lists all row names in display order. */
+/** Replaces the saved figures of one benchmark. `rows` lists all benchmark names in display order. */
 export function keepFigures(files: FigureFiles, result: KeptResult, rows: readonly string[]): void {
   const before: KeptResult[] = existsSync(files.figures)
     ? JSON.parse(readFileSync(files.figures, 'utf8'))

@@ -13,7 +13,7 @@ function figures(results: readonly KeptResult[]): string {
     const doubts = doubtsOf(result);
     const medians = rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`;
     const run = `${machine}. ${medians}.`;
-    // Describe each run only once, not for every row.
+    // Print the description of a run only once, instead of above every benchmark from that run.
     const about = [
       ...(run === last ? [] : [run]),
       ...(doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`]),
@@ -24,7 +24,7 @@ function figures(results: readonly KeptResult[]): string {
   return parts.join('\n\n');
 }
 
-/** Returns the page with its figures replaced by these. @throws Error if it has no markers for them. */
+/** Returns the page with its figures replaced by `results`. @throws Error if the page has no markers for the figures. */
 export function withFigures(page: string, results: readonly KeptResult[]): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (begin < 0 || end < begin)

@@ -1,12 +1,12 @@
 import type { Contender, Measured, Row } from '../rows/row.ts';
 
-/** One system's result in one line of a row. Each figure is the median over the rounds. */
+/** One system's result for one test case (line) of a benchmark. Each figure is the median over the rounds. */
 export interface SystemResult extends Measured {
   readonly name: string;
   readonly about: string;
   /** The minimum and maximum of `value` over the rounds. */
   readonly spread: readonly [number, number];
-  /** The speed of the first system divided by this one's. */
+  /** The speed of the first system divided by the speed of this system. */
   readonly firstIs: number;
 }
 
@@ -15,17 +15,17 @@ export interface LineResult {
   readonly systems: readonly SystemResult[];
 }
 
-/** The result of a row. */
+/** The result of one benchmark (row). */
 export interface Result extends Pick<Row, 'name' | 'title' | 'unit' | 'each'> {
   readonly rounds: number;
-  /** The fraction of the machine's cores that other work used meanwhile. */
+  /** The fraction of the machine's cores that unrelated processes used during the benchmark. */
   readonly others: number;
   /** The number of failed rounds by system. */
   readonly failed?: Readonly<Record<string, number>>;
   readonly lines: readonly LineResult[];
 }
 
-/** Above this fraction of other work, the machine counts as busy. */
+/** The machine counts as busy if unrelated processes use more than this fraction of its cores. */
 const QUIET_SHARE = 0.1;
 
 /** Returns the caveats that make a result less reliable. */

@@ -4,7 +4,7 @@ interface Place {
   readonly result: Result;
   readonly line: string;
   readonly system: SystemResult;
-  /** Whether this is the line's first system, with which the others are compared. */
+  /** True for the first system of a test case (line). The other systems are compared with it. */
   readonly isFirst: boolean;
 }
 
@@ -56,7 +56,7 @@ const AFTER: readonly Column[] = [
   { figures: false, head: () => 'note', cell: ({ system }) => system.about },
 ];
 
-/** Returns the columns that are specific to this row. */
+/** Returns the columns that are specific to this benchmark. */
 function own(result: Result): Column[] {
   const all = result.lines.flatMap(({ systems }) => systems.flatMap(({ more = {} }) => Object.keys(more)));
   return [...new Set(all)].map((name) => ({
@@ -72,7 +72,7 @@ interface Cells {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** Builds one table row per system and line. Empty columns are omitted. */
+/** Builds one table row per system and test case (line). Empty columns are omitted. */
 function cellsOf(result: Result): Cells {
   const places = result.lines.flatMap(({ line, systems }) =>
     systems.map((system, i): Place => ({ result, line, system, isFirst: i === 0 })),

@@ -10,7 +10,7 @@ import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
 /** Checkpoints are taken only on request. */
 export const WHEN_ASKED = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
-/** Lifts the rate limit that older builds have by default, because checkpoint creation is not what is measured. */
+/** Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what is measured. */
 const AT_ONCE = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
 const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
 /**
@@ -19,10 +19,10 @@ const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
  */
 const NEVER = 100_000_000;
 const OFTEN = 1_000;
-/** The line for the time from the first request for data until the new member is online. */
+/** The label of the result line that gives the time from the new member's first request for data until it is online. */
 const TRANSFER = 'the transfer alone';
 
-/** Measures the time, and the CPU time of all members, from calling `what` until the watched member has caught up. */
+/** Calls `what` and waits until the watched member has caught up. Returns the elapsed time and the CPU time of all members. */
 async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
   const target = await members.reached();
   const before = processorTime(members.pids);
@@ -178,7 +178,7 @@ export function restartRow(builds: readonly Build[]): Row {
   return { name: 'restart', title, ...restartOf(builds, 1_000_000) };
 }
 
-/** This row omits etcd, because three of its members would need more than 20 GiB. */
+/** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, ten million keys';
   const row = restartOf(builds, 10_000_000);

@@ -10,7 +10,10 @@ import type { Build, Measured, Row } from './row.ts';
 const BYTES = 100;
 const FULL = 'the whole state';
 const INCREMENTAL = 'after one write';
-/** A leader keeps a second between requested checkpoints, and garbage collection starts a second after each. Neither is measured. */
+/**
+ * A leader waits one second between requested checkpoints, and garbage collection starts one second after each checkpoint. This pause
+ * keeps both the wait and the garbage collection out of the measurement.
+ */
 const SETTLE_MS = 3_000;
 
 async function measure(root: string, nodes: number, keys: number): Promise<Map<string, Measured>> {

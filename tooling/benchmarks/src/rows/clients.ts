@@ -81,7 +81,7 @@ async function measureVisits(
   ]);
 }
 
-/** Measures what a client costs besides its calls: its start, its memory on a node, and its size in a browser. */
+/** Measures a client's fixed costs: its startup time, the memory that it uses on a node, and its browser bundle size. */
 export function clientCostRow(): Row {
   const measure: Contender['measure'] = (size) =>
     withProgram(

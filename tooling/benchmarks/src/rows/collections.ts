@@ -29,7 +29,7 @@ function contender(name: CollectionCall): Contender {
       try {
         const figures = await embedded.load({ inFlight: IN_FLIGHT, bytes: BYTES, warmMs, ms });
         const measured = rateOf(figures, false);
-        // `peek` is synchronous, so its latency would only reflect the other calls.
+        // `peek` is synchronous, so its latency would only measure the time spent waiting for other calls.
         return new Map([[LINE, name === 'map.peek' ? { ...measured, latency: null } : measured]]);
       } finally {
         await embedded.close();

@@ -7,7 +7,10 @@ import type { Build, Measured, Row, Size } from './row.ts';
 const IMPORT = 'import smalti';
 const RUNS = 5;
 
-/** Prints the cost of the import, and then the resident memory of an idle group of one. It uses only options that every release has. */
+/**
+ * A program that prints the cost of importing Smalti, and then the resident memory of an idle single-node group. It uses only options
+ * that every release has.
+ */
 const PROGRAM = `
 import { once } from 'node:events';
 import { createServer } from 'node:net';

@@ -14,7 +14,7 @@ import type { Build, Row } from './row.ts';
 import { steadyRow } from './steady.ts';
 import { getRow, pipelineRow, scriptRow, setRow } from './throughput.ts';
 
-/** Returns all rows in order. The first build is the baseline for the others. */
+/** Returns all benchmarks in order. The first build is the baseline for the others. */
 export function allRows(builds: readonly Build[]): Row[] {
   return [
     setRow,

@@ -17,7 +17,7 @@ const CONCURRENCIES: Tasks = {
   'concurrency 10': { ...BUSY, concurrency: 10, jobs: 15_000 },
   'concurrency 100': BUSY,
 };
-/** The queues of earlier lines stay in memory, so the small ones come first. */
+/** Queues from earlier measurements stay in memory, so the small sizes are measured first. */
 const SIZES: Tasks = {
   'no backlog': BUSY,
   '10,000 keys': { ...BUSY, keys: 10_000 },

@@ -92,7 +92,7 @@ export function keysRow(builds: readonly Build[]): Row {
   return { name: 'keys', title: `SET with more keys of ${BYTES} B`, ...rowOf(builds, sizes, [etcd]) };
 }
 
-/** This row omits etcd, because three of its members would need more than 20 GiB. */
+/** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
   const title = `SET with ten million keys of ${BYTES} B`;
   return { name: 'keys-10m', title, apart: true, ...rowOf(builds, [10 * KEY_COUNT], []) };

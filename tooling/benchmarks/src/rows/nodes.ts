@@ -5,7 +5,7 @@ import { ETCD } from './peers.ts';
 import type { Build, Contender, Measured, Row } from './row.ts';
 import { BYTES, type Loads, measureLoads, type Shape } from './throughput.ts';
 
-/** Three nodes are measured by the row `set`. */
+/** A cluster of three nodes is already measured by the `set` benchmark. */
 const NODES = [5, 7];
 const CONNECTIONS = [64, 256];
 const lineOf = (nodes: number, connections: number): string => `${nodes} nodes, ${connections} connections`;

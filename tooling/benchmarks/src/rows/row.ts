@@ -1,11 +1,11 @@
 /** The scale of a run: full size, or just enough to show that it works. */
 export interface Size {
-  /** The warm-up time. A fresh server is slow until V8 has compiled its hot code, which clients of a long-running one never see. */
+  /** The warm-up time. A fresh server is slow until V8 has compiled its hot code. Clients of a long-running server never see that phase. */
   readonly warmMs: number;
   /** The pause between loads on a warm system. */
   readonly settleMs: number;
   readonly ms: number;
-  /** The fraction of a row's nominal keys and entries to use. */
+  /** The fraction of a benchmark's nominal number of keys and entries to use. */
   readonly share: number;
 }
 
@@ -14,32 +14,32 @@ export const TINY: Size = { warmMs: 100, settleMs: 50, ms: 200, share: 0.01 };
 
 /** The result of one system in one round. */
 export interface Measured {
-  /** Operations per second or milliseconds, depending on the row's unit. */
+  /** Operations per second or milliseconds, depending on the benchmark's unit. */
   readonly value: number;
   /** Response latency in milliseconds; null if there are no responses to wait for. */
   readonly latency: { readonly p50: number; readonly p99: number } | null;
   /** The CPU time of all the system's processes per operation, in core-microseconds. */
   readonly cpuUs: number;
-  /** The load generator's CPU time; null if there is none or it runs inside one of the system's processes. */
+  /** The load generator's CPU time; null if there is no load generator, or if it runs inside one of the system's processes. */
   readonly loadUs: number | null;
-  /** Row-specific figures, by column heading. */
+  /** Figures specific to this benchmark, by column heading. */
   readonly more?: Readonly<Record<string, number>>;
 }
 
-/** A prerequisite of a system. */
+/** Something that must be installed before a system can be measured. */
 export interface Needed {
   /** A program on the PATH, or a file. */
   readonly what: string;
   readonly install: string;
 }
 
-/** A system that a row measures. */
+/** A system that a benchmark measures. */
 export interface Contender {
   readonly name: string;
   /** The caveat shown beside a ratio: what this system does or omits compared with the others. */
   readonly about: string;
   readonly needs: readonly Needed[];
-  /** Starts the system, measures all lines of the row, and stops it. */
+  /** Starts the system, measures all test cases (lines) of the benchmark, and stops it. */
   measure(size: Size): Promise<ReadonlyMap<string, Measured>>;
 }
 
@@ -53,7 +53,7 @@ export interface Row {
   readonly each: string;
   readonly lines: readonly string[];
   readonly contenders: readonly Contender[];
-  /** If true, the row is slow and runs only when named. */
+  /** If true, the benchmark is slow and runs only when named in `--only`. */
   readonly apart?: boolean;
 }
 

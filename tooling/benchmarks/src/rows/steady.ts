@@ -14,7 +14,7 @@ const KEYS = 300_000;
 const CONNECTIONS = 256;
 /** The load as a fraction of peak throughput. */
 const SHARE = 0.5;
-/** Pauses and latency windows are this many times longer than in other rows, because p99 needs more samples. */
+/** Pauses and latency windows are this many times longer than in other benchmarks, because p99 needs more samples. */
 const DURATION_FACTOR = 6;
 /** The polling interval, long enough to barely affect the measurement. */
 const POLL_INTERVAL_MS = 250;
@@ -58,7 +58,7 @@ async function measure(
   };
   try {
     await load.take();
-    // Warm up the checkpoint code too, as other rows do for the code they measure.
+    // Warm up the checkpoint code too, as other benchmarks do for the code they measure.
     await members.checkpoint?.();
     await members.rest();
     await sleep(DURATION_FACTOR * settleMs);
@@ -72,7 +72,7 @@ async function measure(
         }
       });
     }
-    // A rest keeps the pruning after the last checkpoint out of the join.
+    // Pause, so that the log compaction after the last checkpoint is not measured as part of the join.
     await sleep(DURATION_FACTOR * settleMs);
     await members.expect();
     await during(JOIN, async () => {

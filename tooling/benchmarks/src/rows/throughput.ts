@@ -8,7 +8,7 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 import { BARE_SERVER, ETCD, REDIS } from './peers.ts';
 import type { Build, Contender, Measured, Row, Size } from './row.ts';
 
-/** Key and value together. */
+/** The combined size of key and value, in bytes. */
 export const BYTES = 128;
 const KEYS = 10_000;
 
@@ -33,7 +33,7 @@ export interface Loads {
 
 const WARM_UP: Shape = { connections: 64, depth: 1 };
 
-/** Warms the server up, then runs the load of each line. */
+/** Warms the server up, then runs the load for each line of the result table. */
 export async function measureLoads(
   server: Server,
   { operation, lines }: Loads,

@@ -1,7 +1,7 @@
 /**
- * `node bare-pipeline.ts PLACE` runs one of three processes that replicate without a consensus protocol. The first
- * always leads: it writes requests to its disk, sends them to the others, and responds once two disks have them.
- * Failures are not detected. This is an upper bound for a replicated log in Node.js.
+ * `node bare-pipeline.ts PLACE` runs one of three processes that replicate without a consensus protocol. The first process always leads:
+ * it writes requests to its disk, sends them to the others, and responds once two disks have them. Failures are not detected. This is an
+ * upper bound for a replicated log in Node.js.
  */
 import { closeSync, constants, mkdirSync, openSync, write, writeSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
@@ -13,7 +13,7 @@ import { serveLoads } from './embedded-load.ts';
 /** The file is overwritten cyclically and never read. */
 const FILE_BYTES = 64 * 1024 * 1024;
 const HEAD_BYTES = 4;
-/** The size of a follower's acknowledgement. */
+/** The size of a follower's acknowledgement, in bytes. */
 const WORD_BYTES = 8;
 
 const { index, ports, directory } = JSON.parse(process.argv[2] ?? '{}') as EmbeddedPlace;
@@ -85,7 +85,7 @@ async function reach(port: number): Promise<Socket> {
   }
 }
 
-/** A batch that waits for a second disk. */
+/** A batch that is waiting to become durable on a second disk. */
 interface Batch {
   readonly end: number;
   readonly answers: readonly (() => void)[];
@@ -117,7 +117,7 @@ async function lead(): Promise<void> {
   let commands: Uint8Array[] = [];
   let answers: (() => void)[] = [];
   let end = 0;
-  /** Runs at the end of an event loop turn, and batches everything that arrived in it. */
+  /** Runs at the end of an event loop turn, and batches everything that arrived during that turn. */
   const flush = (): void => {
     const parts = commands.flatMap((command) => {
       const head = Buffer.allocUnsafe(HEAD_BYTES);

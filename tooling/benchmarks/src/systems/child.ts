@@ -11,10 +11,10 @@ process.prependOnceListener('exit', () => {
   for (const child of living) child.signal('SIGKILL');
 });
 
-/** The number of `giveUp` calls. */
+/** How often `giveUp` has been called. */
 let givenUp = 0;
 
-/** Kills all child processes, which fails everything that waits for one. */
+/** Kills all child processes, so that every call that is waiting for a child fails. */
 export function giveUp(): void {
   givenUp += 1;
   for (const child of living) child.signal('SIGKILL');
@@ -92,7 +92,7 @@ export class Worker extends Child {
     this.streams.stdin?.write(`${JSON.stringify(what)}\n`);
   }
 
-  /** Returns the next message. @throws Error with the end of its output if the process exits instead. */
+  /** Returns the next message. @throws Error if the process exits instead. The error includes the end of its output. */
   async next<T>(): Promise<T> {
     const { value, done } = await this.#lines.next();
     if (done !== true) return JSON.parse(value) as T;
@@ -129,7 +129,10 @@ export async function until(
   }
 }
 
-/** Waits until a server responds. @throws Error with the output of its processes if one has exited or none is reachable. */
+/**
+ * Waits until a server responds. @throws Error if one of the server's processes has exited or the server never responds. The error
+ * includes the output of the processes.
+ */
 export async function untilServed(
   what: string,
   children: readonly Child[],

@@ -1,9 +1,12 @@
-/** Opens clients of the node at the port in its argument. Each input line is a task, and each output line its figures. */
+/**
+ * Connects clients to a node, whose port is the program's argument. It reads one task per input line, and prints one line of figures for
+ * each.
+ */
 import { createInterface } from 'node:readline';
 import { connectSmalti } from 'smalti/client';
 import { Window } from '../load/window.ts';
 
-/** Clients that connect, write once and close, one after the other; or clients that write once and stay. */
+/** A task for this program. Either clients connect, write once and close, one after the other, or they write once and stay connected. */
 export type Visits =
   | { readonly kind: 'brief'; readonly ms: number; readonly pids: readonly number[] }
   | { readonly kind: 'idle'; readonly count: number; readonly pids: readonly number[] };

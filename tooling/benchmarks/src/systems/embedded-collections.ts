@@ -6,7 +6,7 @@ import { openMember } from './embedded-member.ts';
 const KEYS = 10_000;
 const WATCHERS = 1_000;
 const STEPS = 10;
-/** The peeks per load operation. A single peek is shorter than the overhead of measuring it. */
+/** The number of `peek` calls per load operation. A single peek takes less time than measuring it does. */
 const PEEKS = 100;
 
 const what = process.argv[2] as CollectionCall;

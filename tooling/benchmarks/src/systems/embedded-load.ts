@@ -11,7 +11,7 @@ export function say(what: object): void {
 /** @param lane the concurrency slot, from 0. Commands in one slot run sequentially. */
 type Execute = (command: Uint8Array, lane: number) => Promise<unknown>;
 
-/** Runs one load per input line, with the requested number of commands in flight. Each command counts as `operations`. */
+/** Runs one load per input line, with the requested number of commands in flight. Each command is counted as `operations` operations. */
 export function serveLoads(leads: boolean, execute: Execute, operations = 1): void {
   createInterface({ input: process.stdin }).on('line', (line) => {
     void load(JSON.parse(line) as EmbeddedTask, execute, operations);
@@ -43,6 +43,6 @@ async function load(
     }
   };
   await Promise.all(Array.from({ length: inFlight }, (_, lane) => keepOn(lane)));
-  // Report only now that nothing is in flight, so that the next load can start.
+  // Report the figures only after the last command has finished, because the report lets the next load start.
   say(figures ?? {});
 }

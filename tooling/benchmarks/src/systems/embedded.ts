@@ -6,7 +6,7 @@ import { makeScratch, removeScratch } from '../scratch.ts';
 import { freePorts, Worker } from './child.ts';
 import type { JobTask } from './job-load.ts';
 
-/** The startup options of one of three embedded processes. They have no clients: one of them generates the commands. */
+/** The startup options of one of three embedded processes. There are no external clients: one of the processes generates the commands. */
 export interface EmbeddedPlace {
   readonly index: number;
   readonly ports: readonly number[];
@@ -15,7 +15,7 @@ export interface EmbeddedPlace {
   readonly root: string;
 }
 
-/** The leader's task: the number of commands to keep in flight. */
+/** The load that the leader generates, including the number of commands to keep in flight. */
 export interface EmbeddedTask {
   readonly inFlight: number;
   readonly bytes: number;

@@ -22,7 +22,7 @@ interface Member extends Place {
   child: Child;
 }
 
-/** The entries that etcd retains after a snapshot. With fewer than this, a new member gets the log instead. */
+/** The entries that etcd retains after a snapshot. If the log has fewer entries, a new member receives the log instead of a snapshot. */
 const KEPT_ENTRIES = 5_000;
 const DEFAULT_SNAPSHOT_EVERY = 100_000;
 
@@ -95,7 +95,7 @@ export class EtcdMembers implements Members {
   }
 
   async forgetLogs(): Promise<void> {
-    // Write one key until there are enough entries for the first ones to be compacted, whatever the size of the state.
+    // Keep writing one key until the log is long enough for its first entries to be compacted, whatever the size of the state.
     while ((await this.reached()) < KEPT_ENTRIES + 3 * (this.#snapshotEvery ?? DEFAULT_SNAPSHOT_EVERY)) {
       await runLoad({
         ...{ endpoint: this.endpoint, operation: 'set', connections: 64, depth: 1, together: false },
@@ -104,17 +104,17 @@ export class EtcdMembers implements Members {
     }
   }
 
-  /** etcd has no such background work to wait for. */
+  /** etcd has no background work to wait for. */
   async rest(): Promise<void> {}
 
   async expect(): Promise<void> {
     const [client = 0, peer = 0] = await freePorts(2);
-    // etcd accepts no new member until all have been connected for a few seconds.
+    // etcd accepts no new member until all members have been connected for a few seconds.
     await until('etcd adds a member', async () => {
       await this.#call(this.#leader, '/v3/cluster/member/add', { peerURLs: [`http://127.0.0.1:${peer}`] });
       return true;
     });
-    // A new member asks any existing one for the member list, and exits if it is not listed.
+    // A new member asks any existing member for the member list, and exits if it does not find itself there.
     const added = await this.reached();
     await until('all members of etcd know the new one', async () => {
       const applied = await Promise.all(this.#members.map((_, i) => this.#appliedBy(i)));

@@ -1,6 +1,6 @@
 /**
- * Works through a backlog of jobs that do nothing, for each task on its input. `node job-load.ts member PLACE` runs one of three members,
- * `node job-load.ts client PORT` a client of the leader, and `node job-load.ts bullmq PORT` BullMQ.
+ * For each task on its input, this program works through a backlog of no-op jobs. `node job-load.ts member PLACE` runs one of three
+ * members, `node job-load.ts client PORT` runs a client of the leader, and `node job-load.ts bullmq PORT` runs BullMQ.
  */
 import { createInterface } from 'node:readline';
 import { type Collections, connectSmalti, type Smalti } from 'smalti';
@@ -11,9 +11,9 @@ import { openMember } from './embedded-member.ts';
 
 export interface JobTask {
   readonly concurrency: number;
-  /** The jobs that are measured. A fifth as many run before them. */
+  /** The number of jobs that are measured. A fifth as many run first, as a warm-up. */
   readonly jobs: number;
-  /** The jobs that still wait at the end. */
+  /** The number of jobs that are still waiting at the end. */
   readonly backlog: number;
   /** The jobs are spread over this many keys; 0 for none. */
   readonly keys: number;

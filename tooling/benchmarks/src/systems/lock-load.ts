@@ -1,4 +1,7 @@
-/** Acquires and releases locks, each lane its own. Arguments: `connectSmalti` or `etcd`, and the port of the leader. */
+/**
+ * Acquires and releases locks, with a separate lock for each concurrent loop. Arguments: `connectSmalti` or `etcd`, and the port of the
+ * leader.
+ */
 import { connect } from 'node:http2';
 import protobuf from 'protobufjs/minimal.js';
 import { connectSmalti } from 'smalti/client';

@@ -1,7 +1,7 @@
 import type { Endpoint } from '../load/load-task.ts';
 import { type Child, until } from './child.ts';
 
-/** A cluster under comparison. One follower or new member is watched. */
+/** A cluster under comparison. The benchmark observes one follower or new member, called the watched member. */
 export interface Members {
   /** The endpoint at which the leader accepts commands. */
   readonly endpoint: Endpoint;
@@ -13,7 +13,7 @@ export interface Members {
   readonly leading: Child;
   /** The watched member. */
   readonly watched: Child;
-  /** The time from a new member's first catch-up session until the last call of `applied`. Null or absent if it is unknown. */
+  /** The time from a new member's first sync session until the last call of `applied`. Null or absent if it is unknown. */
   readonly transferMs?: number | null;
   /** Suspends the watched member's process. */
   pause(): void;

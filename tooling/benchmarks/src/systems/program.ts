@@ -7,7 +7,7 @@ export function programPath(name: string): string {
   return join(import.meta.dirname, name);
 }
 
-/** Runs a program of this folder against a server that is starting, and stops both after `measure`. */
+/** Runs a program from this folder against a server that is starting, and stops both after `measure`. */
 export async function withProgram<S extends Server, T>(
   starting: Promise<S>,
   name: string,

@@ -56,7 +56,7 @@ export class SmaltiMembers implements Members {
   #leader = 0;
   #watched = 2;
   #newcomer: Ports = { resp: 0, http: 0, listen: 0 };
-  /** When a new member was first seen with a catch-up session. Null before that, and undefined if no member has joined. */
+  /** The time at which a new member's status first showed a sync session. Null before that, and undefined if no member has joined. */
   #sessionAt: number | null | undefined;
   transferMs: number | null = null;
 
@@ -164,7 +164,7 @@ export class SmaltiMembers implements Members {
   async checkpoint(): Promise<void> {
     const { http } = this.#nodes[this.#leader] as Node;
     await this.touch();
-    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once it is taken.
+    // Release 0.1.0 takes a checkpoint on request only for a backup. The response starts once the checkpoint is taken.
     const taken = await fetch(`http://127.0.0.1:${http}/admin/backup?fresh=true&timeout=600000`, {
       headers: { authorization: `Bearer ${TOKEN}` },
     });
@@ -172,7 +172,10 @@ export class SmaltiMembers implements Members {
     await taken.body?.cancel();
   }
 
-  /** Compacts at least `share` of the entries so far. That takes two checkpoints, because logs are kept back to the second-newest. */
+  /**
+   * Compacts at least the fraction `share` of the log entries written so far. That takes two checkpoints, because logs are kept back to
+   * the second-newest.
+   */
   async forgetLogs(share = 1): Promise<void> {
     const before = share * (await this.reached());
     for (let i = 0; i < 2; i++) await this.checkpoint();
@@ -254,7 +257,7 @@ export class SmaltiMembers implements Members {
   async #status(i: number): Promise<Status> {
     const ask = (query: string): Promise<Response> =>
       fetch(`http://127.0.0.1:${this.#nodes[i]?.http}/status${query}`);
-    // Skip the digest, or hashing the whole state would be measured. Older builds reject this parameter.
+    // Skip the state digest. Otherwise the measurement would include hashing the whole state. Older builds reject this parameter.
     let answer = await ask('?digest=none');
     if (answer.status === 400) answer = await ask('');
     if (!answer.ok) throw new Error(await answer.text());

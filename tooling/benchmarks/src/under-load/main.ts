@@ -11,9 +11,9 @@ import { SmaltiMembers } from '../systems/smalti.ts';
 const [count = 100_000, bytes = 128, rounds = 5] = process.argv.slice(2).map(Number);
 const PACE = { perSecond: 1_000, bytes, keys: 10_000 };
 const CONNECTIONS = 32;
-/** About as long as the catch-up takes, so that both periods are equally likely to include a stall of the machine. */
+/** The baseline period lasts about as long as the catch-up, so that both periods are equally likely to include a stall of the machine. */
 const QUIET_MS = 20_000;
-/** A small in-memory window, so that missing entries are fetched from peers instead of pushed by the leader. */
+/** A small in-memory log window, so that missing entries are fetched from peers instead of pushed by the leader. */
 const LIMITS = { windowBytes: 4 * 1024 * 1024, maxInflightBytes: 1024 * 1024 };
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -8,7 +8,7 @@ export function reasonOf(output: string): string | null {
   return REASON.exec(output)?.[0] ?? null;
 }
 
-/** Describes an exit that no nemesis caused. */
+/** Describes an exit that no nemesis (fault injector) caused. */
 export function unexpectedEnd(id: string, { code, signal }: Exit, output: string): string {
   const how = signal === null ? `with ${code}` : `by ${signal}`;
   const reason = reasonOf(output);

@@ -11,7 +11,7 @@ export interface FieldOptions {
   readonly nemeses: readonly NemesisName[];
   /** The `timing` section of the nodes' configuration. */
   readonly timing: Readonly<Record<string, number>>;
-  /** The size of the tmpfs for a node whose disk can be filled. It uses memory only for data written. */
+  /** The size of the tmpfs for a node whose disk can be filled. A tmpfs uses memory only for the data written to it. */
   readonly diskBytes: number;
   /** The `checkpoints` section of the nodes' configuration. */
   readonly checkpoints?: Readonly<Record<string, number>>;
@@ -21,10 +21,10 @@ export interface FieldOptions {
   readonly env?: (id: string, directory: string) => Readonly<Record<string, string>>;
 }
 
-/** A small in-memory window, so that most lagging followers need a sync session. */
+/** A small in-memory log window, so that most lagging followers need a sync session. */
 const LIMITS = Object.freeze({ windowBytes: 128 * 1024 });
 
-/** The setting recommended to operators. Without it, heaps keep growing for half an hour, which looks like a leak. */
+/** The Node.js flag recommended to operators. Without it, heaps keep growing for half an hour, which looks like a leak. */
 const NODE_OPTIONS = '--max-semi-space-size=16';
 
 /** How long a new cluster may take to start on a busy machine, in milliseconds. */
@@ -127,7 +127,7 @@ export class Field implements AsyncDisposable {
     return output.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   }
 
-  /** Stops all processes. Any data that is kept ends up on the real disk. */
+  /** Stops all processes. If the data is to be kept for debugging, it is copied from tmpfs to the real disk. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.subjects.map((subject) => subject.kill()));
     for (const { tmpfs } of this.subjects) {

@@ -4,7 +4,7 @@ import { type FakeClock, removeFakeTimeTraces } from '../machine/fake-clock.ts';
 import type { Tmpfs } from '../machine/tmpfs.ts';
 import { unexpectedEnd } from './exits.ts';
 
-/** The log message of a node that has read its log. */
+/** The message that a node logs once it has read its Raft log. */
 const STARTED = '"msg":"started"';
 const STARTED_WITHIN_MS = 60_000;
 

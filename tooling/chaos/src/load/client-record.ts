@@ -3,7 +3,7 @@ import type { Outcome } from './outcome.ts';
 
 export type KvOperation = Operation<KvInput, KvOutput>;
 
-/** The number of operations with each outcome. */
+/** The number of operations by outcome. */
 export interface OutcomeCounts {
   readonly ok: number;
   readonly refused: number;

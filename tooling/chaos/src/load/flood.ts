@@ -7,13 +7,13 @@ const KEYS = 8;
 const AT_ONCE = 4;
 const BACK_OFF_MS = 20;
 const DEADLINE_MS = 3_000;
-/** The pause between batches. Writing faster than a follower can keep up only lengthens the other logs. */
+/** The pause between batches. Writing faster than a follower can replicate only makes the other nodes' logs longer. */
 const PAUSE_MS = 10;
 
 /**
  * Grows the logs by writing large values to a few keys, through any node that accepts them, until the condition holds.
  *
- * @throws Error if it does not hold within the given milliseconds.
+ * @throws Error if the condition does not hold within the given milliseconds.
  */
 export async function flood(
   what: string,

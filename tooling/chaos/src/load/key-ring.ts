@@ -1,12 +1,12 @@
 import type { SimRandom } from '@smalti/simulator';
 
-/** How a key is used. Each key has one kind, so that all replies for it have that kind's type. */
+/** How a key is used. Each key has one kind, so all replies for that key have the same type. */
 export type KeyKind = 'register' | 'list' | 'counter' | 'pair';
 
 export interface Key {
   readonly name: string;
   readonly kind: KeyKind;
-  /** The number of writes so far. All values ever set or appended are unique. */
+  /** The number of writes to this key so far. Every value that is set or appended is unique. */
   uses: number;
   /** The number of operations with an unknown outcome. Each makes the history more expensive to check. */
   open: number;

@@ -34,14 +34,14 @@ function errorOf(body: string): { readonly code?: string; readonly outcome?: str
   }
 }
 
-/** Classifies an error that ended a request before its response. Only a failure to connect proves that it had no effect. */
+/** Classifies an error that ended a request before the response arrived. Only a failure to connect proves that the request had no effect. */
 export function lostOutcome(error: unknown): Outcome {
   const { code } = error as NodeJS.ErrnoException;
   const why = code ?? String(error);
   return code === 'ECONNREFUSED' ? { kind: 'refused', why } : { kind: 'open', why };
 }
 
-/** Classifies a Redis reply. Error codes are distinguished as in the other clients' `answerTo`. */
+/** Classifies a Redis reply. Error codes are classified as in `answerTo`, which the integration tests' clients use. */
 export function replyOutcome(
   reply: Reply,
   toOutput: (reply: Reply) => KvOutput,

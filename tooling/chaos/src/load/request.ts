@@ -55,7 +55,7 @@ function increment(key: string, by: number): Request {
   return { input: { op: 'incr', key, by }, words: ['INCRBY', key, String(by)], toOutput: Number };
 }
 
-/** Returns the two keys of a pair. */
+/** Returns the two Redis keys that make up a key of kind `pair`. */
 export function halves(key: string): [string, string] {
   return [`${key}:a`, `${key}:b`];
 }

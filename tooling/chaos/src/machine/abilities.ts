@@ -9,10 +9,10 @@ import { Tmpfs } from './tmpfs.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** Lists what this machine lacks for these nemeses, one line each with a remedy. */
+/** Lists what this machine lacks to run these nemeses (fault injectors). Each line names one missing capability and its remedy. */
 export function missingAbilities(nemeses: readonly NemesisName[]): string[] {
   const missing: string[] = [];
-  // Every node runs in a namespace, regardless of the nemeses.
+  // Every node runs in a network namespace, whichever faults are enabled.
   if (!canMakeNamespaces()) {
     missing.push(
       'cannot create network namespaces: that needs Linux, root, and iproute2 (apt-get install iproute2)',
@@ -46,7 +46,7 @@ function tryTmpfs(): void {
   }
 }
 
-/** Checks that this Node.js binary sees the wall clock an hour ahead and the monotonic clock unchanged. */
+/** Checks that libfaketime works with this Node.js binary: the wall clock must be an hour ahead, and the monotonic clock unchanged. */
 function tryFakeClock(): void {
   const library = fakeTimeLibrary();
   if (library === null) throw new Error('libfaketime is not installed (apt-get install libfaketime)');

@@ -60,7 +60,7 @@ export class Tmpfs implements Disposable {
   }
 }
 
-/** Unmounts file systems left behind by processes that could not clean up. */
+/** Unmounts the tmpfs mounts left behind by processes that could not clean up. */
 function removeOrphans(): void {
   for (const line of readFileSync('/proc/mounts', 'utf8').split('\n')) {
     const [source = '', path = ''] = line.split(' ');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 /** Segments consist of sectors. An unwritten sector is all zeros. */
 export const SECTOR_BYTES = 512;
-/** The offset of a sector's stamp: its number within its batch, with the highest bit set. */
+/** The offset of a sector's stamp. The stamp is the sector's number within its write batch, with the highest bit set. */
 const STAMP_AT = 4;
 const WRITTEN = 0x8000_0000;
 /** The offset of the sector count in a batch's first sector. */
@@ -49,7 +49,7 @@ function endOf(path: string, size: number): number {
   return 0;
 }
 
-/** Returns true if a later segment has been written, which means that the first is closed. */
+/** Returns true if the first segment is closed, which is the case once a later segment has been written. */
 export function hasClosedSegment(directory: string): boolean {
   const [, ...later] = readdirSync(directory)
     .filter((name) => /^wal-\d{10}\.log$/.test(name))

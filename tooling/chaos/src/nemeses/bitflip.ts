@@ -8,7 +8,10 @@ import { type Nemesis, pick, victims } from './nemesis.ts';
 
 const REFUSES_WITHIN_MS = 20_000;
 const GOES_ON_WITHIN_MS = 10_000;
-/** The maximum size of a batch. The error reports the start of the batch that contains the bit. */
+/**
+ * The maximum size of a write batch in the log. A node's error message gives only the start of the batch with the flipped bit, so the
+ * reported offset can be off by this much.
+ */
 const BATCH_BYTES = 9 * 1024 * 1024;
 
 /**
@@ -25,7 +28,7 @@ export const bitflip: Nemesis = {
     const closed = files.filter(({ name, end }) => name < last.name && end > 0);
     if (closed.length === 0) throw new Error(`the log of ${victim.id} has no closed segment yet`);
     const file = pick(closed, picks[1]);
-    // Data after a truncated tail is unused, so pick from the first half, which is always live.
+    // If the log's tail was truncated, the end of the segment is unused. Pick from the segment's first half, which is always in use.
     const at = Math.floor((picks[2] ?? 0) * (file.end / 2) * SECTOR_BYTES);
     const bit = Math.floor((picks[3] ?? 0) * 8);
     flipBit(file, at, bit);
@@ -56,7 +59,7 @@ async function refuses(field: Field, victim: Subject, file: WalFile, at: number)
   if (fault !== null) field.faults.push(`${where}: ${fault}`);
 }
 
-/** Describes what is wrong with a node's refusal to start, or returns null. */
+/** Checks that a node refused to start in the expected way. Returns a description of the problem, or null. */
 export function refusalFault(
   reason: string | null,
   code: number | null,

@@ -5,7 +5,7 @@ import type { ActiveFault } from './nemesis.ts';
 /** One direction of a link. */
 export type DirectedLink = readonly [from: Subject, to: Subject];
 
-/** Cuts these directions, and restores the same ones on healing. */
+/** Cuts the given directed links. Healing the fault restores exactly those links. */
 export function cutLinks(field: Field, what: string, links: readonly DirectedLink[]): ActiveFault {
   for (const [from, to] of links) field.namespaces.cut(from.number, to.number);
   return {

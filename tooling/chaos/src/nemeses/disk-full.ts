@@ -1,9 +1,12 @@
 import { flood } from '../load/flood.ts';
 import { type Nemesis, victims } from './nemesis.ts';
 
-/** The log message of a node that has noticed the full disk. */
+/** The message that a node logs when it notices that its disk is full. */
 const NOTICED = 'the disk is full';
-/** Preallocated space can still be written: at most two segments of 16 MiB. */
+/**
+ * How long to keep writing until the node notices the full disk. The node can still write to preallocated space: at most two segments of
+ * 16 MiB.
+ */
 const FLOOD_MS = 30_000;
 
 /** Fills a node's file system. The node must reject what it cannot write, stop leading, and recover later. */

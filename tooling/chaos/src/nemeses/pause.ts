@@ -1,6 +1,6 @@
 import { type Nemesis, named, victims } from './nemesis.ts';
 
-/** Sends SIGSTOP, and SIGCONT after longer than an election takes. The node is unaware that time has passed. */
+/** Sends SIGSTOP, waits for longer than an election takes, and sends SIGCONT. The node is unaware that time has passed. */
 export const pause: Nemesis = {
   async inject(field, { variant, picks }) {
     const paused = await victims(field, variant, picks);

@@ -4,13 +4,14 @@ import { lastBatch, newest, readBytes, SECTOR_BYTES, walFiles, writeBytes } from
 import { type Nemesis, victims } from './nemesis.ts';
 
 /**
- * Simulates kill -9 during a write that reached the disk partly or garbled. Only the space after the last batch is
- * changed, because that batch may have been acknowledged. One variant corrupts the last batch itself, and the node must
- * then remember that it may have acknowledged lost entries. The node must restart in every case.
+ * Simulates kill -9 during a write that reached the disk partly or garbled. Most variants change only the space after the last batch,
+ * because that batch may have been acknowledged. One variant corrupts the last batch itself. The node must then remember that it may
+ * have lost acknowledged entries. The node must restart in every case.
  */
 export const tornTail: Nemesis = {
   async inject(field, { variant, picks }) {
-    // The leader writes the most. A node whose vote is in doubt must not lose another batch before it has recovered.
+    // Pick the leader half of the time, because it writes the most. A node that may already have lost acknowledged entries (it is in
+    // doubt) must not lose another batch before it has recovered.
     const [victim] = await victims(field, (picks[0] ?? 0) < 0.5 ? 'leader' : 'follower', picks.slice(1));
     if (victim === undefined) throw new Error('there is a node');
     await victim.kill();
@@ -44,7 +45,7 @@ function tear(victim: Subject, variant: string, random: SimRandom): string {
     return `repeated earlier sectors after the end of ${last.name}`;
   }
   writeBytes(last, end, random.bytes(SECTOR_BYTES));
-  // The `hole` variant leaves one sector unwritten in between.
+  // The `hole` variant leaves a gap of one unwritten sector.
   const gap = variant === 'hole' ? 1 : 0;
   writeBytes(last, end + (1 + gap) * SECTOR_BYTES, random.bytes((count - 1 - gap) * SECTOR_BYTES));
   return `left ${gap === 0 ? '' : 'half-written '}garbage after the end of ${last.name}`;

@@ -1,4 +1,4 @@
-/** The names of all nemeses. */
+/** The names of all nemeses (fault injectors). */
 export const NEMESES = [
   'kill',
   'pause',

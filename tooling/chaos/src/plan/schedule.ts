@@ -22,7 +22,7 @@ export interface Pace {
   readonly calmMs: readonly [number, number];
   /** The range of the faults' duration, in milliseconds. It is longer than an election. */
   readonly holdMs: readonly [number, number];
-  /** The probability of a second, and then of a third, fault in a round. */
+  /** The probability that a round has a second fault. The same probability then applies to a third. */
   readonly together: number;
 }
 
@@ -31,7 +31,7 @@ export const STEADY: Pace = { calmMs: [300, 1_500], holdMs: [2_000, 5_000], toge
 /** The pace for a test that must finish in half a minute. */
 export const BRIEF: Pace = { calmMs: [100, 200], holdMs: [800, 1_000], together: 0 };
 
-/** The variants of each nemesis, repeated according to their weights. */
+/** The variants of each nemesis, with more likely variants listed several times. */
 export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object.freeze({
   kill: ['leader', 'leader', 'follower', 'majority', 'all', 'again and again', 'told to stop'],
   pause: ['leader', 'leader', 'follower', 'majority'],
@@ -44,10 +44,7 @@ export const VARIANTS: Readonly<Record<NemesisName, readonly string[]>> = Object
   clock: ['ahead', 'behind', 'drift', 'scattered', 'back and forth'],
 });
 
-/**
- * A round has at most one fault of each kind. A disk fault allows no other node to be down, because the cluster must
- * stay available.
- */
+/** A round has at most one fault of each kind. During a disk fault, no other node may be down, because the cluster must stay available. */
 const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'clock'>> = Object.freeze({
   kill: 'process',
   pause: 'process',
@@ -63,12 +60,12 @@ const KINDS: Readonly<Record<NemesisName, 'process' | 'network' | 'disk' | 'cloc
 const ORDER = ['clock', 'network', 'disk', 'process'];
 
 /**
- * A full disk is noticed only after tens of MiB of log, and every restart rereads them because logs are not compacted.
- * So the second one comes at least this many milliseconds after the first, and the interval doubles each time.
+ * The minimum time between the first two disk-full faults, in milliseconds. The interval doubles each time. These faults are expensive:
+ * a node notices a full disk only after tens of MiB of log, and every restart rereads that data because logs are not compacted.
  */
 const DISK_FULL_AFTER_MS = 60_000;
 
-/** Yields a seed's endless schedule. Every nemesis runs once before any runs twice, so one pass covers them all. */
+/** Yields the endless sequence of rounds for a seed. Every nemesis (fault injector) runs once before any runs twice. */
 export function* schedule(seed: string, enabled: readonly NemesisName[], pace: Pace): Generator<Round> {
   const random = new SimRandom(`schedule ${seed}`);
   let deck: NemesisName[] = [];
@@ -79,7 +76,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     if (deck.length === 0) deck = random.shuffle(enabled);
     let [first = 'kill'] = deck;
     if (first === 'disk-full' && elapsed < fullFrom && enabled.length > 1) {
-      // The full disk is not due yet, so pick another nemesis.
+      // The disk-full fault is not due yet, so pick another nemesis.
       first = random.pick(enabled.filter((name) => name !== 'disk-full'));
     }
     deck.shift();
@@ -95,7 +92,7 @@ export function* schedule(seed: string, enabled: readonly NemesisName[], pace: P
     const holdMs = Math.round(random.between(...pace.holdMs));
     const calmMs = Math.round(random.between(...pace.calmMs));
     elapsed += holdMs + calmMs;
-    // Clock faults come first and process faults last, so that victims can still be queried when needed.
+    // Clock faults come first and process faults last, so that the target nodes still respond when an injection needs to query them.
     names.sort((a, b) => ORDER.indexOf(KINDS[a]) - ORDER.indexOf(KINDS[b]));
     const injections = names.map((nemesis) => ({
       nemesis,

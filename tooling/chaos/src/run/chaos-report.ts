@@ -36,7 +36,7 @@ export function summary(report: ChaosReport): string {
   ].join('\n');
 }
 
-/** Lists the events that a full-length run must have seen but did not. */
+/** Lists the events that must occur in a full-length run, but did not occur in this one. */
 export function neverSeen(nemeses: ChaosReport['nemeses'], outcomes: OutcomeCounts): string[] {
   const counts = { ...nemeses, ...outcomes };
   return Object.entries(counts)

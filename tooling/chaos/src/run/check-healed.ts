@@ -2,7 +2,7 @@ import { until } from '@smalti/integration-tests/processes';
 import type { Field } from '../field/field.ts';
 import { writable } from '../field/writable.ts';
 
-/** The deadlines for a fully healed cluster, in milliseconds. */
+/** How long a cluster may take to recover after all faults are healed, in milliseconds. */
 export const WRITABLE_WITHIN_MS = 10_000;
 const BACK_WITHIN_MS = 60_000;
 const ATTEMPTS = 6;
@@ -11,7 +11,7 @@ const ATTEMPTS = 6;
 export interface Healed {
   /** The time until a write was acknowledged; null on timeout. */
   readonly writableMs: number | null;
-  /** The time until every node was ready and no longer in doubt about its log; null on timeout. */
+  /** The time until every node was ready and had recovered from any possible log loss (doubt); null on timeout. */
   readonly backMs: number | null;
 }
 
@@ -45,7 +45,7 @@ async function back(field: Field, began: number): Promise<number | null> {
   }
 }
 
-/** Checks that all nodes have the same digest at a future index, while writes continue. */
+/** Checks that all nodes have the same state digest when they reach a future log index, while writes continue. */
 async function compareDigests(field: Field): Promise<void> {
   let ahead = 100;
   let seen = '';

@@ -16,7 +16,7 @@ export interface RunOptions extends RoundsOptions {
   readonly expectedMs: number;
   /** The path of the history file; null for the temporary directory. */
   readonly history: string | null;
-  /** If true, the run fails when some nemesis or outcome never occurred. */
+  /** If true, the run fails when some fault type or operation outcome never occurred. */
   readonly whole: boolean;
 }
 

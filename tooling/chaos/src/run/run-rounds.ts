@@ -26,7 +26,7 @@ export interface RoundsReport {
 
 const CLOSED_WITHIN_MS = 60_000;
 
-/** Runs rounds until done, or until one finds a problem, so that the evidence stays fresh. */
+/** Runs rounds until done, or until one finds a problem, so that later rounds do not bury the evidence. */
 export async function runRounds(
   field: Field,
   options: RoundsOptions,
@@ -60,7 +60,7 @@ export async function runRounds(
   return { rounds, nemeses: counts, slowestWritableMs, slowestBackMs };
 }
 
-/** Ensures that every log has a closed segment, which the bit flip nemesis needs. */
+/** Ensures that every log has a closed segment, which the bit flip fault needs. */
 async function closeASegment(field: Field): Promise<void> {
   const closed = (): boolean => field.subjects.every(({ node }) => hasClosedSegment(node.place.data));
   await flood('every node closes a segment', field.subjects, closed, CLOSED_WITHIN_MS);

@@ -9,7 +9,7 @@ export interface Live {
   readonly heapBytes: number;
   /** The live bytes outside the heap, mostly buffers. */
   readonly bufferBytes: number;
-  /** The garbage of both kinds that the collection freed. */
+  /** The garbage that the collection freed, inside and outside the heap. */
   readonly unneededBytes: number;
   /** The number of sockets, timers and other handles, by kind. */
   readonly handles: Readonly<Record<string, number>>;
@@ -31,7 +31,7 @@ export function liveMemoryEnv(
   };
 }
 
-/** Prints and returns the live memory of each running node. They must have been started with {@link liveMemoryEnv}. */
+/** Prints and returns the live memory of each running node. The nodes must have been started with {@link liveMemoryEnv}. */
 export async function lookAtLive(
   subjects: readonly Subject[],
   say: (line: string) => void,

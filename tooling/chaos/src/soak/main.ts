@@ -64,7 +64,7 @@ async function main(): Promise<number> {
   return faults.length === 0 ? 0 : 1;
 }
 
-// Cleanup runs in exit handlers, which a signal alone would bypass.
+// Cleanup runs in exit handlers, which do not run if a signal kills the process, so handle signals by exiting.
 for (const [signal, code] of [
   ['SIGINT', 130],
   ['SIGTERM', 143],

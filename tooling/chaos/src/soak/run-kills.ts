@@ -15,7 +15,7 @@ const EVERY_MS = 60_000;
 const DOWN_MS = 10_000;
 const NODES = 3;
 /**
- * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It leads only as a last
+ * This node serves the dashboard and is never killed, so that it lives long enough to reveal leaks. It becomes the leader only as a last
  * resort.
  */
 const SPARED = NODES - 1;
@@ -24,9 +24,15 @@ const LIGHT = Object.freeze({ clients: 1, depth: 4, pauseMs: 60 });
 /** Frequent checkpoints, so that logs are compacted even under a light load. */
 const CHECKPOINTS = Object.freeze({ everyBytes: 4 * 1024 * 1024, keepBytes: 1024 * 1024 });
 const IS_WELL = `All ${NODES} nodes are healthy`;
-/** Halfway through this many rounds, all keys are written and the hot code is compiled. */
+/**
+ * The growth of live memory is checked only in runs of at least this many rounds. By half that number, all keys are written and the hot
+ * code is compiled.
+ */
 const SETTLED_ROUNDS = 10;
-/** With fewer rounds, heaps are still growing from garbage. */
+/**
+ * Resource growth is checked only in runs of at least this many rounds. In a shorter run, heaps are still growing because of uncollected
+ * garbage.
+ */
 const ENOUGH_ROUNDS = 30;
 const REPORT_EVERY_ROUNDS = 5;
 
@@ -91,7 +97,7 @@ export async function runKills({ lengthMs, snapshots, say }: SoakOptions): Promi
   return faults;
 }
 
-/** Returns the term after which no further election is expected. */
+/** Kills and restarts one node. Returns the term that the cluster should now stay in. */
 async function killOne(
   field: Field,
   round: number,
@@ -127,7 +133,7 @@ function followerOf({ subjects }: Field, leader: Subject): Subject {
   return found;
 }
 
-/** Returns the highest term that any node knows. Each election starts a new one. */
+/** Returns the highest term that any node knows. Each election starts a new term. */
 async function termOf(field: Field): Promise<number> {
   return Math.max(0, ...(await field.statuses()).map(({ term }) => term));
 }
@@ -137,7 +143,10 @@ function needlessElections(round: number, settled: number, now: number): string[
   return [`${round}: term ${now} after ${settled}, and no kill explains that`];
 }
 
-/** Lists the growth between the first third of the run and the last rounds. Before that, heaps are still reaching their size. */
+/**
+ * Lists the resources that grew between the end of the run's first third and its last rounds. During the first third, heaps are still
+ * growing to their steady size.
+ */
 function grown(looks: readonly UsageSample[]): string[] {
   const some = Math.floor(looks.length / 10);
   const third = Math.floor(looks.length / 3);

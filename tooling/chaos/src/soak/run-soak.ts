@@ -14,14 +14,23 @@ export interface SoakOptions {
   readonly say: (line: string) => void;
 }
 
-/** The fraction of the run that is calm at the start, while logs, checkpoints and heaps reach their size, and again at the end. */
+/**
+ * The fraction of the run that is free of faults at the start, and again at the end. At the start, logs, checkpoints and heaps grow to
+ * their steady size.
+ */
 const CALM = 0.15;
 /** The final fraction of a calm period, during which resource use is sampled. */
 const SAMPLED_FRACTION = 1 / 3;
 const POLL_INTERVAL_MS = 1_000;
-/** In a shorter run, logs and heaps have not reached their size at the first sample. */
+/**
+ * Resource growth is checked only in runs of at least this length. In a shorter run, logs and heaps have not reached their steady size
+ * at the first sample.
+ */
 const GROWN_MS = 30 * 60_000;
-/** Halfway through a run of this length, all keys are written and the hot code is compiled. */
+/**
+ * The growth of live memory is checked only in runs of at least this length. After half this time, all keys are written and the hot code
+ * is compiled.
+ */
 const SETTLED_MS = 10 * 60_000;
 const NODES = 3;
 const DISK_BYTES = 4 * 1024 ** 3;

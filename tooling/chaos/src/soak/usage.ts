@@ -13,7 +13,10 @@ export interface Usage {
 
 const MIB = 1024 * 1024;
 
-/** Growth beyond this exceeds normal fluctuation, such as uncollected garbage, a new segment, or a temporary dashboard row. */
+/**
+ * The growth allowed for each figure. It covers normal fluctuation, such as uncollected garbage, a new segment, or a temporary dashboard
+ * row.
+ */
 const MORE = Object.freeze({
   memoryBytes: { factor: 1.25, and: 32 * MIB },
   descriptors: { factor: 1, and: 8 },
@@ -25,7 +28,7 @@ const MORE = Object.freeze({
   listeners: { factor: 1.25, and: 20 },
 });
 
-/** The figures of a process that is checked for growth. */
+/** The resource figures of one process that are checked for growth. */
 type Figures = Readonly<Partial<Record<keyof typeof MORE, number>>>;
 
 export function usageOf({ node }: Subject): Usage {

@@ -7,7 +7,7 @@ import { get } from '../load/request.ts';
 
 const AT_ONCE = 100;
 
-/** Adds to the history a linearizable read of every used key at every node. Returns the problems found. */
+/** Reads every used key at every node with a linearizable read, and adds those reads to the history. Returns the problems found. */
 export async function readEverything(subjects: readonly Subject[], record: ClientRecord): Promise<string[]> {
   const keys = [...new Set(record.history().flatMap(({ input }) => kvModel.keysOf?.(input) ?? []))];
   const faults: string[] = [];

@@ -27,8 +27,8 @@ export function judge(history: readonly KvOperation[], budget = 5_000_000): Judg
 }
 
 /**
- * Checks that later reads of a list that was never deleted contain every acknowledged append. The linearizability check
- * covers this too, but this one is too simple to share its bugs, and it names the lost values.
+ * For each list that was never deleted, checks that every acknowledged append appears in all later reads. The linearizability check
+ * covers this too, but this function is too simple to share that checker's bugs, and it reports which values were lost.
  */
 export function lostAppends(history: readonly KvOperation[]): string[] {
   const removed = new Set(history.flatMap(({ input }) => (input.op === 'delete' ? [input.key] : [])));

@@ -1,12 +1,12 @@
 /**
- * Finds API changes that break a program written against an older surface. Additions are fine unless programs would
- * have to supply them.
+ * Finds API changes that break a program written against an older release. An addition is compatible unless existing programs would have
+ * to supply it, like a new required option.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
 import { discriminantOf, isDerived, isLiteral, membersOf, objectOf, optionsOf, textOf } from './structure.ts';
 import { type Declaration, nameOf, type Surface } from './surface.ts';
 
-/** How programs use a type: they make its values (options, plugins) or take them (results, events). */
+/** How programs use a type: they construct its values (`made`: options, plugins) or receive them (`taken`: results, events). */
 interface Role {
   readonly made: boolean;
   readonly taken: boolean;
@@ -18,7 +18,8 @@ const MADE: Role = { made: true, taken: false };
 /** Returns the breaking changes, each as `where: what is wrong`. */
 export function breaksBetween(then: Surface, now: Surface): string[] {
   const comparison = new Comparison(then, now);
-  // A type's role follows from the functions that accept or return it. Types that no function mentions count as taken.
+  // A type's role follows from the functions that accept or return it. Types that no function mentions count as `taken`: programs only
+  // receive them.
   for (const module of then.modules) comparison.values(module);
   for (const module of then.modules) comparison.types(module);
   return [...comparison.breaks].sort();
@@ -51,7 +52,7 @@ class Comparison {
   types(module: string): void {
     for (const [then, now] of this.#exported(module)) {
       const isMade = ({ id }: Declaration): boolean => this.#seen.has(keyOf(id, MADE));
-      // A program that can make a base type can also make its subtypes.
+      // A program that can construct a base type can also construct its subtypes.
       const bases = then.shape.kind === 'object' ? then.shape.bases : [];
       const made = bases.some((base) => {
         const found = this.#then.refersTo(base);
@@ -147,7 +148,7 @@ class Comparison {
     }
   }
 
-  /** Returns true if both refer to the same declaration, or to the same type of a library. */
+  /** Returns true if `then` and `now` refer to the same declaration, or to the same type from an external library. */
   #references(then: Reference, now: Reference, role: Role, where: string): boolean {
     const [old, fresh] = [this.#then.refersTo(then), this.#now.refersTo(now)];
     if (old !== null && fresh !== null) {
@@ -168,11 +169,11 @@ class Comparison {
     for (const [key, shape] of old) {
       const other = fresh.get(key);
       if (other !== undefined) this.#shapes(shape, other, role, `${where} ${key}`);
-      // A result that is no longer null only makes a program's null check redundant.
+      // A result type may stop being nullable: that only makes a program's null check redundant.
       else if (role.made || !isNothing(key)) this.breaks.add(`${where}: is ${key} no more`);
     }
     for (const [key, shape] of fresh) {
-      // A program that discriminates between the members of a union keeps working when one is added.
+      // A program that discriminates between the members of a union keeps working when a member is added.
       if (old.has(key) || !role.taken || (old.size > 1 && isTold(shape, key))) continue;
       this.breaks.add(`${where}: can be ${key} now`);
     }
@@ -204,7 +205,7 @@ class Comparison {
   }
 
   #signatures(then: Signature, now: Signature, role: Role, where: string): void {
-    // The roles of parameters are reversed: a caller makes the arguments and takes the result.
+    // The roles of parameters are reversed: a caller constructs the arguments and receives the result.
     const given: Role = { made: role.taken, taken: role.made };
     for (const [i, param] of then.params.entries()) {
       const other = now.params[i];
@@ -224,10 +225,13 @@ class Comparison {
   }
 }
 
-/** The compiler derives these types from the table of operations, so the compiler compares them: see `operations.ts`. */
+/**
+ * These types are derived from the table of operations, which only the compiler can evaluate. `operations.ts` compares them at compile
+ * time.
+ */
 const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep']);
 
-/** Matches the contexts that the runtime passes to plugins. Nothing else constructs them. */
+/** Matches the contexts that the runtime passes to plugins. Only the runtime constructs them. */
 const CONTEXT = /Context$/;
 
 /** An interface or class keeps its identity when it moves to another package. */

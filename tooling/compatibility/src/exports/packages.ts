@@ -26,7 +26,10 @@ export function exportedBy(root: string): Map<string, string> {
 const SCOPE = '@smalti/';
 const SUFFIX = '.d.ts';
 
-/** The file of `@smalti/core/steps` is `core.steps.d.ts`. Packages without a scope have `smalti` in their name. */
+/**
+ * Returns the file name for a module's declarations, such as `core.steps.d.ts` for `@smalti/core/steps`. Packages without a scope have
+ * `smalti` in their name.
+ */
 export function fileOf(module: string): string {
   return module.replace(SCOPE, '').replaceAll('/', '.') + SUFFIX;
 }

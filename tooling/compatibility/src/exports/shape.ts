@@ -20,14 +20,17 @@ export type Shape =
 
 export interface ObjectShape {
   readonly kind: 'object';
-  /** By name; `new` is the constructor, `()` a call, `[]` an index, and `static x` belongs to the class itself. */
+  /**
+   * The members by name. `new` is the constructor, `()` is a call signature, `[]` is an index signature, and `static x` belongs to the
+   * class itself.
+   */
   readonly members: ReadonlyMap<string, Member>;
   readonly bases: readonly Reference[];
 }
 
 export interface Reference {
   readonly kind: 'reference';
-  /** The module that mentions it. */
+  /** The module that contains this type reference. */
   readonly module: string;
   readonly name: string;
   readonly args: readonly Shape[];
@@ -238,7 +241,7 @@ export class ShapeReader {
     const named = rest ? pattern.argument : pattern;
     return {
       name: named.type === 'Identifier' ? named.name : '{}',
-      // The AST's types say that an identifier is never optional, but a parameter's can be.
+      // The AST's types say that an identifier is never optional, but a parameter's identifier can be.
       optional: rest || ('optional' in pattern && Boolean(pattern.optional)),
       rest,
       shape: this.annotated(pattern.typeAnnotation, scope),

@@ -2,7 +2,7 @@
 import { type Member, type ObjectShape, type Reference, type Shape, withArgs } from './shape.ts';
 import type { Surface } from './surface.ts';
 
-/** TypeScript's utility types, each as a function of another type's members and the selected names. */
+/** TypeScript's utility types. Each is a function that takes another type's members and the selected names, and derives the new members. */
 const DERIVED: Readonly<Record<string, (members: Members, names: ReadonlySet<string>) => Members>> = {
   Partial: (members) => members.map(([name, member]) => [name, { ...member, optional: true }]),
   Required: (members) => members.map(([name, member]) => [name, { ...member, optional: false }]),
@@ -60,7 +60,7 @@ function derived(surface: Surface, { name, args: [of, named] }: Reference): Obje
   return { kind: 'object', members: new Map(members), bases: [] };
 }
 
-/** Returns an object's members, including inherited ones. A base from outside these packages counts as one member. */
+/** Returns an object's members, including inherited ones. A base type from outside these packages counts as one member. */
 export function membersOf(surface: Surface, { members, bases }: ObjectShape): ReadonlyMap<string, Member> {
   const inherited = bases.flatMap((base): (readonly [string, Member])[] => {
     const found = objectOf(surface, base);
@@ -72,7 +72,7 @@ export function membersOf(surface: Surface, { members, bases }: ObjectShape): Re
   return new Map([...inherited, ...members]);
 }
 
-/** Returns the discriminant of a union member. For an object, that is its literal fields, as in `{ type: 'added' }`. */
+/** Returns the discriminant of a union member. For an object, the discriminant consists of its literal fields, as in `{ type: 'added' }`. */
 export function discriminantOf(surface: Surface, shape: Shape): string {
   const object = objectOf(surface, shape);
   if (object === null) return textOf(shape);

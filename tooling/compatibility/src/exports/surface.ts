@@ -9,7 +9,7 @@ export interface Declaration {
   readonly shape: Shape;
   /** True for a class, which only its own package implements. */
   readonly isClass: boolean;
-  /** True if it exists at run time: a function, a class or a constant. */
+  /** True if the declaration exists at run time: a function, a class or a constant. */
   readonly isValue: boolean;
   /** The number of type parameters, and how many of them have no default. */
   readonly parameters: number;

@@ -1,4 +1,4 @@
-/** An observed interface as a tree of names. Null matches anything. */
+/** An observed external interface, such as a set of responses, represented as a tree of names. Null matches anything. */
 export type Seen = string | number | null | { readonly [name: string]: Seen };
 
 /** Matches node ids, which vary between responses. */

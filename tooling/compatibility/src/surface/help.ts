@@ -4,23 +4,23 @@ import { promisify } from 'node:util';
 import type { Seen } from './form.ts';
 
 /**
- * A script that prints the help of all commands in one process, because startup takes far longer than printing. A module
- * runs again when it is imported under a different URL.
+ * A script that prints the help of all commands in one process, because startup takes far longer than printing. It runs the program
+ * again by importing it under a different URL.
  */
 const ASK = `
 const [program, url, ...commands] = process.argv.slice(1);
-// The program ends its process soon after each.
+// Disable `process.exit`, or the program would exit after printing the first help text.
 process.exit = () => {};
 for (const command of ['', ...commands]) {
   process.argv = [process.execPath, program, ...(command === '' ? [] : [command]), '--help'];
   await import(url + '?' + command);
 }`;
 const USAGE = 'Usage: smalti ';
-/** A default that is described in words is help text, which may be reworded. */
+/** Matches only single-word defaults. A default of several words counts as help text, which may be reworded between releases. */
 const DEFAULT = /\(default: (\S*)\)/;
 const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 
-/** Collects the commands, their arguments, and their flags with defaults from `--help`. */
+/** Parses `--help` to collect the commands, their arguments, their flags and the flags' defaults. */
 export async function seeFlags(program: string): Promise<Seen> {
   const [, all = ''] = await help(program, []);
   const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z]+) /gm)].map(

@@ -47,7 +47,7 @@ GET /kv/log:map
 /** The headers that programs rely on. */
 const HEADERS = /^(smalti-.*|content-type|allow|www-authenticate|retry-after)$/;
 
-/** Collects a node's HTTP responses, using the admin token. The node must be n1 and the leader. */
+/** Collects a node's HTTP responses, using the admin token. The node must have the id n1, and must be the leader. */
 export async function seeAnswers(release: Release, address: string, token: string): Promise<Seen> {
   const seen: [string, Seen][] = [
     ['POST /admin/transfer without a token', await ask(address, 'POST', '/admin/transfer', '')],

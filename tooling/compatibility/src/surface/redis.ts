@@ -3,8 +3,8 @@ import { linesUpTo, type Release } from '../released.ts';
 import type { Seen } from './form.ts';
 
 /**
- * Every command, ordered so that each gets a meaningful reply. For a command with `?`, only the reply type is compared.
- * Commands joined by `|` share a connection.
+ * Every command, ordered so that each gets a meaningful reply. For a command marked with `?`, only the reply type is compared. Commands
+ * joined by `|` share a connection.
  */
 const COMMANDS = {
   '0.1.0': `
@@ -222,7 +222,7 @@ export async function seeReplies(release: Release, address: string): Promise<See
   return Object.fromEntries(seen);
 }
 
-/** Uses a new connection. The server's own tests cover how an error affects later commands. */
+/** Sends the commands on a new connection. The server's own tests cover how an error affects later commands. */
 async function call(address: string, commands: string): Promise<Reply> {
   const client = await RespClient.connect(address);
   try {
@@ -244,7 +244,7 @@ function kindOf(reply: Reply): string {
   return Array.isArray(reply) ? 'a list' : reply instanceof ErrorReply ? textOf(reply) : typeof reply;
 }
 
-/** The fields of `INFO`. */
+/** Returns the field names in an `INFO` reply. */
 function namesIn(info: string): Seen {
   return Object.fromEntries([...info.matchAll(/^(\w+):/gm)].map(([, name = '']) => [name, null]));
 }

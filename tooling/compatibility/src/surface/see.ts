@@ -7,7 +7,7 @@ import { seeFlags } from './help.ts';
 import { seeAnswers } from './http.ts';
 import { seeReplies } from './redis.ts';
 
-/** Collects the external interface of `smalti` from a group on the kept directories. This empties the group. */
+/** Collects the external interface of `smalti` from a group that runs on the archived data directories. This deletes the group's data. */
 export async function seeSurface(release: Release, cluster: Cluster): Promise<Seen> {
   const [first] = cluster.nodes as [ClusterNode];
   const { program, http, resp } = first;

@@ -8,7 +8,7 @@ import { findRelease, releasedProgram } from '../../src/released.ts';
 
 const RELEASE = findRelease('0.2.0');
 
-/** A small window makes a restarted node catch up through a strategy. */
+/** A small in-memory log window on the leader makes a restarted node catch up through a sync strategy. */
 const configModule = (settings: string) => `
 import { logReplay } from '${import.meta.resolve('@smalti/log-replay')}';
 const replay = logReplay();
@@ -49,7 +49,7 @@ it('a group with the data of 0.2.0 gains and loses a strategy under load, and no
   }
 
   expect(await group.verify()).toBeGreaterThan(100);
-  // The first node had no peer with the strategy, and the last one had two.
+  // When the first node restarted, no peer had the `relay` strategy yet. When the last node restarted, two peers had it.
   expect(nodes[0]?.said).not.toMatch(/relay sync session/);
   expect(nodes[2]?.said).toMatch(/relay sync session finished/);
 });

@@ -22,7 +22,7 @@ afterEach(async () => {
   rmSync(scratch, { recursive: true });
 });
 
-/** Starts the member at one of the addresses of a group. Its data directory belongs to the address. */
+/** Starts a member that listens on `listen`. The same address always gets the same data directory. */
 async function open(
   program: string,
   listen: string,
@@ -41,7 +41,7 @@ async function open(
   return member;
 }
 
-/** Waits until the newest machine version that the members know is in force. */
+/** Waits until the newest state machine version that the members support is active. */
 async function newestVersion(members: readonly LibraryProcess[]): Promise<void> {
   await until('the newest machine version is in force', async () => {
     const statuses = await Promise.all(members.map((member) => member.call('status')));
@@ -49,7 +49,7 @@ async function newestVersion(members: readonly LibraryProcess[]): Promise<void> 
   });
 }
 
-/** Reads the jobs that the old release has stored with today's calls. */
+/** Reads jobs through today's API. The old release stored these jobs. */
 async function expectOldJobs(http: string, deadId: string): Promise<void> {
   const smalti = await connectSmalti(http);
   try {
@@ -65,7 +65,7 @@ async function expectOldJobs(http: string, deadId: string): Promise<void> {
       ['dead', 'dead', 2],
     ]);
     expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
-    // The taken job was put together with the retried one, right before it.
+    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ only in the last digit.
     const takenId = listed[0]?.id.replace(/1$/, '0') ?? null;
     expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
     expect(await queue.cancel(takenId)).toMatchObject({ changed: false });
@@ -118,7 +118,10 @@ it.each(RELEASES.filter(hasLibrary))(
       await old.kill();
       return await start(name, MEMBER);
     };
-    /** Waits until every process has written, put a job, finished a job and held the contended lock once more. */
+    /**
+     * Waits until every process has completed one more of each: a write, an enqueued job, a finished job and an acquisition of the
+     * contended lock.
+     */
     const progress = async (): Promise<void> => {
       const from = journal.read().length;
       await until('every process makes progress', () => {
@@ -171,7 +174,7 @@ it.each(RELEASES.filter(hasLibrary))(
     ]);
     expect((await a.call('status')).machineVersion.inForce).toBe(old.inForce);
 
-    // The last old process crashes with its lock and its job, while another process waits for both.
+    // The last old process crashes while it holds a lock and a job, while another process waits for both.
     const inherited = a.call('hold', 'old');
     await progress();
     await c.kill();

@@ -40,7 +40,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     expect(status?.cluster).toBe(facts.cluster);
     const members = status?.members.map(({ id, role }) => `${id} ${role}`).sort();
     expect(members).toEqual(['n1 voter', 'n2 voter', 'n3 voter']);
-    // The log begins after a checkpoint, which is the only source of the earlier state.
+    // The log begins after a checkpoint, so the earlier state can only have come from that checkpoint.
     expect(status?.log.first).toBeGreaterThan(1);
     for (const node of cluster.nodes) expectContent(await readContent(node), facts.stored, facts.at);
   });
@@ -120,7 +120,8 @@ it.each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
   async (release) => {
     await using cluster = await Cluster.plan({ timing: QUICK });
     unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-    // Without its record, n3 lacks the mark that the records of n1 and n2 remember.
+    // Deleting n3's node record makes its directory look rolled back. The directory then lacks the rollback-detection mark that n1 and
+    // n2 have recorded for n3.
     rmSync(join(cluster.node('n3').place.data, 'node-record'));
     cluster.launch();
     await cluster.ready(WAIT_TIMEOUT_MS);
@@ -135,7 +136,8 @@ it.each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
       });
       const record = store.record?.bytes ?? new Uint8Array(0);
       await told<void>((done) => store.close(done));
-      // The real group has recovered by now. The record still shows the rollback for any other group.
+      // The real group has recovered by now, but the node record still shows the rollback for every other group. Query it with a made-up
+      // group id.
       return wentBack(record, toGroupId('00'.repeat(32)));
     };
     expect(await Promise.all(cluster.nodes.map(wasRolledBack))).toEqual([false, false, true]);

@@ -3,10 +3,10 @@ import { code, table, withoutTags } from '../markdown.ts';
 
 type Flag = CommandWords['flags'][number];
 
-/** This command has exactly the flags shared by all commands that query nodes. */
+/** The flags of this command are exactly those that all commands that query nodes have in common. */
 const ASKING = 'status';
 
-/** Lists each `smalti` command with its flags. The flags of {@link ASKING} are listed only there. */
+/** Lists each `smalti` command with its flags. The shared flags are listed only once, under {@link ASKING}. */
 export function commandLine(): string {
   const commands = commandWords();
   const common = commands.find(({ name }) => name === ASKING)?.flags ?? [];

@@ -14,7 +14,7 @@ export function optionsOf(path: string, name: string, without: readonly string[]
   );
 }
 
-/** Lists the names under which each setting of a node can be given. */
+/** Lists each node setting with all the names by which it can be set. */
 export function settingNamesTable(): string {
   const rows = settingNames().map(({ flag, variable, fileKey, option }) =>
     [flag, variable, fileKey, option].map((name) => (name === undefined ? '' : code(name))),
@@ -22,7 +22,7 @@ export function settingNamesTable(): string {
   return table(['flag', 'variable', 'key in the file', 'option'], rows);
 }
 
-/** Lists the fields of an interface without their types, for the status and for limits. */
+/** Lists the fields of an interface without their types. It is used for the tables of status fields and of limits. */
 export function fieldsOf(path: string, name: string, head: readonly [string, string]): string {
   const properties = new Declarations(path, readSource(path)).properties(name);
   return table(

@@ -10,7 +10,7 @@ import type { Container, StatefulSetManifest } from './manifests.ts';
 
 const COMMAND = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');
 const DOMAIN = 'default.svc.cluster.local';
-/** A kubelet writes these settings, with the address of the cluster's DNS. */
+/** The resolver settings that a kubelet writes into a pod. A real kubelet uses the address of the cluster's DNS server. */
 const RESOLV_CONF = `nameserver 127.0.0.1\nsearch ${DOMAIN} svc.cluster.local cluster.local\noptions ndots:5\n`;
 const DNSMASQ =
   '/usr/sbin/dnsmasq -k -C /dev/null --no-resolv --no-hosts -z -a 127.0.0.1 -u root --pid-file= --local=/#/';
@@ -25,8 +25,9 @@ interface Pod {
 }
 
 /**
- * Runs the pods of a StatefulSet as local processes, without an image. Each gets a new network namespace at every start, in which a DNS server
- * on loopback serves the records of the headless service. The volumes are folders, whose paths replace the mount paths in the arguments.
+ * Runs the pods of a StatefulSet as local processes, without an image. Each pod gets a new network namespace at every start. In that
+ * namespace, a DNS server on loopback serves the records of the headless service. The volumes are folders, and their paths replace the
+ * mount paths in the arguments.
  */
 export class LocalPods implements AsyncDisposable {
   /** The addresses that pods get, in the order of their starts. */
@@ -49,7 +50,7 @@ export class LocalPods implements AsyncDisposable {
     writeFileSync(this.#path('resolv.conf'), RESOLV_CONF);
   }
 
-  /** Starts a pod, and publishes its new address. The pods that were started before must have passed a probe. */
+  /** Starts a pod, and publishes its new address. Any pods started earlier must have passed a probe. */
   start(id: string): void {
     const place = this.#started++;
     const address = this.#namespaces.address(place);

@@ -72,7 +72,7 @@ export class Pods implements AsyncDisposable {
     return codes;
   }
 
-  /** Returns a pod's output. */
+  /** Returns a pod's log output. */
   said(id: string): Promise<string> {
     return run('sh', ['-c', 'podman logs "$0" 2>&1', this.#nameOf(id)]);
   }

@@ -31,7 +31,8 @@ export const redlock: Workload = async (setup) => {
 
 export const rateLimiterFlexible: Workload = async (setup) => {
   const limit = { points: 5, duration: 60 };
-  // A failed command would fall back to the memory of one process, and let through twice the limit.
+  // If a Redis command failed, the limiter would fall back to its in-memory `insuranceLimiter`. The two limiters would then allow twice
+  // the limit, and the test would notice.
   const limiters = [
     { storeClient: setup.ioredis(setup.first) },
     { storeClient: await setup.nodeRedis(setup.second), useRedisPackage: true },

@@ -7,10 +7,10 @@ import { expect } from 'vitest';
 import { until } from '../until.ts';
 import type { Workload } from './workload.ts';
 
-/** These clients lose their connections with the leader, and emit an error for each attempt to reach it. */
+/** These clients lose their connections when the leader fails, and emit an error for each attempt to reach it. */
 const ignore = (): void => {};
 
-/** Clients that are given only the leader's address. They learn the other addresses from it. */
+/** Clients that are given only the leader's address. They learn the other addresses from the leader. */
 export const sentinelClients: Workload = async (setup) => {
   const [name, sentinels] = ['mymaster', setup.all.slice(0, 1)];
   const ioredis = new Redis({ name, sentinels }).on('error', ignore);
@@ -65,12 +65,13 @@ export const redisPy: Workload = async (setup) => {
   };
 };
 
-/** A queue and a worker whose own node is killed. */
+/** Runs a BullMQ queue and worker. The node that they are connected to is killed. */
 export const bullmqWithSentinel: Workload = async (setup) => {
   const connection = { name: 'mymaster', sentinels: setup.all };
   const done = new Set<string | undefined>();
   const queue = new Queue('orders', { connection }).on('error', ignore);
-  // A job that was taken in a lost reply runs when its lock has expired, which would take a minute with the default times.
+  // If the reply that hands out a job is lost, the job runs only after its lock has expired. With the default settings, that would take
+  // a minute.
   const times = { lockDuration: 3_000, stalledInterval: 1_000, maxStalledCount: 10 };
   const worker = new Worker('orders', async ({ id }) => void done.add(id), {
     connection,

@@ -10,7 +10,7 @@ export type Workload = (setup: Setup) => Promise<Readonly<Record<string, Round>>
 
 /** Connects the libraries' clients, collects their error events, and closes them at the end. */
 export class Setup {
-  /** The addresses of two nodes that stay up, and of all nodes. */
+  /** `first` and `second` are the addresses of two nodes that stay up. `all` has the addresses of all nodes. */
   readonly first: Address;
   readonly second: Address;
   readonly all: Address[];

@@ -6,8 +6,8 @@ const PAGE_KEYS = 12;
 const { signal: NEVER_ABORTED } = new AbortController();
 
 /**
- * One node's connection to a shared archive, on virtual time. Requests are delayed, lost, or applied without a response. They ignore their
- * signal, so one that has timed out still takes effect later.
+ * One node's connection to a shared archive, on virtual time. Requests are delayed, lost, or applied without a response. They ignore
+ * their abort signal, so a request that has timed out still takes effect later.
  */
 export class FaultyArchive implements CheckpointArchive {
   readonly descriptor = new MemoryArchive().descriptor;
@@ -63,7 +63,10 @@ export class FaultyArchive implements CheckpointArchive {
     });
   }
 
-  /** Widens the windows between a node's listing and its writing or deleting of a manifest, in which nodes race. */
+  /**
+   * Randomly delays requests for a manifest. A race is possible between a node's listing of the archive and its write or deletion of a
+   * manifest. The delay widens that window.
+   */
   async #stallAtManifest(key: string): Promise<void> {
     const sim = this.#sim;
     if (this.faults === 0 || !key.includes('/manifests/') || sim.random.next() < 0.5) return;

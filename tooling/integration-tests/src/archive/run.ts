@@ -1,6 +1,6 @@
 /**
- * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do. They are paused and crash at
- * random, and retention deletes as much as it may.
+ * Simulates nodes that upload to one archive at the same time, as a leader and its deposed predecessors do. The nodes pause and crash at
+ * random, and the retention policy deletes as much as possible.
  */
 import {
   ArchiveClient,
@@ -33,7 +33,7 @@ const RUN_MS = CHECKPOINTS.length * CHECKPOINT_EVERY_MS;
 const OPTIONS = { retention: { generations: 1, days: 0 }, packBytes: 2_048 };
 const { signal: NEVER_ABORTED } = new AbortController();
 
-/** The violated invariants of a run, and how much happened in it. */
+/** The violated invariants of a run, and counts of what happened during the run. */
 export interface ArchiveRun {
   readonly problems: readonly string[];
   readonly uploads: number;
@@ -73,9 +73,12 @@ class Oracle {
   readonly problems = new Set<string>();
   readonly deleted = new Set<string>();
   readonly #objects: ReadonlyMap<string, Uint8Array>;
-  /** The manifests that were written before a higher generation existed. Every node that deletes their generation has listed them. */
+  /**
+   * The manifests that were written while their archive generation was still the newest. A node that deletes that generation must have
+   * seen these manifests when it listed the archive.
+   */
   readonly #seenByAll = new Set<string>();
-  /** The highest index whose upload was reported as done. */
+  /** The highest checkpoint index whose upload was reported as done. */
   #reported = 0;
 
   constructor(objects: ReadonlyMap<string, Uint8Array>) {
@@ -110,7 +113,7 @@ class Oracle {
     if (broken) this.problems.add('a manifest lacks a pack');
   }
 
-  /** Returns the keys of the packs and indexes that a manifest names. */
+  /** Returns the keys of the packs and indexes that a manifest refers to. */
   #packsOf(manifest: string): string[] {
     const reader = new ByteReader(this.#objects.get(manifest) as Uint8Array);
     reader.bytes();
@@ -128,7 +131,7 @@ function indexOf(manifest: string): number {
 }
 
 export async function runArchive(seed: number): Promise<ArchiveRun> {
-  // Listings and walks are long promise chains, which must end before the next timer fires.
+  // Archive listings and tree walks are long promise chains, which must end before the next timer fires.
   const sim = new Simulation({ seed, microtaskTurns: 512 });
   const { random } = sim;
   const shared = new MemoryArchive();
@@ -161,7 +164,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
       }
       await sleep(random.next() * CHECKPOINT_EVERY_MS);
     }
-    // Let delayed requests arrive. Then this node, with whatever it has cached, must be able to finish.
+    // Let delayed requests arrive. Then this node, with whatever it has cached, must be able to complete an upload.
     await sleep(600_000);
     archive.faults = 0;
     await uploader.upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
@@ -177,7 +180,7 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
     if (generations.size > 1) oracle.problems.add('expired generations remain');
   };
 
-  // The clock stands still during the last check.
+  // Virtual time does not advance during the final check.
   await sim
     .complete(Promise.all(Array.from({ length: NODES }, runNode)), 10 * 3_600_000)
     .then(checkEnd)

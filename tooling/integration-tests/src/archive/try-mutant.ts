@@ -1,4 +1,4 @@
-/** Plants a bug, and prints the first seed that shows its symptom: `node try-mutant.ts <id>`. It exits with 1 if no seed does. */
+/** Injects a bug (mutant), and prints the first seed that shows its symptom: `node try-mutant.ts <id>`. It exits with 1 if no seed does. */
 import { plant } from '@smalti/simulation/plant';
 import { MUTANTS } from './mutants.ts';
 

@@ -6,7 +6,7 @@ import type { ClientContext } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
 import { endpointOf, MemorySocket } from './memory-socket.ts';
 
-/** A member from the tests of `@smalti/collections`. Its group is one machine, without Raft. */
+/** A member from the tests of `@smalti/collections`. Its group is simulated by a single state machine, without Raft. */
 interface BenchMember {
   readonly client: KeyspaceClient;
   readonly machine: KvMachine;
@@ -18,7 +18,10 @@ const LONG_TIMEOUT = { timeoutMs: 50_000 };
 
 type Callback = (error: unknown, value: unknown) => void;
 
-/** Returns the backend of a real client that is connected to a real endpoint on this member. The connection takes no virtual time. */
+/**
+ * Connects a real client to a real client endpoint on this member, and returns the client's backend. The connection takes no virtual
+ * time.
+ */
 export function clientOn(member: BenchMember): RemoteBackend {
   const { client, machine, process } = member;
   const { clock, random, logger, ended } = client;
@@ -37,7 +40,7 @@ export function clientOn(member: BenchMember): RemoteBackend {
       wallNow: clock.wallNow,
       setTimer(delayMs, fire) {
         if (delayMs > 0) return clock.setTimer(delayMs, fire);
-        // A test that awaits a call does not run the simulation's timers.
+        // Bypass the simulated clock, because its timers do not run while a test awaits a call.
         soon(fire);
         return { cancel() {} };
       },
@@ -60,7 +63,7 @@ export function clientOn(member: BenchMember): RemoteBackend {
   return remoteBackend(connection);
 }
 
-/** Presents the member as the part of a `Group` that the endpoint uses. The connection never breaks, so sessions need no table. */
+/** Adapts the member to the subset of `Group` that the endpoint uses. The connection never breaks, so no client session table is needed. */
 function groupOf({ client, machine }: BenchMember): ClientContext['group'] {
   const applied = () => ({ index: client.applied(), term: 1 });
   const pass = (call: Promise<unknown>, done: Callback): void =>

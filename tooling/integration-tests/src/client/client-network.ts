@@ -12,10 +12,10 @@ import type { Simulation } from '@smalti/simulator';
 import type { KvMember } from '../kv-cluster.ts';
 import { endpointOf, MemorySocket, type Route } from './memory-socket.ts';
 
-/** A timer of the host never fires in the instant in which it is set. */
+/** The minimum delay of a timer. A real timer never fires at the instant at which it is set. */
 const MIN_TIMER_MS = 0.01;
 
-/** An open connection between two names of the simulated network. */
+/** An open connection between two addresses in the simulated network. */
 interface Socket {
   readonly client: string;
   readonly node: SimEndpoint;
@@ -24,11 +24,11 @@ interface Socket {
   readonly reset: () => void;
 }
 
-/** The client endpoint of one process of a node. */
+/** The client endpoint of a node. Each restart of the node creates a new one. */
 class SimEndpoint {
   readonly member: KvMember;
   readonly context: ClientContext;
-  /** While true, this node alone refuses writes that need memory. */
+  /** While true, this node acts as if it were out of memory, and rejects writes that need more. Other nodes are unaffected. */
   isFull = false;
   isDraining = false;
 
@@ -62,10 +62,10 @@ class SimEndpoint {
 
 /** A real client on the simulated network. */
 export class SimClient {
-  /** Its name in the network, which is not that of the node in the same process. */
+  /** The client's name in the simulated network. It differs from the name of the node in the same process. */
   readonly address: string;
   readonly smalti: SmaltiClient;
-  /** The time that the monotonic clock of its host has missed, as that of a sleeping laptop does. */
+  /** The time that the host's monotonic clock has missed, as happens when a laptop sleeps. */
   sleptMs = 0;
 
   constructor(network: ClientNetwork, host: KvMember, nodes: readonly string[], logger: Logger) {
@@ -113,7 +113,7 @@ export class ClientNetwork {
     );
   }
 
-  /** Asks the clients of a node to move, as a node does when it stops. */
+  /** Asks the clients of a node to move to another node, as a node does when it stops. */
   drain(id: string): void {
     const endpoint = this.endpoints.get(id);
     if (endpoint !== undefined) endpoint.isDraining = true;

@@ -5,13 +5,13 @@ import { ClientConnection, type ClientContext, SessionBudget } from '@smalti/ser
 
 const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
-/** The parts of a node that its client endpoint runs on. */
+/** The node components that the client endpoint depends on. */
 export interface EndpointDeps extends Pick<ClientContext, 'group' | 'renewals' | 'clock'> {
   readonly service: Pick<NodeService, 'group' | 'machine' | 'online'>;
   readonly random: Random;
 }
 
-/** Returns what the client connections of a node without a password share. */
+/** Returns the context that all client connections of a node share. The node has no password. */
 export function endpointOf({ service, ...deps }: EndpointDeps): ClientContext {
   return {
     ...deps,
@@ -22,17 +22,17 @@ export function endpointOf({ service, ...deps }: EndpointDeps): ClientContext {
   };
 }
 
-/** Carries the events of one connection, in order and never within the call. */
+/** Carries the events of one connection, in order and never synchronously. */
 export interface Route {
   toNode(bytes: number, deliver: () => void): void;
   toClient(bytes: number, deliver: () => void): void;
-  /** Runs `work` at the end of the node's turn. */
+  /** Runs `work` at the end of the node's event loop turn. */
   defer(work: () => void): void;
 }
 
 /** Stands in for the WebSocket between the real client and the real endpoint. */
 export class MemorySocket implements ClientSocket {
-  /** The node's end. */
+  /** The node's end of the connection. */
   readonly connection: ClientConnection;
   readonly #route: Route;
 

@@ -15,7 +15,10 @@ export interface Input {
   readonly amount: number;
 }
 
-/** These names sort differently in UTF-16 and UTF-8, and two are equal in UTF-8. They are listed in the order of their WTF-8 bytes. */
+/**
+ * These names sort differently in UTF-16 and UTF-8, and the two lone surrogates have the same UTF-8 encoding. They are listed in the
+ * order of their WTF-8 bytes.
+ */
 export const NAMES = ['a', 'b', '\ud83d', '\ud83e', '\uff5e', '😀'];
 
 function add({ accounts }: State, name: string, amount: number, { at }: CommandContext): number {
@@ -28,7 +31,7 @@ const depositWith =
   (state: State, { to, amount }: Input, context: CommandContext) =>
     add(state, to, amount + bonus, context);
 
-/** Every handler but `deposit` does something that would make a careless implementation diverge. */
+/** Every handler except `deposit` does something that would make a careless implementation diverge. */
 const commands = {
   /** Writes first, and then rejects. */
   transfer(state: State, { from, to, amount }: Input, context: CommandContext) {
@@ -36,7 +39,7 @@ const commands = {
     const left = add(state, from, -amount, context);
     return left < 0 ? context.reject('OVERDRAWN') : left;
   },
-  /** Deletes first, and then catches its own rejection. */
+  /** Deletes first, then rejects the command, and catches the error that `reject` throws. */
   close({ accounts }: State, { from }: Input, { reject }: CommandContext) {
     const balance = accounts.get(from)?.balance ?? 0;
     accounts.delete(from);
@@ -46,7 +49,7 @@ const commands = {
       return false;
     }
   },
-  /** Changes a value that it has read, and returns the order of keys. */
+  /** Mutates a value that it has read, and returns the keys in iteration order. */
   inspect: ({ accounts }: State, { from }: Input) => [
     ...Object.keys(Object.assign(accounts.get(from) ?? {}, { balance: 1_000 })),
     ...accounts.keys(),
@@ -71,7 +74,10 @@ export const bank = defineMachine({
   },
 });
 
-/** Computes the results of the bank with a plain `Map`, by checking before it writes. A rejection is its reason. */
+/**
+ * Computes the bank's expected results with a plain `Map`, and validates each command before it writes. The result of a rejected command
+ * is the rejection's reason.
+ */
 export class BankModel {
   readonly #balances = new Map<string, number>();
 

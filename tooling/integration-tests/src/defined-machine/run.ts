@@ -13,7 +13,7 @@ const ROUNDS = 6;
 const CALLS_PER_PHASE = 25;
 const TIMING = { heartbeatMs: 50, electionMinMs: 250, electionMaxMs: 500 };
 
-/** Compares every result of every replica, also on replay, with the model's result at that log index. */
+/** Compares every result of every replica, including results during replay, with the model's result at that log index. */
 class ResultChecker {
   readonly problems: string[] = [];
   readonly seen = new Set<string>();
@@ -40,7 +40,10 @@ class ResultChecker {
     return machine;
   }
 
-  /** Entries are first applied in log order, whichever replica is ahead, so the model sees each command once and in order. */
+  /**
+   * Whichever replica is ahead applies each entry first, and does so in log order. The model therefore sees each command once and in
+   * order.
+   */
   #check({ name, input }: MachineCommand, index: number, version: number, result: unknown): void {
     const expected =
       this.#expected.get(index) ??

@@ -1,4 +1,7 @@
-/** Plants a bug, and prints the first problem that a seed finds: `node try-mutant.ts <id>`. It exits with 1 if no seed finds one. */
+/**
+ * Injects a bug (mutant), tries seeds, and prints the first problem found: `node try-mutant.ts <id>`. It exits with 1 if no seed finds
+ * one.
+ */
 import { plant } from '@smalti/simulation/plant';
 import { MUTANTS } from './mutants.ts';
 

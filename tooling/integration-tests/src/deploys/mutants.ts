@@ -1,10 +1,10 @@
 import type { Mutant } from '@smalti/simulation/plant';
 import type { ScenarioName } from './scenarios.ts';
 
-/** A bug in leaving, readiness or discovery, and the scenario that must find it. */
+/** A deliberate bug in the code for leaving a group, readiness or discovery, and the scenario that must find it. */
 export interface DeployMutant extends Mutant {
   readonly scenario: ScenarioName;
-  /** Matches the problem that the bug causes. Another problem does not count as finding it. */
+  /** Matches the problem that the bug causes. The bug counts as found only if this problem occurs. */
   readonly symptom: RegExp;
 }
 

@@ -1,4 +1,4 @@
-/** Deploys of whole nodes on virtual time. Each scenario throws an error that names the broken rule. */
+/** Deployment scenarios that run complete nodes on virtual time. Each scenario throws an error that names the broken rule. */
 import type { SmaltiError } from '@smalti/core';
 import type { JoinExtras } from '../sim-cluster.ts';
 import { check, type Fleet, type Replica } from './fleet.ts';
@@ -116,7 +116,7 @@ const ROLLOUTS = {
     void reserve.group.members.leave({ drain: () => new Promise(() => {}) });
     await fleet.sim.runFor(500);
     await fleet.sim.complete(fleet.stop(followersOf(fleet)[0] as Replica, 'close'));
-    // The autopilot replaces any silent voter within this time.
+    // The autopilot replaces any unresponsive voter within this time.
     await fleet.sim.runFor(65_000);
     check(!fleet.voters.includes(reserve.id), 'a leaving node was promoted');
   },
@@ -342,7 +342,7 @@ const DISCOVERY = {
   'init ends when the discovered nodes change': async (fleet) => {
     const [first, second] = await addThree(fleet, discovering(fleet));
     await fleet.sim.runFor(3_000);
-    // The node that would bootstrap dies before the permission reaches it.
+    // The node that would bootstrap dies before it receives permission to bootstrap.
     fleet.isolate(first.id);
     const call = second.group.members.init({ timeoutMs: 30_000 }).catch((error: SmaltiError) => error);
     await fleet.stop(first, 'kill');

@@ -1,4 +1,4 @@
-/** A job of the model. A `parked` job is delayed and has yet to become ready or to join its key's `line`. */
+/** A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue (`line`) of its key. */
 export interface ModelJob {
   readonly id: string;
   readonly createdAt: number;
@@ -10,7 +10,7 @@ export interface ModelJob {
   state: 'parked' | 'line' | 'ready' | 'running' | 'suspect' | 'dead' | 'completed' | 'cancelled';
   /** When the job is due, or when its lease ends. */
   at: number;
-  /** False while only operations of machine version 3 have handled it. */
+  /** False while only operations of state machine version 3 have handled the job. */
   isTracked: boolean;
   hasSlot: boolean;
   token: number;
@@ -32,7 +32,7 @@ export class QueueModel {
   keyConcurrency = 1;
   rateLimit = 0;
   rateWindowMs = 0;
-  /** The time of every start that counts against the rate. */
+  /** The time of every job start that counts against the rate limit. */
   starts: number[] = [];
 
   in(...states: readonly ModelJob['state'][]): ModelJob[] {
@@ -46,7 +46,7 @@ export class QueueModel {
     return (state === 'parked' || state === 'ready') && at > this.time ? 'delayed' : 'waiting';
   }
 
-  /** The number of jobs that the rate allows now. */
+  /** The number of jobs that the rate limit allows to start now. */
   get allowance(): number {
     if (this.rateLimit === 0) return Number.POSITIVE_INFINITY;
     return Math.max(
@@ -55,7 +55,7 @@ export class QueueModel {
     );
   }
 
-  /** The time from which a take has something to do, but not earlier than now. */
+  /** The earliest time at which `take` has something to do, but not earlier than now. */
   get due(): number | null {
     const slot = this.allowance > 0 ? 0 : (this.starts.at(-this.rateLimit) ?? 0) + this.rateWindowMs;
     const times = this.in('ready', 'running', 'parked').map(({ state, at, isTracked }) =>
@@ -75,7 +75,10 @@ export class QueueModel {
     this.#admit(job.key);
   }
 
-  /** @param isOld true for the operation of version 3, which neither counts lost leases nor isolates suspects. */
+  /**
+   * Takes up to `count` jobs. @param isOld true for the take operation of state machine version 3. That operation does not count lost
+   * leases, and does not isolate jobs that are suspected of crashing a worker.
+   */
   take(count: number, leaseMs: number, isOld: boolean, suspect: boolean): ModelJob[] {
     if (this.isPaused) return [];
     const due = (...states: ModelJob['state'][]) =>

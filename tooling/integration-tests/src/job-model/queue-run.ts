@@ -20,7 +20,7 @@ import { type ModelJob, QueueModel } from './queue-model.ts';
 
 const name = 'q';
 const NO_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
-/** No job dies of these. */
+/** These limits are so high that no job reaches the dead-letter queue because of them. */
 const WORKER = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
 const RATE_WINDOW_MS = 60;
 const KEEP_RESULT_MS = 1_000_000;
@@ -32,11 +32,14 @@ function jsonOf<T>(result: KvResult | undefined): T {
   return JSON.parse((result?.kind === 'value' && result.value) || 'null');
 }
 
-/** Applies random operations of both machine versions to a machine and to the model, and compares the two after each. */
+/**
+ * Applies random operations of both state machine versions to a real state machine and to the model, and compares the two after each
+ * operation.
+ */
 export class QueueRun {
   readonly #random: Simulation['random'];
   readonly #model = new QueueModel();
-  /** Long payloads make the collections trees, and short ones keep them packed. */
+  /** With long payloads the collections are stored as trees. With short ones they stay in their packed encoding. */
   readonly #payload: string;
   readonly #leases: { readonly job: ModelJob; readonly token: number }[] = [];
   #machine = new KvMachine();
@@ -92,7 +95,10 @@ export class QueueRun {
     return jsonOf(this.#machine.query(query));
   }
 
-  /** Returns the first letters of the keys of the system database, which follow the prefix byte of their checkpoint items. */
+  /**
+   * Returns the distinct first letters of the keys in the system database. In a checkpoint item's key, that letter follows one prefix
+   * byte.
+   */
   #letters(): string {
     const snapshot = this.#machine.createSnapshot();
     const letters = snapshot.items(1, snapshot.length - 1).map(({ key }) => String.fromCharCode(key[1] ?? 0));
@@ -287,7 +293,7 @@ export class QueueRun {
     if (limit === 0) this.#model.starts = [];
   }
 
-  /** Rolls a put back, or lets group time jump. */
+  /** Rolls back a `put`, or lets group time jump. */
   #disturb(): void {
     const model = this.#model;
     if (this.#random.chance(0.6)) {
@@ -303,7 +309,7 @@ export class QueueRun {
     this.#machine.tick(context);
   }
 
-  /** Continues on a machine that has installed a checkpoint. */
+  /** Continues on a new state machine that has installed a checkpoint. */
   #restore(): void {
     const copy = new KvMachine();
     const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(this.#version)];
@@ -335,7 +341,7 @@ export class QueueRun {
       model.events,
       'the events differ',
     );
-    // Lists and counts do not know the leases of version 3.
+    // Job lists and counts do not include leases that were taken at state machine version 3.
     if (model.in('running').some(({ isTracked }) => !isTracked)) return;
     const stats = this.#query<QueueView>({ op: 'queuestats', name });
     for (const state of JOB_STATES) {

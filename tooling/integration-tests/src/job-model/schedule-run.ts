@@ -4,7 +4,10 @@ import type { Occurrence, ScheduleView } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
 
 const name = 's';
-/** A declaration is the period of its occurrences. Some occurrences belong to both. */
+/**
+ * The schedule is declared with either of these periods, so the period identifies the declaration. Some occurrences fall on both
+ * periods.
+ */
 const PERIODS = [40_000, 60_000];
 
 function after(period: number, time: number): Occurrence {
@@ -13,9 +16,9 @@ function after(period: number, time: number): Occurrence {
 }
 
 /**
- * Lets processes with different declarations send commands that arrive late, twice and out of order. Returns the number of runs.
+ * Simulates processes that declare the same schedule differently. Their commands arrive late, twice and out of order. Returns the number of runs.
  *
- * @throws AssertionError if an occurrence is enqueued twice or is lost, or if the record mixes two declarations.
+ * @throws AssertionError if an occurrence is enqueued twice or is lost, or if the schedule's stored record mixes two declarations.
  */
 export function runSchedules(seed: number): number {
   const { random } = new Simulation({ seed });

@@ -1,4 +1,4 @@
-/** Plants a bug, and runs the models until one fails: `node try-mutant.ts <id>`. It exits with 1 if none does. */
+/** Injects a bug (mutant), and runs the model tests until one fails: `node try-mutant.ts <id>`. It exits with 1 if none does. */
 import { AssertionError } from 'node:assert';
 import { plant } from '@smalti/simulation/plant';
 import { MODEL_MUTANTS } from './mutants.ts';

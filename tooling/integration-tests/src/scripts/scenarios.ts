@@ -1,4 +1,7 @@
-/** Scripts on whole nodes, on virtual time. A small engine stands in for Lua. Each scenario throws an error that names the broken rule. */
+/**
+ * Scripting scenarios that run complete nodes on virtual time. A small engine stands in for Lua. Each scenario throws an error that
+ * names the broken rule.
+ */
 import type { ApplyContext, SmaltiError } from '@smalti/core';
 import {
   type KvCommand,
@@ -52,15 +55,18 @@ function digestOf(machine: KvMachine): string {
   ].join();
 }
 
-/** A cluster whose replicas compare their state with that of the leader's fork, after each prepared entry. */
+/**
+ * A cluster that checks prepared entries, which hold the effects of a script. The leader runs each script on a fork of its state. After
+ * applying the entry, each replica must have the same state as that fork.
+ */
 class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> {
   readonly problems: string[];
-  /** The leaders that scripts have isolated. */
+  /** The leaders that were cut off from the network while they ran a script. */
   readonly isolated: string[] = [];
   readonly #forkDigests: Map<string, string>;
-  /** The time that scripts have spent, in milliseconds. Virtual time stands still within a turn. */
+  /** The time that scripts have spent, in milliseconds. Virtual time stands still within an event loop turn. */
   #spentMs = 0;
-  /** The time that slow scripts have spent in the current round. The nodes' clocks are ahead by this much until it ends. */
+  /** The time that slow scripts have spent in the current round. The nodes' clocks are ahead by this much until the round ends. */
   #roundMs = 0;
 
   constructor(seed: number, size: number) {
@@ -131,7 +137,7 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
         const count = Number(textAt(host.machine, 'counter')) + 1;
         host.run(set('counter', String(count)));
         host.run({ op: 'incrby', key: id, delta: 1 });
-        // Leases keep ticks in flight.
+        // Expiring keys make the leader keep writing tick entries.
         host.run(set(`lease ${id}`, '', LEASE_MS));
         if (textAt(host.machine, 'lease') === '') host.run(set('lease', id, LEASE_MS));
         if (ending === 'writes too much') host.run(set('large', 'x'.repeat(MAX_COMMAND_BYTES)));
@@ -152,11 +158,11 @@ class ScriptCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> 
   }
 }
 
-/** Sends scripts, transactions and plain writes that all increment one counter, and checks what became of each. */
+/** Sends scripts, transactions and plain writes that all increment one counter, and checks the outcome of each. */
 class Load {
   readonly #cluster: ScriptCluster;
   readonly #counts = new Set<number>();
-  /** How often each script must have been applied, where its outcome is known. */
+  /** For each script with a known outcome, how often it must have been applied. */
   readonly #expected = new Map<string, 0 | 1>();
   readonly #ids: string[] = [];
   timeouts = 0;
@@ -165,7 +171,7 @@ class Load {
     this.#cluster = cluster;
   }
 
-  /** Sends a burst from one node, in one turn. */
+  /** Sends a burst of commands from one node, in one event loop turn. */
   burst(): void {
     const { random } = this.#cluster.sim;
     const { id: node } = random.pick(this.#cluster.running);
@@ -183,7 +189,7 @@ class Load {
     }
   }
 
-  /** Sends one script twice under one number, and another behind it. */
+  /** Sends one script twice with the same client session and sequence number, immediately followed by another script. */
   async repeat(): Promise<void> {
     const { sim, running } = this.#cluster;
     const { id: node, group } = sim.random.pick(running);
@@ -298,7 +304,7 @@ export const SCENARIOS = {
   'a script runs behind a tick that is not applied yet': async (seed) => {
     const cluster = await new ScriptCluster(seed, 3).loaded();
     const { group } = await cluster.untilLeader();
-    // More keys expire at once than the script's writes remove, so the tick makes a difference to the state.
+    // More keys expire at once than the script's writes remove, so the state depends on whether the tick entry has been applied.
     const steps = Array.from({ length: 100 }, (_, at) => set(`key ${at}`, '', 500));
     const { at } = await cluster.sim.complete(group.execute({ op: 'transaction', conditions: [], steps }));
     cluster.sim.network.set({ delay: [50, 50] });
@@ -345,7 +351,7 @@ export const SCENARIOS = {
   'a script that was logged gets its reply, although two leaders were lost': async (seed) => {
     const { cluster, group, id } = await withReluctantMember(seed);
     const sent = outcomeOf(group.execute(script('innocent', 'returns'), { timeoutMs: 30_000 }));
-    // Each leader receives the script, but neither its confirmation nor its entries reach the sender.
+    // Each leader receives the script, but neither the leader's confirmation nor its entries reach the sender.
     for (let lost = 0, previous = ''; lost < 2; lost++) {
       const leader = (): string => group.status().leader ?? previous;
       if (lost > 0) await cluster.until('the sender knows the next leader', () => leader() !== previous);

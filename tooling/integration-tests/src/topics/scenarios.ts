@@ -1,4 +1,4 @@
-/** Publish and subscribe on whole nodes, on virtual time. Each scenario throws an error that names the broken rule. */
+/** Publish/subscribe scenarios that run complete nodes on virtual time. Each scenario throws an error that names the broken rule. */
 import type { SmaltiError } from '@smalti/core';
 import type { KvCommand } from '@smalti/keyspace';
 import { SimRandom } from '@smalti/simulator';
@@ -11,7 +11,7 @@ function checkEqual(actual: readonly string[], expected: readonly string[], rule
   check(actual.join() === expected.join(), `${rule}: received [${actual}], expected [${expected}]`);
 }
 
-/** Checks that the values `publisher number` of each publisher ascend. */
+/** Checks that each publisher's numbers arrive in ascending order. A value has the form `publisher number`. */
 function checkOrder(received: readonly string[]): void {
   const last = new Map<string, number>();
   for (const [publisher = '', number] of received.map((value) => value.split(' '))) {
@@ -139,7 +139,7 @@ async function flood(seed: number): Promise<void> {
     cluster.peakBulkBytes < 3 * MIB,
     `the flood filled the bulk lane with ${cluster.peakBulkBytes} bytes`,
   );
-  // A publisher that waits for each message is slowed down instead.
+  // A publisher that awaits each message is slowed down by backpressure, so none of its messages are dropped.
   for (let at = 160; at < 320; at++) await publish(cluster, leader, 'flood', String(at).padEnd(MIB / 4));
   await cluster.pause(2_000);
   for (const list of lists) {
@@ -224,7 +224,7 @@ async function notifications(seed: number): Promise<void> {
   await cluster.converge();
   checkEqual(restarted, ['new'], 'a restarted node notified of replayed entries');
   checkEqual(steady, [...old, 'new'], 'the notifications differ from the writes');
-  // A repair installs an older checkpoint, and applies the later entries again.
+  // Repairing a diverged state installs an older checkpoint, and applies the later entries again.
   const { machine } = cluster.member('n2');
   const { index } = cluster.member('n2').group.status().applied;
   machine.installSnapshot(machine.createSnapshot());

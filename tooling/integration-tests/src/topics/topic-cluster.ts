@@ -14,10 +14,10 @@ import { decodeMessage } from '@smalti/wire';
 import { collectionsOf } from '../collections-of.ts';
 import { type JoinExtras, SimCluster, type SimClusterOptions } from '../sim-cluster.ts';
 
-/** The position of a `lagged` event among the received values. */
+/** The placeholder that stands for a `lagged` event in the list of received values. */
 export const LAGGED = 'lagged';
 
-/** Stands in for Lua. A script increments a counter, publishes its first argument, and fails if the second says so. */
+/** Stands in for Lua. A script increments a counter, publishes its first argument, and fails if its second argument requests that. */
 const ENGINE: ScriptEngine = {
   compile: () => null,
   run({ args: [id = '', ending] }, host) {
@@ -27,20 +27,23 @@ const ENGINE: ScriptEngine = {
   },
 };
 
-/** A cluster whose nodes run the typed API. It observes the traffic of topics, and can delay and repeat it as a transport may. */
+/**
+ * A cluster whose nodes run the typed API. It observes publish/subscribe messages, and can delay and duplicate them as a real transport
+ * might.
+ */
 export class TopicCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachine> {
-  /** These nodes start with machine version 3. */
+  /** These nodes start with state machine version 3. */
   readonly oldMachines = new Set<string>();
-  /** The bonds of these nodes have group protocol 2. */
+  /** These nodes use group protocol 2 on their peer connections. */
   readonly oldProtocols = new Set<string>();
   /** Delays the messages that arrive on a lane, in milliseconds. */
   readonly delayMs: Record<Lane, number> = { control: 0, bulk: 0 };
   /** The number of published messages that were sent to each node. */
   readonly sentTo = new Map<string, number>();
   readonly problems: string[] = [];
-  /** The most bytes that were queued in a bulk lane. */
+  /** The peak number of bytes queued in a bulk lane. */
   peakBulkBytes = 0;
-  /** Delivers the last batch with messages again, over the bond on which it first arrived. */
+  /** Redelivers the last batch that contained messages, over the peer connection on which it first arrived. */
   repeatLastBatch = (): void => {};
   readonly #apis = new Map<string, Collections>();
   #booting = '';

@@ -1,4 +1,4 @@
-/** Plants a bug, and searches for a seed that finds it: `node try-mutant.ts <id> <seeds>`. */
+/** Injects a bug (mutant), and searches for a seed that finds it: `node try-mutant.ts <id> <seeds>`. */
 import { findMutant } from '../find-mutant.ts';
 import { MUTANTS } from './mutants.ts';
 

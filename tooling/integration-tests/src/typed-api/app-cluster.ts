@@ -18,23 +18,26 @@ export interface Entry {
   readonly time: number;
   readonly command?: KvCommand;
   readonly result?: KvResult;
-  /** The part of the time since the previous entry that leases do not count. */
+  /** The forward jump of group time since the previous entry. It does not count towards the expiry of leases. */
   readonly jumpMs?: number;
 }
 
-/** Whether the programs use the typed API of their own node, or are clients of any node. */
+/** How the test programs reach the typed API: through their own embedded node (`members`), or as remote clients of any node. */
 export type BackendName = 'members' | 'clients';
 
 /** Liveness checks fail after this much virtual time. */
 const LIMIT_MS = 120_000;
-/** Group time has jumped if it gains this much on virtual time. */
+/** Group time counts as having jumped if it advances this much more than virtual time. */
 const JUMP_MS = 20;
 /** A process that crashes by itself is restarted after this time. */
 const RESTART_MS = 200;
 
-/** Passes every entry that it applies to the checks. */
+/** A state machine that passes every applied entry to the workload's checks. */
 class ObservedMachine extends KvMachine {
-  /** The first index from which this machine has applied every entry; infinite until it has applied one after its last snapshot. */
+  /**
+   * The first index from which this state machine has applied every entry itself. After a snapshot is installed, the value is infinite
+   * until the next entry is applied.
+   */
   appliedFrom = Number.POSITIVE_INFINITY;
   observe = (_: Entry): void => {};
   #jumpMs = 0;
@@ -73,16 +76,16 @@ export class App {
   /** The node id and the number of its process, such as `n1#2`. */
   readonly name: string;
   readonly member: KvMember;
-  /** Null if the program uses the node in its process. */
+  /** Null if the program uses the node embedded in its own process. */
   readonly client: SimClient | null;
   readonly smalti: Collections;
   /** When `close()` was called; infinite before. */
   closedAt = Number.POSITIVE_INFINITY;
-  /** When the timeout of `close()` passes; infinite before the call, and if the work has drained in time. */
+  /** The time at which `close()` times out. Infinite before `close()` is called, and also if the work has drained in time. */
   timesOutAt = Number.POSITIVE_INFINITY;
-  /** When its last burst ended; infinite during one. */
+  /** When the process's last burst of calls ended; infinite during a burst. */
   backlogUntil = 0;
-  /** When it was first seen to have caught up; infinite before. */
+  /** When the process was first seen to have caught up; infinite until then. */
   readyAt = Number.POSITIVE_INFINITY;
   readonly #cluster: AppCluster;
   #bursts = 0;
@@ -118,13 +121,16 @@ export class App {
     return this.member.group.status().machineVersion.inForce;
   }
 
-  /** The first log index from which every node that this process may use has applied every entry itself, and not through a snapshot. */
+  /**
+   * The highest `appliedFrom` among the nodes that this process may use. From this log index on, none of them has skipped an entry by
+   * installing a snapshot.
+   */
   get appliedFrom(): number {
     const members = this.client === null ? [this.member] : [...this.#cluster.members.values()];
     return Math.max(...members.map(({ machine }) => (machine as ObservedMachine).appliedFrom));
   }
 
-  /** Resolves after `ms` or when the signal aborts, and never in a dead process. */
+  /** Resolves after `ms` or when the signal aborts. It never resolves if the process has died. */
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
     return sleep(this.member.process.clock, ms, signal);
   }
@@ -164,9 +170,9 @@ export interface Workload {
   observe?(entry: Entry): void;
   /** The process whose failure matters most now, such as the holder of a lock. */
   readonly target?: App | undefined;
-  /** Troubles that only this workload has. Each returns what it did. */
+  /** Disruptions that only this workload has. Each returns a description of what it did. */
   readonly troubles?: readonly (() => Promise<string>)[];
-  /** Called before each trouble. */
+  /** Called before each disruption. */
   prepare?(): Promise<void>;
   /** Called right after `close()` is called, and again when it has resolved. */
   checkClose?(app: App, hasResolved: boolean): void;
@@ -174,11 +180,11 @@ export interface Workload {
   finish(): Promise<void>;
 }
 
-/** The seed decides the network, the window of calls in flight, and whether the group begins at machine version 3. */
+/** The seed determines the network delay, the limit on calls in flight, and whether the group begins at state machine version 3. */
 export function settingsOf(seed: number) {
   return {
     maxDelayMs: [40, 12, 3][seed % 3] ?? 0,
-    // Computing takes no virtual time, so a burst lasts longer than a lease only with a small window.
+    // Computing takes no virtual time, so a burst of calls can outlast a lease only if few calls may be in flight at once.
     maxHandlePending: seed % 5 === 0 ? 1_024 : 32,
     upgrades: seed % 4 === 2,
   };
@@ -190,19 +196,22 @@ export function settingsOf(seed: number) {
  */
 export class AppCluster extends KvCluster {
   readonly problems = new Set<string>();
-  /** How often each situation has occurred, so that a test can show that the run was not idle. */
+  /** How often each situation has occurred, so that a test can show that the run really exercised those situations. */
   readonly counts: Record<string, number> = {};
   /** The fields of all warnings that the typed API has logged. */
   readonly warnings: LogFields[] = [];
   /** A generous bound on the time that a call takes in a calm cluster, in milliseconds. */
   readonly callMs: number;
-  /** The newest machine version of the processes that start from now on. */
+  /** Processes that start from now on support state machine versions up to this one. */
   codeVersion: number;
-  /** When the cluster last recovered from a fault; infinite during one. */
+  /** When the cluster last recovered from a fault; infinite during a fault. */
   calmSince = Number.POSITIVE_INFINITY;
-  /** When group time last jumped ahead before the upgrade to machine version 4. Such a jump ends leases early. */
+  /**
+   * The time of the last forward jump of group time that happened before the upgrade to state machine version 4. Such a jump ends leases
+   * early.
+   */
   jumpedAt = Number.NEGATIVE_INFINITY;
-  /** When the first operation of machine version 4 was applied; infinite before. */
+  /** When the first operation of state machine version 4 was applied; infinite before. */
   upgradedAt = Number.POSITIVE_INFINITY;
   /** Null unless the programs are clients. */
   readonly clients: ClientNetwork | null;
@@ -210,7 +219,7 @@ export class AppCluster extends KvCluster {
   readonly #apps = new Map<string, App>();
   readonly #crashed: string[] = [];
   #lastIndex = 0;
-  /** How far the leader's group time was last ahead of the true time. */
+  /** How far the leader's group time was ahead of the true time at the last check. */
   #leadMs = 0;
 
   constructor(seed: number, workload: (cluster: AppCluster) => Workload, backend: BackendName) {
@@ -250,7 +259,7 @@ export class AppCluster extends KvCluster {
     return this.calmSince <= time;
   }
 
-  /** Must be called before a fault is injected. */
+  /** Marks the cluster as no longer calm, which suspends the liveness checks. Must be called before a fault is injected. */
   disturb(): void {
     this.calmSince = Number.POSITIVE_INFINITY;
   }
@@ -260,7 +269,7 @@ export class AppCluster extends KvCluster {
     program().catch((error) => this.report(`the program of ${app.name} threw ${error?.stack ?? error}`));
   }
 
-  /** Reports a call that has failed although the cluster was calm and its process open. */
+  /** Reports a call that has failed although the cluster was free of faults and the calling process was open. */
   checkFailure(app: App, what: string, calledAt: number, error: unknown): void {
     if (app.isOpen && this.isCalmSince(calledAt))
       this.report(`${what} failed on ${app.name} without a fault: ${error}`);
@@ -281,7 +290,10 @@ export class AppCluster extends KvCluster {
     this.sim.network.partition([[id, this.#apps.get(id)?.client?.address ?? id]]);
   }
 
-  /** Sets all wall clocks ahead, and waits until group time has followed. At machine version 4 this is not a fault. */
+  /**
+   * Sets all wall clocks ahead, and waits until group time has followed. From state machine version 4 on, such a jump does not end
+   * leases, so it does not count as a fault.
+   */
   async jumpAhead(ms: number): Promise<string> {
     await this.recover();
     const target = (this.leader?.group.time ?? 0) + ms;
@@ -329,7 +341,10 @@ export class AppCluster extends KvCluster {
     return result?.value;
   }
 
-  /** Waits until all nodes are connected, run the version that they can, and have had a write acknowledged. The cluster is calm then. */
+  /**
+   * Waits until all nodes are connected, run the newest state machine version that they all support, and have had a write acknowledged.
+   * From then on, the cluster counts as calm.
+   */
   async recover(): Promise<void> {
     const probe = async (app: App): Promise<void> => {
       const version = Math.min(...this.apps.map(({ member }) => member.machine.version));
@@ -355,7 +370,8 @@ export class AppCluster extends KvCluster {
     });
     this.workload.checkClose?.(app, false);
     await this.resultOf('close()', closed);
-    // A client's close() also waits for its pending writes, which a member does outside of the typed API.
+    // A client gets more time, because its close() also waits for its pending writes. A member waits for its pending writes separately,
+    // outside the typed API's close().
     const graceMs = app.client === null ? 1_100 : 6_100;
     if (this.sim.now > app.closedAt + timeoutMs + graceMs) this.report('close() outlasted its timeout');
     this.clients?.drain(id);
@@ -369,7 +385,7 @@ export class AppCluster extends KvCluster {
     this.kill(id);
   }
 
-  /** The first machine that applies an entry passes it on. */
+  /** Passes an entry to the workload when it is first applied on any node. */
   #observe(entry: Entry): void {
     if (entry.index <= this.#lastIndex) return;
     this.#lastIndex = entry.index;
@@ -381,8 +397,9 @@ export class AppCluster extends KvCluster {
   }
 
   /**
-   * A jump of group time counts as a fault only before machine version 4, and only with a wrong wall clock. A clock that is behind can cause
-   * one too: group time falls behind while a leader knows only that clock and its own, and catches up when the third node connects.
+   * A jump of group time counts as a fault only before state machine version 4, and only if a wall clock is wrong. Even a slow wall
+   * clock can cause a forward jump. While the leader knows only the slow clock and its own, group time falls behind. It then jumps ahead
+   * when the third node connects.
    */
   #watchGroupTime(): void {
     if (this.sim.nodes.every(({ wall }) => wall.offset === 0)) return;

@@ -1,9 +1,15 @@
 import type { ClientNetwork, SimClient } from '../client/client-network.ts';
 import type { App, AppCluster } from './app-cluster.ts';
 
-/** A client whose node is useless has had a write acknowledged by another node after this time. It includes an election. */
+/**
+ * When its node becomes unusable, a client must get a write acknowledged by another node within this time. The time includes an
+ * election.
+ */
 const MAX_FAILOVER_MS = 9_000;
-/** The opening of a session may be resent for this long. Unlike an eviction, a close would let such a copy reopen the session. */
+/**
+ * A request that opens a client session may be resent for this long. The test does not close younger sessions, because the resent
+ * request would reopen them, which cannot happen after a real eviction.
+ */
 const OPENING_MS = 3_000;
 
 /** The client of a process, and the node that it is connected to. */
@@ -16,7 +22,7 @@ interface Target {
 
 type ClientDisruption = (cluster: AppCluster, target: Target) => Promise<string>;
 
-/** Keeps the replies of a client's node from it for a moment, and then resets the connection. */
+/** Blocks the replies from a client's node for a moment, and then resets the connection. */
 export async function loseReplies({ sim, clients }: AppCluster, client: SimClient): Promise<void> {
   const node = clients?.nodeOf(client);
   if (node === undefined) return;
@@ -29,7 +35,8 @@ export async function loseReplies({ sim, clients }: AppCluster, client: SimClien
 async function checkFailover(cluster: AppCluster, { app }: Target, why: string): Promise<void> {
   const write = app.smalti.cell('probe').set(app.name, { timeoutMs: MAX_FAILOVER_MS });
   const checked = write.catch((error) => {
-    // The session may have been evicted before, and a poison job may kill the only other node.
+    // Two failures are legitimate: the client session may have been evicted earlier, or a poison job may have killed the only other
+    // node.
     if (error.code !== 'SESSION_UNKNOWN' && cluster.apps.length === cluster.ids.length)
       cluster.report(`${app.name} did not leave a node that ${why}: ${error}`);
   });
@@ -49,7 +56,7 @@ const DISRUPTIONS: readonly ClientDisruption[] = [
     const { node } = target;
     for (const peer of cluster.ids) cluster.sim.network.cut(node, peer);
     await checkFailover(cluster, target, 'has no leader');
-    // The client passes the stale node again as it goes round the addresses.
+    // Force several reconnects. The client cycles through the addresses, so it reaches the isolated, stale node again.
     for (const _ of cluster.ids) {
       await loseReplies(cluster, target.client);
       await cluster.sim.runFor(400);
@@ -72,7 +79,8 @@ const DISRUPTIONS: readonly ClientDisruption[] = [
   async (cluster, { app, client, node }) => {
     const { sim } = cluster;
     const slow = [0, 1].map(() => sim.random.pick(cluster.ids));
-    // What the first node forwards arrives after the client has resent it elsewhere, and a second node lags behind the client.
+    // Slow the links. Commands forwarded by the first node then arrive after the client has resent them elsewhere, and a second node
+    // lags behind what the client has seen.
     for (const peer of cluster.ids) {
       sim.network.setDirection(node, peer, { delay: [250, 350] });
       for (const id of slow) sim.network.setDirection(peer, id, { delay: [250, 350] });
@@ -88,7 +96,7 @@ const DISRUPTIONS: readonly ClientDisruption[] = [
   async (cluster, { client, clients }) => {
     const { sim } = cluster;
     const { group } = await cluster.untilLeader();
-    // The writes of one client are applied, and their session is gone before they are resent.
+    // The writes of one client are applied, but the replies are lost, and the client's session is closed before it resends them.
     const node = clients.nodeOf(client) ?? '';
     sim.network.cutOneWay(node, client.address);
     await sim.runFor(2 * cluster.callMs);
@@ -102,7 +110,7 @@ const DISRUPTIONS: readonly ClientDisruption[] = [
   },
 ];
 
-/** The faults that only clients can meet. Each begins in a healthy cluster. */
+/** The faults that affect only clients. Each begins in a healthy cluster. */
 export const CLIENT_DISRUPTIONS = DISRUPTIONS.map((disrupt) => async (cluster: AppCluster, chosen: App) => {
   await cluster.recover();
   const { clients } = cluster;

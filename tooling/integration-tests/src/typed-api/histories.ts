@@ -16,15 +16,18 @@ const KEYS = ['a', 'b', 'c'];
 const COUNTER = 'counter';
 /** Both keys of this map are always written together. */
 const PAIR = 'pair';
-/** This many entries of 1 kB are more than a node sends to a mirror without new credit. */
+/** This many entries of 1 kB exceed what a node sends to a client's `mirror()` copy before it needs new flow-control credit. */
 const BULK_ENTRIES = 600;
 const MAX_WAKE_MS = 10_000;
 
-/** A write to a register. Its value is its index in the list of these, so that it shows in the log and in reads. */
+/**
+ * A write to a register. The value written is the write's index in the list of all writes, so the write can be recognized in the log and
+ * in reads.
+ */
 interface Write {
   readonly app: App;
   readonly recorded: OperationHandle<KvOutput>;
-  /** Its position among the applied writes, from 1; 0 until it is applied. */
+  /** The write's position among the applied writes, from 1; 0 until it is applied. */
   rank: number;
   outcome: 'pending' | 'acknowledged' | 'not-applied' | 'unknown';
 }
@@ -33,15 +36,15 @@ interface Write {
 interface Caller {
   readonly app: App;
   readonly map: ReplicatedMap<number>;
-  /** By key, the process's last write, and the highest rank that it has seen. */
+  /** For each key: the process's last write, and the highest `rank` of any write that the process has seen. */
   readonly written: Map<string, Write>;
   readonly seen: Map<string, number>;
   isMirrored: boolean;
 }
 
 /**
- * Every process pipelines reads, writes and increments, and gives some of them up. The history must be linearizable. The log shows whether
- * each write was applied once, in call order, and as its outcome says.
+ * Every process pipelines reads, writes and increments, and abandons some of them. The history must be linearizable. The log must show
+ * that each write was applied at most once and in call order, consistently with the outcome that its caller received.
  */
 export class HistoryWorkload implements Workload {
   readonly troubles = [
@@ -102,7 +105,7 @@ export class HistoryWorkload implements Workload {
     const cluster = this.#cluster;
     this.#isQuiet = true;
     await cluster.recover();
-    // The search is much faster without the writes that the log shows to be lost.
+    // The linearizability search is much faster without the writes that the log shows to be lost.
     for (const { outcome, rank, recorded } of this.#writes)
       if (outcome === 'unknown' && rank === 0) recorded.failed();
     const verdict = checkLinearizability(kvModel, this.#recorder.history());
@@ -130,13 +133,13 @@ export class HistoryWorkload implements Workload {
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
       cluster.count(`errors with ${error.code}`);
-      // A node that stops gracefully can leave a read overtaken, and a burst can delay a call beyond its timeout.
+      // A node that stops gracefully can make a read fail with `OVERTAKEN`, and a burst can delay a call beyond its timeout.
       if (patience === null && error.code !== 'OVERTAKEN' && caller.app.backlogUntil < calledAt)
         cluster.checkFailure(caller.app, 'a call', calledAt, error);
     }
   }
 
-  /** Returns options with which a call may be given up while it is in flight. */
+  /** Returns options with which a call may be abandoned while it is in flight. */
   #impatience(app: App): CallOptions {
     const { sim, callMs } = this.#cluster;
     const timeoutMs = Math.ceil(sim.random.between(0, callMs));
@@ -230,7 +233,10 @@ export class HistoryWorkload implements Workload {
     this.#cluster.report(`write ${value} failed as not applied, but is in the log`);
   }
 
-  /** A write that one node has applied is resent to a node that refuses it. */
+  /**
+   * Makes one node act as if it were out of memory. A write that another node has already applied is then resent to this node, which
+   * rejects it.
+   */
   async #fillMemory(): Promise<string> {
     const cluster = this.#cluster;
     const { sim, clients } = cluster;
@@ -247,7 +253,7 @@ export class HistoryWorkload implements Workload {
     return `${endpoint.member.id} alone had no memory left`;
   }
 
-  /** An hour passes for the session table while one process is cut off with writes in flight. */
+  /** Ages the client sessions by an hour while one process is cut off with writes in flight. */
   async #expireSessions(): Promise<string> {
     const cluster = this.#cluster;
     const { sim } = cluster;

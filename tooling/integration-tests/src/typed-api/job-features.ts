@@ -5,14 +5,14 @@ import type { App, AppCluster, Entry, Workload } from './app-cluster.ts';
 
 const QUEUE = 'features';
 const KEY_CONCURRENCY = 2;
-/** Only an `UnrecoverableError` kills a job with these options. */
+/** With these options, only an `UnrecoverableError` sends a job to the dead-letter queue. */
 const OPTIONS = { leaseMs: 2_400, attempts: 1_000, backoff: 0, timeLimitMs: 800, keepResultMs: 3_600_000 };
 const PROGRESS_STEPS = 3;
 
-/** A `slow` job outlasts its time limit until it has failed once, and a `fatal` one throws an `UnrecoverableError`. */
+/** A `slow` job exceeds its time limit in every attempt until it has failed once. A `fatal` job throws an `UnrecoverableError`. */
 type Kind = 'healthy' | 'slow' | 'fatal';
 
-/** A job as the log shows it. */
+/** The state of a job, as derived from the log. */
 interface Logged {
   readonly kind: Kind;
   readonly priority: number;
@@ -27,9 +27,9 @@ export class JobFeatureWorkload implements Workload {
   readonly #cluster: AppCluster;
   /** Keyed by the ids that users see. */
   readonly #jobs = new Map<string, Logged>();
-  /** How jobs have ended since the queue records events, in log order; null before. */
+  /** How each job has ended since the queue began to record events, in log order. Null until it records events. */
   #endings: string[] | null = null;
-  /** The reader of each node resumes after a restart. */
+  /** The event reader of each node. It resumes from its last position after a restart. */
   readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
   readonly #awaiting = new Set<{ readonly app: App }>();
   #isQuiet = false;

@@ -7,14 +7,15 @@ import type { App, AppCluster, Entry, Workload } from './app-cluster.ts';
 const QUEUE = 'tenants';
 const KEYS = ['big', 'big', 'big', 'a', 'b'];
 const RATE = { limit: 4, windowMs: 1_000 };
-/** No job dies of these options. */
+/** With these options, no job runs out of attempts. */
 const OPTIONS = { leaseMs: 2_400, attempts: 1_000, backoff: 150, keepResultMs: 3_600_000 };
 const PERIOD_MS = 2_000;
 
-// The first schedule loads the calendar, which takes real time. An invalid expression ends the call after that.
+// Preload the calendar code, which the first `schedule` call loads in real time. The invalid expression makes the call fail right after
+// loading.
 await new Collections(new Simulation().node('n').ports as never).schedule('', '', () => {}).catch(() => {});
 
-/** Every process puts keyed jobs and awaits their results, works on them within a rate, runs schedules, and uses a rate limiter. */
+/** Every process puts keyed jobs and awaits their results, works on them under a rate limit, runs schedules, and uses a rate limiter. */
 export class JobLimitWorkload implements Workload {
   readonly troubles = [() => this.#pauseAndResume(), () => this.#cluster.jumpAhead(10_000)];
   readonly #cluster: AppCluster;
@@ -22,11 +23,11 @@ export class JobLimitWorkload implements Workload {
   readonly #lines = new Map<string, string[]>(KEYS.map((key) => [key, []]));
   /** The group times at which jobs have started. */
   readonly #starts: number[] = [];
-  /** The id of the job of each occurrence. */
+  /** The job id for each occurrence of the schedule. */
   readonly #occurrences = new Map<number, string>();
-  /** The same for a schedule whose expression changes with each restart. */
+  /** Like `#occurrences`, for a schedule whose expression changes with each restart. */
   readonly #changing = new Map<number, string>();
-  /** For each key, the other keys that have started a new job since its first job became ready. */
+  /** For each job key, the other keys that overtook it: they started a new job while this key's first job was ready to run. */
   readonly #passedBy = new Map<string, Set<string>>();
   readonly #startedIds = new Set<string>();
   readonly #awaiting = new Set<{ readonly app: App }>();
@@ -140,7 +141,7 @@ export class JobLimitWorkload implements Workload {
     this.#starts.push(time);
   }
 
-  /** Keys take turns, so no key starts two new jobs while the first job of another is ready. */
+  /** Keys take turns, so no key starts two new jobs while the first job of another key is ready. */
   #tookTurn(id: string, key: string): void {
     this.#startedIds.add(id);
     this.#passedBy.delete(key);

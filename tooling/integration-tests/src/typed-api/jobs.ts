@@ -2,31 +2,34 @@ import type { DeadJob, Job, KvResult, KvStep } from '@smalti/collections';
 import { takenIn } from '@smalti/keyspace';
 import { type App, type AppCluster, allOf, type Entry, type Workload } from './app-cluster.ts';
 
-/** A lease outlasts an election even if it was about to be renewed, as the default one does. */
+/** Like the default lease, this lease is long enough to outlast an election, even one that begins just before a renewal. */
 const LEASE_MS = 2_400;
-/** The options that producers give. Workers allow any number of attempts, so only these can end a job. */
+/**
+ * The job options that producers pass. Workers allow any number of attempts, so only these limits can send a job to the dead-letter
+ * queue.
+ */
 const TERMS = { attempts: 3, maxLostLeases: 4 };
-/** A job of `mails` is acknowledged by a transaction that also records it, and a job of `reports` by its worker. */
+/** A job in `mails` is acknowledged by a transaction, which also records the job. A job in `reports` is acknowledged by its worker. */
 const QUEUES = { mails: 3, reports: 4 };
 type QueueName = keyof typeof QUEUES;
 
-/** A `flaky` job throws in all its attempts but the last, a `failing` one in all, and a `poison` one kills its process. */
+/** A `flaky` job throws in every attempt but the last. A `failing` job always throws. A `poison` job kills its process. */
 type Kind = 'healthy' | 'flaky' | 'failing' | 'poison';
 
-/** What the simulation knows about a job. Its value in the queue is its index in the list of these. */
+/** What the simulation knows about a job. The job's value in the queue is its index in the list of tracked jobs. */
 interface Tracked {
   readonly kind: Kind;
   readonly queue: QueueName;
-  /** False if it was put at machine version 3, which stores no options and counts a lost lease as a failure. */
+  /** False if the job was put at state machine version 3, which stores no options and counts a lost lease as a failure. */
   readonly hasTerms: boolean;
   isAcknowledged: boolean;
-  /** How often a handler has thrown an error of the job's own. */
+  /** How often the handler has thrown on purpose, as the job's `Kind` requires. */
   throws: number;
   hasCompleted: boolean;
-  /** When the log granted the lease that it has not ended; null if there is none. */
+  /** When the job's current lease was granted, according to the log; null if the job has no lease. */
   leasedAt: number | null;
   lostLeases: number;
-  /** True once the log has acknowledged it or given it up. */
+  /** True once the log shows that the job was acknowledged or was moved to the dead-letter queue. */
   isOver: boolean;
   readonly runs: Set<{ readonly app: App; readonly job: Job<number> }>;
 }
@@ -71,7 +74,10 @@ export class JobWorkload implements Workload {
     for (const [i, step] of steps.entries()) this.#observeStep(step, results[i]);
   }
 
-  /** Enough faults in a row would rightly kill any job, so the next one waits for the jobs that have lost two leases. */
+  /**
+   * Enough faults in a row would legitimately send any job to the dead-letter queue. The next fault therefore waits until the jobs that
+   * have lost two leases are finished.
+   */
   prepare(): Promise<void> {
     return this.#waitForJobs((job) => job.lostLeases >= 2);
   }
@@ -141,7 +147,7 @@ export class JobWorkload implements Workload {
     }
   }
 
-  /** A transaction that fails is repeated, because the job would be charged a failure otherwise. */
+  /** A transaction that fails is repeated, because otherwise it would count as a failed attempt of the job. */
   async #record(app: App, job: Job<number>): Promise<void> {
     const write = () =>
       app.smalti.transaction((tx) => {
@@ -201,7 +207,7 @@ export class JobWorkload implements Workload {
     if (how === 'done' && !job.hasCompleted) this.#cluster.report('an unfinished job was acknowledged');
   }
 
-  /** Lets group time jump by several leases while a job runs. Only the leases of machine version 4 outlast that. */
+  /** Lets group time jump by several lease durations while a job runs. Only leases taken at state machine version 4 survive such a jump. */
   async #jump(): Promise<string> {
     const cluster = this.#cluster;
     await cluster.recover();
@@ -226,7 +232,7 @@ export class JobWorkload implements Workload {
     job.leasedAt = cluster.sim.now;
   }
 
-  /** Puts a poison job between healthy ones, and waits until it is dead. */
+  /** Puts a poison job between healthy ones, and waits until the poison job is in the dead-letter queue. */
   async #poison(): Promise<string> {
     const cluster = this.#cluster;
     await cluster.recover();

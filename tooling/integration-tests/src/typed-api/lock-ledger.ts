@@ -17,8 +17,8 @@ export interface LedgerListener {
 }
 
 /**
- * Derives the holders of all locks from the log. It checks that by group time no lock has more holders than permits, that fencing tokens
- * rise, and that a transaction with a token is applied if and only if the token is a holder's.
+ * Derives the holders of all locks from the log. It checks three rules. No lock has more holders than permits at any group time. Fencing
+ * tokens increase. A transaction with a token is applied if and only if the token belongs to a current holder.
  */
 export class LockLedger {
   readonly #listener: LedgerListener;

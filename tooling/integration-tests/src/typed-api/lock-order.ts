@@ -4,13 +4,13 @@ import type { App, AppCluster } from './app-cluster.ts';
 export interface Wait {
   readonly app: App;
   readonly arrivedAt: number;
-  /** The fencing tokens of later arrivals whose work began first. */
+  /** The fencing tokens of waiters that arrived later but began their work earlier. */
   readonly overtakers: number[];
 }
 
-/** A waiter is starved when this many later arrivals have had the lock. */
+/** A waiter counts as starved once this many waiters that arrived after it have held the lock. */
 const MAX_OVERTAKERS = 8;
-/** The time for which one process that does not take its turn may keep a free lock from the others. */
+/** How long a free lock may stay unused because one waiting process does not take its turn. */
 const DEAD_WAITER_MS = 1_500;
 
 /** Checks that the waiters of one lock get it in order of arrival, and that a free lock is granted soon. */
@@ -41,7 +41,10 @@ export class LockOrder {
     this.#waits.delete(wait);
   }
 
-  /** Tokens give the order of the grants: the answers of a semaphore may arrive in another. */
+  /**
+   * Records a grant. The order of grants is taken from their fencing tokens, because a semaphore's replies may arrive in a different
+   * order.
+   */
   granted(wait: Wait, token: number): void {
     this.leave(wait);
     if (wait.overtakers.some((each) => each < token))
@@ -56,14 +59,14 @@ export class LockOrder {
       this.#cluster.count('grants with a line');
   }
 
-  /** Called while a permit has been free since `freeSince`. */
+  /** Checks that waiters are not kept waiting too long for a permit that has been free since `freeSince`. */
   checkIdle(freeSince: number): void {
     const { apps, sim } = this.#cluster;
     const waits = [...this.#waits];
     const dead = new Set(waits.filter(({ app }) => !app.isAlive).map(({ app }) => app)).size;
     const waitedSince = Math.min(...waits.map((wait) => this.#inLineSince(wait, 0)));
     const idleMs = sim.now - Math.max(freeSince, waitedSince, ...apps.map((app) => app.backlogUntil));
-    // A process that has left the line during a fault may still be registered as well.
+    // Allow for one more waiter: a process that stopped waiting during a fault may still be registered.
     if (idleMs > (dead + 1) * DEAD_WAITER_MS)
       this.#cluster.report(
         `${this.#lock} stayed free for ${Math.round(idleMs)} ms while processes waited for it`,
@@ -71,8 +74,9 @@ export class LockOrder {
   }
 
   /**
-   * Returns the time from which the group must know of the waiter. Its request takes two calls at most, and waits for the start and the
-   * bursts of its own process. After a fault it may take until its next refresh to register again. Machine version 3 has no line.
+   * Returns the time from which the waiter must be in the lock's wait queue. Registering takes at most two calls. The startup of the
+   * waiter's process, or a burst of calls from that process, can delay them. After a fault, the waiter may not register again until its
+   * next refresh. State machine version 3 has no wait queue.
    */
   #inLineSince({ app, arrivedAt }: Wait, refreshMs = this.#ttlMs): number {
     const { calmSince, upgradedAt, callMs } = this.#cluster;

@@ -8,14 +8,14 @@ interface LockSpec {
   readonly name: string;
   readonly ttlMs: number;
   readonly permits: number;
-  /** The number of callers in each process. An election has none. */
+  /** The number of callers that contend for this lock in each process. It is 0 for the election, which uses `elect` instead. */
   readonly callers: number;
 }
 
 const LOCKS: readonly LockSpec[] = [
   { name: 'mutex', ttlMs: 1_000, permits: 1, callers: 2 },
   { name: 'semaphore', ttlMs: 1_000, permits: 2, callers: 1 },
-  // The registration of a dead waiter would outlast a round here, if nothing evicted it.
+  // With this TTL, a dead waiter's registration would outlast a test round unless it is evicted.
   { name: 'long lease', ttlMs: 4_000, permits: 1, callers: 1 },
   { name: 'election', ttlMs: 1_000, permits: 1, callers: 0 },
 ];
@@ -23,9 +23,9 @@ const UNAWAITED = 'unawaited';
 
 interface LockState extends LockSpec {
   readonly order: LockOrder;
-  /** When the log last granted a permit or made one free. */
+  /** When the log last granted a permit or released one. */
   changedAt: number;
-  /** The greatest token that a resource outside of the group has seen. */
+  /** The highest fencing token that an external resource has seen. */
   fence: number;
   /** When each process last began work under the lock. */
   readonly workedAt: Map<App, number>;
@@ -85,7 +85,8 @@ export class LockWorkload implements Workload {
     for (const { name, permits, order, changedAt } of command?.op === 'hset' ? [] : this.#locks)
       if (this.#ledger.holdersOf(name) < permits) order.checkIdle(changedAt);
     this.#ledger.observe(entry);
-    // A write can also land after its lease has expired. `#ended` reports that, unless a fault explains it.
+    // Check only for writes that are applied after a release. A write can also be applied after its lease has expired, but `#ended`
+    // reports that case, unless a fault explains it.
     if (
       command?.op === 'hset' &&
       command.key === UNAWAITED &&
@@ -143,7 +144,10 @@ export class LockWorkload implements Workload {
     }
   }
 
-  /** Some work is longer than the TTL. Only some of it stops when its signal aborts, and then it still needs the API. */
+  /**
+   * Runs work under a lock. Some work takes longer than the TTL. Only some work stops when its signal aborts, and even that work still
+   * needs the API afterwards.
+   */
   async #work(app: App, lock: LockState, held: Held): Promise<void> {
     const cluster = this.#cluster;
     const { random } = cluster.sim;
@@ -179,19 +183,22 @@ export class LockWorkload implements Workload {
     });
   }
 
-  /** True if the work runs and has not learned of a loss. Before machine version 4, a jump of group time ends leases early. */
+  /**
+   * True if the work is running and has not learned that its lock was lost. Before state machine version 4, a jump of group time ends
+   * leases early.
+   */
   #believes({ app, lock, held }: Work): boolean {
     const { sim, jumpedAt } = this.#cluster;
     if (!app.isRunning || sim.now < jumpedAt + lock.ttlMs) return false;
     try {
       held.check();
     } catch {
-      // The call is made to bring `lostSignal` up to date after a pause.
+      // Ignore the error. `check()` is called only to bring `lostSignal` up to date after a pause.
     }
     return !held.lostSignal.aborted;
   }
 
-  /** True if neither a fault nor a close timeout can explain that a lease ends now. */
+  /** True if a lease must not end now, because neither a fault nor a timeout of `close()` would justify that. */
   #mustKeep(app: App, { ttlMs }: LockState, since: number): boolean {
     const { sim, callMs } = this.#cluster;
     const from = Math.max(since - callMs, sim.now - 2 * ttlMs);
@@ -244,7 +251,7 @@ export class LockWorkload implements Workload {
     }
   }
 
-  /** The cluster recovers at once, so that the delay which the dead waiter causes is checked. */
+  /** Kills a waiter. The cluster counts as recovered at once, so that the liveness checks cover the delay that the dead waiter causes. */
   async #killWaiter(): Promise<string> {
     const cluster = this.#cluster;
     const order = this.#locks.find(({ name }) => name === 'long lease')?.order;

@@ -4,12 +4,12 @@ import { CLIENT_MUTANTS } from './client-mutants.ts';
 import { JOB_LIMIT_MUTANTS } from './job-limit-mutants.ts';
 import type { WorkloadName } from './rounds.ts';
 
-/** A bug of the typed API, and how the simulation must find it. */
+/** A deliberate bug in the typed API, and how the simulation must find it. */
 export interface TypedMutant extends Mutant {
   readonly workload: WorkloadName;
-  /** Default: members. */
+  /** The backend on which the simulation runs. The default is `members`. */
   readonly backend?: BackendName;
-  /** Matches the problem that the bug causes. Another problem does not count as finding it. */
+  /** Matches the problem that the bug causes. The bug counts as found only if this problem occurs. */
   readonly symptom: RegExp;
 }
 

@@ -25,7 +25,7 @@ export interface Report {
   /** The invariants that were violated. */
   readonly problems: readonly string[];
   readonly counts: Readonly<Record<string, number>>;
-  /** The troubles with their virtual times, one per line. */
+  /** The disruptions with their virtual times, one per line. */
   readonly story: string;
 }
 
@@ -93,7 +93,7 @@ const DISRUPTIONS: readonly Disruption[] = [
     cluster.disturb();
     cluster.isolate(member.id);
     await cluster.waitFor('another leader', () => (cluster.leader ?? member) !== member);
-    // The log is kept back to the second-newest checkpoint.
+    // Take two checkpoints, because the log is kept back to the second-newest checkpoint.
     for (let i = 0; i < 2; i++) {
       await cluster.sim.runFor(400);
       const { group } = await cluster.untilLeader();
@@ -125,7 +125,7 @@ function targetOf({ sim, apps, leader, workload }: AppCluster): App {
   return chosen?.isAlive && random.chance(0.85) ? chosen : random.pick(apps);
 }
 
-/** Runs a workload under every trouble once, in random order, and stops at the first problem. Equal seeds give equal reports. */
+/** Runs a workload under every disruption once, in random order, and stops at the first problem. Equal seeds give equal reports. */
 export async function runRounds(
   name: WorkloadName,
   seed: number,
@@ -141,7 +141,7 @@ export async function runRounds(
   if (settingsOf(seed).upgrades) troubles.splice(troubles.length / 2, 0, upgrade);
   const story: string[] = [];
   for (const trouble of troubles) {
-    // Some troubles hit a cluster that has not recovered from the last fault.
+    // Some disruptions hit a cluster that has not recovered from the last fault.
     if (story.length === 0 || cluster.isCalmSince(sim.now) || sim.random.chance(0.75)) {
       await cluster.recover();
       await sim.runFor(sim.random.between(1_000, 4_000));

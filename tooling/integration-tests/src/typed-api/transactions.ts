@@ -2,7 +2,7 @@ import { SmaltiError } from '@smalti/core';
 import { type App, type AppCluster, allOf, type Workload } from './app-cluster.ts';
 
 const ACCOUNTS = ['a', 'b', 'c'];
-/** In a calm cluster the function of a transaction or update runs no more often than this. */
+/** The maximum number of times that the callback of a transaction or update may run in a cluster without faults. */
 const MAX_ATTEMPTS = 12;
 /** Each read of a client is a round trip, so its transactions take longer. */
 const STAMPEDE_CALLS = { member: 200, client: 80 };
@@ -62,7 +62,7 @@ export class TransactionWorkload implements Workload {
     const { random, now: calledAt } = cluster.sim;
     const bank = app.smalti.map<number>('bank');
     const [from = '', to = ''] = random.shuffle(ACCOUNTS);
-    // Machine version 3 has no fair locks, so a process can starve there.
+    // State machine version 3 has no fair locks, so a process can starve under that version.
     const isFair = app.version >= 4;
     let [attempts, value] = [0, 0];
     const next = (count = 0): number => {
@@ -91,7 +91,7 @@ export class TransactionWorkload implements Workload {
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
       if (error.outcome !== 'unknown') this.#uncertain--;
-      // A burst of the same process may delay a call beyond its timeout.
+      // A burst of calls from the same process may delay a call beyond its timeout.
       if (isFair && app.backlogUntil < calledAt)
         cluster.checkFailure(app, 'a contended call', calledAt, error);
     }

@@ -1,6 +1,6 @@
 /**
- * Plants a bug, and tries seeds until one shows its symptom: `node try-mutant.ts <id> <seeds>`. It prints that seed and the problem, and
- * exits with 1 if there is none. Each bug needs a process of its own, because modules stay loaded.
+ * Injects a bug (mutant), and tries seeds until one shows its symptom: `node try-mutant.ts <id> <seeds>`. It prints that seed and the
+ * problem, and exits with 1 if there is none. Each bug needs a process of its own, because modules stay loaded.
  */
 import { plant } from '@smalti/simulation/plant';
 import { MUTANTS } from './mutants.ts';

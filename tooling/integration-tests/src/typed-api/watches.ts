@@ -3,7 +3,10 @@ import { type App, type AppCluster, allOf, type Entry, sleep, type Workload } fr
 
 const MAP = 'items';
 const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
-/** One entry removes up to eight expired keys. With fewer, each goes with the first entry after its deadline, which the model can predict. */
+/**
+ * One log entry removes up to eight expired keys. Use fewer than eight, so that each key is removed by the first entry after its
+ * deadline. The model can then predict the removal.
+ */
 const EXPIRING_KEYS = KEYS.slice(0, 6);
 
 /** A change of the map, derived from a command in the log. */
@@ -17,10 +20,10 @@ interface Logged {
 /** A consumer that keeps a copy of the map, and moves from process to process. */
 interface Reader {
   readonly resumesBy: 'position' | 'at';
-  /** The node that it keeps to, also while that is cut off; null if it picks any. */
+  /** The node that the reader always uses, even while that node is cut off; null if the reader picks any node. */
   readonly home: string | null;
   readonly copy: Map<string, number>;
-  /** The number of logged changes that it has received. */
+  /** The number of logged changes that the reader has received. */
   received: number;
   last: MapChange<number> | null;
 }
@@ -42,7 +45,7 @@ export class WatchWorkload implements Workload {
 
   start(app: App): void {
     const cluster = this.#cluster;
-    // A process keeps changes from its first watch on.
+    // A process starts to retain changes only when it opens its first watch, so open and close a watch now.
     void app.smalti.map(MAP).watch().return?.();
     cluster.spawn(app, () => this.#write(app));
     if (this.#readers.length > 0) return;
@@ -153,7 +156,7 @@ export class WatchWorkload implements Workload {
     }
   }
 
-  /** Reads slowly at times, and stops after any event, also in the middle of a write. */
+  /** Reads slowly at times, and may stop after any event, even between two changes of one write. */
   async #read(
     reader: Reader,
     app: App,
@@ -165,7 +168,7 @@ export class WatchWorkload implements Workload {
     for await (const event of events) {
       if (moved.aborted) return;
       if (isFirst && reader.resumesBy === 'at' && event.at === reader.last?.at) {
-        // The write that the reader resumes from is repeated from its first change.
+        // When a reader resumes at a write, it receives all changes of that write again.
         reader.received = this.#countUpTo(event.at - 1);
         this.#cluster.count('repeated writes');
       }
@@ -198,7 +201,8 @@ export class WatchWorkload implements Workload {
       reader.copy.clear();
       if (event.type === 'lagged') for (const [key, value] of event.state) reader.copy.set(key, value);
     }
-    // While a write is repeated, the copy has its later changes already.
+    // While the changes of a write are being delivered again, the copy already has that write's later changes. Compare only between
+    // writes.
     const isWhole = this.#log[reader.received]?.at !== event.at;
     if (isWhole && (event.type !== 'set' || reader.received % 16 === 0)) {
       const [copy, logged] = [reader.copy, this.#stateAfter(reader.received)].map(textOf);

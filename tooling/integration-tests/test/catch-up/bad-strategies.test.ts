@@ -11,11 +11,11 @@ interface Scene {
   readonly cluster: CatchUpCluster;
   readonly bad: BadStrategy;
   readonly joiner: string;
-  /** How much of the log the joiner had when it was killed. */
+  /** The joiner's last log index when it was killed. */
   readonly held: number;
 }
 
-/** Sets up a node that lacks many entries and whose first strategy misbehaves. */
+/** Sets up a node that lacks many entries and whose first sync strategy misbehaves. */
 async function scene(misbehavior: Misbehavior, others = true): Promise<Scene> {
   const bad = new BadStrategy(misbehavior);
   const more = others ? [logReplay()] : [];
@@ -31,7 +31,7 @@ async function scene(misbehavior: Misbehavior, others = true): Promise<Scene> {
   return { cluster, bad, joiner: victim.id, held };
 }
 
-/** Checks that the node is healthy and was served by the next strategy. */
+/** Checks that the node is healthy and caught up through the next sync strategy. */
 async function expectUnharmed({ cluster, bad, joiner, held }: Scene): Promise<void> {
   await cluster.write(await cluster.untilLeader(), [1]);
   await cluster.converge();
@@ -39,7 +39,7 @@ async function expectUnharmed({ cluster, bad, joiner, held }: Scene): Promise<vo
   const { session, failure, totals } = cluster.sync(joiner);
   expect({ session, failure }).toEqual({ session: null, failure: null });
   expect(totals).toMatchObject({ sessions: 2, done: 1, failed: 1 });
-  // All of it came from log replay.
+  // All missing entries came from log replay.
   expect(totals.entries).toBeGreaterThanOrEqual(GAP);
   expect(totals.entries).toBeLessThanOrEqual(GAP + 2);
   expect(cluster.member(joiner).group.status().log.last).toBeGreaterThan(held + GAP);
@@ -205,7 +205,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
       bad.attempt(() => old.machine.query(undefined));
       bad.attempt(() => old.wakeAfter(1));
     };
-    // While the next session is open, under the same gap, and after that.
+    // Use the revoked context twice: while the next sync session is fetching the same missing entries, and after that session has ended.
     await cluster.sim.runUntil(() => cluster.sync(joiner).session?.strategy === 'log-replay', 10_000);
     uses();
     await expectUnharmed(at);
@@ -270,7 +270,7 @@ describe('a bad strategy is refused, by name, and the next one serves the node',
     bad.attempt(() => old?.append([], () => {}));
     await sim.runFor(1000);
     expect(cluster.member(joiner).group.status().log).toEqual(log);
-    // The session makes no progress, so its deadline ends it and the next strategy takes over.
+    // The sync session makes no progress, so its deadline ends it and the next strategy takes over.
     await sim.runFor(35_000);
     await cluster.converge();
     cluster.expectEqual();

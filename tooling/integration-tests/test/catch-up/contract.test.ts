@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { CatchUpCluster } from '../../src/catch-up-cluster.ts';
 import { CallLog, type CopyMessage } from '../../src/copy-strategy.ts';
 
-/** Returns a cluster whose nodes have a strategy that records its calls, in addition to log replay. */
+/** Returns a cluster whose nodes have two sync strategies: log replay, and one that records its calls. */
 async function recorded(callLog = new CallLog(), windowBytes?: number): Promise<[CatchUpCluster, CallLog]> {
   const cluster = await new CatchUpCluster({
     sync: (id) => [callLog.strategy(id), logReplay()],
@@ -122,7 +122,7 @@ describe('a session', () => {
     expect(position.index).toBeLessThanOrEqual(leaderCommit);
     expect(leaderCommit).toBeLessThanOrEqual(committed.index);
     expect(position.term).toBe(committed.term);
-    // The leader immediately sends the entries in its window.
+    // The leader immediately sends the entries in its in-memory log window.
     expect(entries.length).toBeGreaterThan(1);
     expect(entries.map(({ index }) => index)).toEqual(entries.map((_, i) => position.index + 1 + i));
     expect(cluster.tap.violations).toEqual([]);
@@ -140,7 +140,7 @@ describe('a session', () => {
     expect(got.length).toBeGreaterThan(5);
     expect(got.map(({ message }) => message.type)).toEqual(got.map(() => 'give'));
     expect(got).toEqual(handed.map(({ message, sender }) => ({ message, sender })));
-    // The other nodes have no session, and only acted as providers.
+    // The other nodes have no sync session, and only acted as sync providers.
     for (const other of cluster.ids.filter((other) => other !== id)) {
       expect(callLog.of(other, 'session.receive')).toEqual([]);
       expect(callLog.of(other, 'provider.receive').length).toBeGreaterThan(0);
@@ -187,7 +187,7 @@ describe('a session', () => {
       expect(bytes).toBeGreaterThan(count * 36);
     }
     const kept = reported.reduce((total, { count }) => total + count, 0);
-    // The entries that came with the request were passed to the new session.
+    // The entries that came with the request were passed to the new sync session.
     const shown = callLog.last<{ readonly entries: readonly Entry[] }>(id, 'createSession').entries;
     expect(cluster.sync(id).totals.buffered).toBe(kept + shown.length);
     expect(reported[0]?.position.index).toBe(shown.at(-1)?.index);
@@ -205,7 +205,7 @@ describe('a context', () => {
     const [cluster, callLog] = await recorded();
     await cluster.write(await cluster.untilLeader(), [3, 4]);
     await cluster.converge();
-    // A peer's wire versions are looked up when there is first a message to send.
+    // A peer's wire versions are looked up only when the first message is sent to that peer.
     for (const context of callLog.providers.values()) context.broadcast({ type: 'hello', text: 'is there' });
     await cluster.sim.runFor(10);
     for (const { id, group } of cluster.running) {

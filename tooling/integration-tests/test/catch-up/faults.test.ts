@@ -5,7 +5,7 @@ import { LedgerCluster } from '../../src/ledger-cluster.ts';
 
 const GAP = 500;
 
-/** Try every lie halfway through, and two of them at the beginning and near the end. */
+/** Halfway through the catch-up, try every kind of false response. At the beginning and near the end, try only two kinds. */
 const liesAt = (share: number): readonly Lie[] => (share === 0.5 ? LIES : ['damaged', 'silent']);
 const storesAt = (share: number) =>
   share === 0.5 ? oneIn(2, ['wal', 'memory'] as const) : (['memory'] as const);
@@ -18,7 +18,7 @@ interface Scene {
   readonly provider: string;
 }
 
-/** Sets up a node that lacks many entries, has come back under load, and has fetched `share` of them. */
+/** Sets up a node that missed many entries and has restarted under load. It has fetched the fraction `share` of those entries. */
 async function scene(seed: number, share: number, storage: 'memory' | 'wal', gap = GAP): Promise<Scene> {
   const cluster = await new LedgerCluster({ seed, storage }).ready();
   const { sim } = cluster;

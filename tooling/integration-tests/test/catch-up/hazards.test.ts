@@ -22,7 +22,8 @@ describe('the end of the log', () => {
       const phantoms = old.group.status().log.last;
       const leader = await cluster.untilLeader();
       await cluster.grow(leader, 3);
-      // Shorter than the phantom tail at first, then longer.
+      // At first, the new leader's log is no longer than the old leader's log, including that log's uncommitted tail. Later it grows
+      // longer.
       expect(leader.group.status().log.last).toBeLessThanOrEqual(phantoms);
       await cluster.grow(leader, 40);
       cluster.heal();
@@ -86,7 +87,7 @@ describe('elections', () => {
       5000,
     );
     expect(elected, cluster.show()).toBe(true);
-    // Both have voted, and are still catching up.
+    // Both lagging nodes have voted, and are still catching up.
     for (const id of [late, later]) expect(cluster.sync(id)).toMatchObject({ sessions: 1, done: 0 });
     const done = await sim.complete(
       cluster.member(successor).group.execute(1_000_000, { timeoutMs: 20_000 }),
@@ -112,7 +113,7 @@ describe('elections', () => {
     await cluster.boot(joiner.id);
     const from = sim.now;
     expect(await sim.runUntil(() => cluster.sync(joiner.id).done > 0, 60_000)).toBe(true);
-    // The catch-up lasts seven maximum election timeouts, and a single reply takes longer than one.
+    // The catch-up lasts seven maximum election timeouts, and a single reply takes longer than one such timeout.
     expect(sim.now - from).toBeGreaterThan(3500);
     await cluster.converge();
     expect(cluster.tap.countOf('pre-vote')).toBe(elections);
@@ -154,7 +155,7 @@ describe('requests and responses', () => {
     const { id: provider } = await cluster.untilLeader();
     const joiner = cluster.others(cluster.member(provider))[0]?.id ?? '';
     cluster.kill(joiner);
-    // The provider is deposed, and an entry of its term could plausibly follow the joiner's log.
+    // Depose the node that serves the sync, so that an entry of its old term could plausibly follow the joiner's log.
     cluster.isolate(provider);
     await sim.runUntil(() => cluster.leader !== null && cluster.leader.id !== provider, 10_000);
     cluster.heal();
@@ -163,7 +164,7 @@ describe('requests and responses', () => {
     await cluster.grow(300);
     const liar = cluster.liar(provider);
     if (lie === 'old session') {
-      // Start a first session and kill it, so that stale replies exist.
+      // Start a first sync session and kill it, so that stale replies exist.
       await cluster.boot(joiner);
       await sim.runUntil(() => cluster.sync(joiner).entries > 30, 10_000);
       cluster.kill(joiner);
@@ -232,7 +233,7 @@ describe('memory', () => {
     cluster.kill(slow.id);
     const leader = await cluster.untilLeader();
     for (let i = 0; i < 3; i++) await cluster.grow(leader, 600);
-    // The leader would send more than this node buffers.
+    // Give this node a smaller buffer than the amount that the leader would send.
     await cluster.boot(slow.id, { limits: { maxInflightBytes } });
     await sim.runUntil(() => cluster.sync(slow.id).session !== null, 5000);
     for (let i = 0; i < 5; i++) await cluster.grow(leader, 30);
@@ -245,7 +246,7 @@ describe('memory', () => {
     let most = 0;
     for (const { details } of callLog.of(slow.id, 'session.buffer')) {
       const { position, count, bytes } = details as Progress;
-      // An append that does not continue the previous one restarts the buffer.
+      // An append that does not continue the previous one makes the node discard its buffered entries and start again.
       kept = (position.index === next ? kept : 0) + bytes + count * objectBytes;
       next = position.index + count;
       most = Math.max(most, kept);

@@ -56,13 +56,14 @@ describe('a joiner catches up', () => {
     expect(await sim.runUntil(() => last.machine.value === 39_800, 20_000), cluster.show()).toBe(true);
     await cluster.converge();
     cluster.expectEqual();
-    // The first peer that is bonded may get up to four requests, so only a longer gap is certain to be shared.
+    // The first peer to connect may get up to four requests, so only a gap of more than four batches is certain to be served by several
+    // peers.
     for (const { id } of [joiner, last]) expectShared(cluster, id, 4 * batchEntries < 200 ? 2 : 1);
     expect(cluster.tap.violations).toEqual([]);
   });
 
   it('and a leader that pushed all entries would be detected', async () => {
-    // The tap assumes a small window, but the real window is large.
+    // The tap assumes a small in-memory log window, but the leader's real window is large, so the leader pushes all entries.
     const cluster = await new CatchUpCluster({ join: { limits: { windowBytes: 1_000_000 } } }).ready();
     const [late] = await cluster.followers();
     cluster.kill(late.id);
@@ -75,7 +76,7 @@ describe('a joiner catches up', () => {
   });
 });
 
-/** Checks that at least `least` peers served the node, and that the leader was not burdened. */
+/** Checks that at least `least` peers served the node, and that the leader served no more entries than the busiest peer. */
 function expectShared(cluster: CatchUpCluster, id: string, least: number): void {
   const { totals } = cluster.sync(id);
   const served = Object.entries(totals.bySource).filter(([, count]) => count > 0);

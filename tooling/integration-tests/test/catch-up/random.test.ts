@@ -7,7 +7,7 @@ const env: { readonly SIM_SEEDS?: string; readonly SIM_FIRST?: string; readonly 
 const SEEDS = Number(env.SIM_SEEDS ?? often(4, 10));
 const FIRST = 1000 + Number(env.SIM_FIRST ?? 1);
 
-/** The window holds only the newest entry, so a node that missed a committed entry must fetch it. */
+/** The leader's in-memory log window holds only the newest entry, so a node that missed a committed entry must fetch it. */
 const windowBytes = 1;
 
 describe('acknowledged writes survive random faults while nodes catch up', () => {
@@ -19,7 +19,7 @@ describe('acknowledged writes survive random faults while nodes catch up', () =>
     it(`seed ${seed}: ${size} nodes, ${storage}`, { timeout: 20_000 }, async () => {
       const { sessions, clients } = await randomRun(seed, size, storage, { windowBytes });
       expect(clients.acknowledged.size).toBeGreaterThan(50);
-      // No session failed, because the deadline is longer than any fault.
+      // No sync session failed, because the session deadline is longer than any fault.
       expect(sessions.failed).toBe(0);
       done += sessions.done;
       entries += sessions.entries;

@@ -3,7 +3,7 @@ import { describe, it } from 'vitest';
 import { items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 
-/** The smallest reply size that can be requested, so that no two of these share a reply. */
+/** This value length equals the smallest sync reply size that can be requested, so no two such values fit in one reply. */
 const LONG = 4 * 1024;
 
 describe('responses', () => {

@@ -11,7 +11,7 @@ import {
 import type { KvCluster, KvMember } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, untilFetching } from '../../src/kv-rows.ts';
 
-/** Slow rows run only on request. */
+/** The two ways to write items. The slow test cases run only in thorough mode. */
 const WRITE_MODES: readonly WriteMode[] = ['single calls', 'one call'];
 /** Round trips of 20 ms, so that a fetch takes a while. */
 const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
@@ -20,7 +20,7 @@ const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 /** The initial items, the items added while a reader joins, and the approximate items per reply. */
 type Row = readonly [count: number, more: number, batch: number];
 
-/** Thorough mode runs every row both ways. A default run uses only the first row, in one way. */
+/** Thorough mode runs every test case in both write modes. A default run uses only the first case, in one write mode. */
 function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
   const ways = THOROUGH ? WRITE_MODES : WRITE_MODES.slice(-1);
   return [everyDay, ...(THOROUGH ? thorough : [])].flatMap(([count, more, batch]) =>
@@ -28,7 +28,10 @@ function eachWay(everyDay: Row, ...thorough: readonly Row[]) {
   );
 }
 
-/** Checks that the reader installed a checkpoint, and that its maps, sets, vecs and queues hold these items, as on all other nodes. */
+/**
+ * Checks that the read-only node installed a checkpoint, and that its maps, sets, vecs and queues hold these items, as on all other
+ * nodes.
+ */
 async function expectItems(
   cluster: KvCluster,
   readers: readonly KvMember[],

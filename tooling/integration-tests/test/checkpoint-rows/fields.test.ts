@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 
 const FIELDS = often(50_000, 1_000_000);
 
-/** The parts of a checkpoint of the machine, by name. */
+/** Returns the chunks of a checkpoint of the state machine, keyed by their hash. */
 function partsOf(machine: KvMachine): Map<string, Uint8Array> {
   const snapshot = machine.createSnapshot();
   const cutter = new CheckpointCutter({
@@ -40,7 +40,8 @@ it('a field of a large hash changes few parts of a checkpoint', () => {
   const changed = [...after].filter(([name]) => !before.has(name)).map(([, bytes]) => bytes.length);
   const all = [...after.values()].reduce((sum, { length }) => sum + length, 0);
   expect(all).toBeGreaterThan(FIELDS * 40);
-  // Only the field's leaf, the leaf with the hash's header, and their ancestors change.
+  // Only two leaves of the Merkle tree change, with their ancestors: the leaf that holds the field, and the leaf that holds the Redis
+  // hash's header.
   expect(changed.length).toBeLessThan(12);
   expect(changed.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(24 * 1024);
 });

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { bulk, items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen } from '../../src/kv-rows.ts';
 
-/** Rows with more items run only in thorough mode. */
+/** Test cases with more items than this run only in thorough mode. */
 const SHORT = 10_000;
 
 const WRITE_MODES = { 'single commands': singles, 'one bulk command': bulk } as const;

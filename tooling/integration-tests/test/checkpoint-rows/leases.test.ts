@@ -2,11 +2,14 @@ import { expect, it } from 'vitest';
 import { bulk, items, type KvCluster, type KvMember } from '../../src/kv-cluster.ts';
 import { frozen } from '../../src/kv-rows.ts';
 
-/** Logs are checked every five seconds while they may have entries to prune. */
+/** Slightly more than five seconds, the interval at which a node checks whether its log can be compacted. */
 const SOON_MS = 6_000;
 const LEASE_MS = 60_000;
 
-/** A commit to the reader's store that blocks, as on a hung disk. The session keeps installing until it completes. */
+/**
+ * A checkpoint commit that blocks in the read-only node's store, as on a hung disk. The sync session keeps installing until the commit
+ * completes.
+ */
 interface Held {
   readonly cluster: KvCluster;
   readonly reader: KvMember;
@@ -14,7 +17,10 @@ interface Held {
   end(): void;
 }
 
-/** Sets up voters that are two checkpoints past the one that a reader is installing, and that keep the log after that one. */
+/**
+ * Sets up a read-only node (reader) that is stuck installing a checkpoint. The voters have since taken two more checkpoints, but still
+ * keep the log after the reader's checkpoint.
+ */
 async function installing(): Promise<Held & { readonly index: number }> {
   const cluster = await frozen(bulk(items(2_000)));
   const { sim, ids } = cluster;
@@ -44,7 +50,8 @@ async function installing(): Promise<Held & { readonly index: number }> {
 
 const ENDS: readonly (readonly [string, number, (held: Held) => void])[] = [
   ['as soon as that is done', SOON_MS, ({ end }) => end()],
-  // The session's final message uses the bulk lane and may be lost with the connection. The lease then expires.
+  // The sync session's final message uses the bulk lane and may be lost with the connection. The checkpoint lease then ends only when it
+  // expires.
   ['when that has ended with its node', LEASE_MS + SOON_MS, ({ reader }) => void reader.node.close()],
 ];
 

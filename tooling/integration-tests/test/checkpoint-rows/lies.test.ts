@@ -8,7 +8,7 @@ import { type Lie, lyingParts } from '../../src/lying-parts.ts';
 
 const ITEMS = 3_000;
 
-/** Each lie corrupts or moves every chunk of every reply. */
+/** Each kind of false response corrupts or reorders every chunk of every reply. */
 const LIES: Readonly<Record<string, Lie>> = {
   'damages parts': (parts) =>
     parts.map((bytes) => {

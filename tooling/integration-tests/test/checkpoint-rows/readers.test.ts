@@ -9,7 +9,7 @@ const FAR = { simulation: { network: { delay: [8, 12] } } } as const;
 const SMALL_ANSWERS = { batchBytes: 4 * 1024, busyBytesPerSecond: 0 } as const;
 const MIB = 1024 * 1024;
 
-/** Checks that the readers installed a checkpoint and have the same keys as all other nodes. */
+/** Checks that the read-only nodes installed a checkpoint and have the same keys as all other nodes. */
 async function expectWhole(cluster: KvCluster, readers: readonly KvMember[], size: number): Promise<void> {
   for (const reader of readers) {
     await cluster.untilEqual(reader, 20_000);

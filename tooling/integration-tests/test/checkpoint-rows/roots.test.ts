@@ -12,7 +12,7 @@ import { expectInstalled } from '../../src/kv-rows.ts';
 
 const KIB = 1024;
 
-/** Returns the roots that were computed at each marker, and the nodes that computed them. */
+/** Returns the root hashes that were computed at each checkpoint marker entry, and the nodes that computed them. */
 function rootsOf(cluster: KvCluster): Map<number, { roots: Set<string>; nodes: Set<string> }> {
   const found = new Map<number, { roots: Set<string>; nodes: Set<string> }>();
   for (const { id, index, root } of cluster.committed) {
@@ -95,7 +95,8 @@ describe('roots', () => {
     await cluster.each(singles(items(10_000, 5_000).map(([key]) => [key, 'later'])));
     await cluster.converge();
     const [partly = 0, atLeader, atSlow] = read();
-    // One node is chunking, the leader has finished, and the slow node is still busy with the previous state.
+    // One node is still chunking its state snapshot, the leader has finished, and the slow node is still busy with the previous
+    // checkpoint.
     expect([atLeader, atSlow]).toEqual([20_001, 0]);
     expect(partly).toBeGreaterThan(0);
     expect(partly).toBeLessThan(20_000);
@@ -108,7 +109,7 @@ describe('roots', () => {
     expect(late.group.status().log.first).toBe(1);
     await cluster.expectEqual(20_000);
 
-    // The same world, without any entry after the marker.
+    // Build the same cluster again, but write no entry after the checkpoint marker entry.
     const quiet = await capturedWorld();
     expect(await quiet.cluster.sim.complete(quiet.taken, 60_000)).toEqual({ marker, root });
   }, 60_000);
@@ -118,7 +119,7 @@ describe('roots', () => {
     const cluster = new KvCluster({
       checkpoints: {},
       sync: (id) => [autoSync(id === 'r1' ? ways.install : ways.replay, { choose: 'first' })],
-      // All that is committed has to be fetched.
+      // The leader's in-memory log window is tiny, so all committed entries have to be fetched.
       join: { limits: { windowBytes: 4_096 } },
     });
     await cluster.ready();
@@ -143,12 +144,13 @@ describe('roots', () => {
 });
 
 /**
- * Returns a world in which every node has just captured 20,000 items for its second checkpoint. The leader chunks them at once, and one
- * follower in a few seconds. The third node is slowest, and must first finish the first checkpoint.
+ * Returns a cluster in which every node has just taken a state snapshot of 20,000 items for its second checkpoint. The leader chunks its
+ * snapshot at once, and one follower needs a few seconds. The third node is slowest, and must finish the first checkpoint before it
+ * starts the second.
  */
 async function capturedWorld(): Promise<{
   readonly cluster: KvCluster;
-  /** Items that each node has read of its second capture. */
+  /** The number of items that each node has read from its second state snapshot. */
   readonly read: () => (number | undefined)[];
   readonly taken: Promise<TakenCheckpoint>;
 }> {
@@ -178,7 +180,7 @@ async function capturedWorld(): Promise<{
   return { cluster, read, taken };
 }
 
-/** Counts reads of its captured state. */
+/** A state machine that counts the reads of its state snapshots. */
 class WatchedMachine extends KvMachine {
   readonly #reads: number[] = [];
 

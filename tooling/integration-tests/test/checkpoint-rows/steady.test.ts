@@ -13,15 +13,18 @@ const RATE = (VALUE_BYTES + AROUND_BYTES) / EVERY_MS;
 const EVERY_BYTES = 128 * KIB;
 const KEEP_BYTES = 32 * KIB;
 /**
- * The maximum time from a marker to its outcome. The state is small, and a leader waits at least this long for a node that has not
- * chunked it.
+ * The maximum time from a checkpoint marker entry until that checkpoint's outcome is known. The state is small, and a leader waits at
+ * least this long for a node that has not finished chunking the state.
  */
 const OPEN_MS = 5_000;
-/** A joiner is online within this time. Its lease may retain the log after its checkpoint for as long. */
+/**
+ * A joiner is online within this time. Until then, the joiner's lease on a checkpoint may prevent compaction of the log after that
+ * checkpoint.
+ */
 const JOIN_MS = 2_000;
 /**
  * A log reaches back to the second-newest agreed checkpoint, or to `KEEP_BYTES` before the newest. It grows until the next checkpoint is
- * begun, and then until that one is agreed and no node needs the earlier log.
+ * begun, and then until that checkpoint is agreed and no node needs the earlier log.
  */
 const BOUND = Math.max(KEEP_BYTES, EVERY_BYTES) + EVERY_BYTES + (OPEN_MS + JOIN_MS) * RATE;
 

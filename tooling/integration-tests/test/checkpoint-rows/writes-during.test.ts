@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { bulk, items, singles } from '../../src/kv-cluster.ts';
 import { batchBytesFor, expectInstalled, frozen, untilFetching } from '../../src/kv-rows.ts';
 
-/** Rows with more items run only in thorough mode, except one. */
+/** Test cases with more items than this run only in thorough mode, with one exception. */
 const SHORT = 10_000;
 
 const WRITE_MODES = { 'single commands': singles, 'one bulk command': bulk } as const;
@@ -33,7 +33,7 @@ describe.each(Object.keys(WRITE_MODES) as (keyof typeof WRITE_MODES)[])('concurr
       );
       const reader = await cluster.reader('r1');
       await untilFetching(cluster, reader);
-      // The first is committed before the reader has installed anything.
+      // The first write is committed before the read-only node has installed anything.
       const all = WRITE_MODES[way](items(during, before));
       const first = cluster.member('n1').group.execute(all[0] as never);
       await cluster.sim.complete(Promise.race([first, reader.group.when.online()]));

@@ -44,7 +44,7 @@ describe('read-only nodes', () => {
     for (const id of READERS) readers.push(await cluster.boot(id, READER));
     await cluster.untilLearners(READERS.length);
 
-    // A majority of all replicas is down, but none of the voters.
+    // A majority of all replicas is down, but no voter is.
     for (const { id } of readers.slice(0, 8)) cluster.kill(id);
     const before = clients.acknowledged.size;
     await sim.runFor(1_500);
@@ -67,7 +67,8 @@ describe('read-only nodes', () => {
     const cluster = await Ledgers.voters(autopilot({ forgetAfterMs: 30_000 }));
     for (const id of ['r1', 'r2']) await cluster.boot(id, READER);
     await cluster.untilLearners(2);
-    // A node that does not know that it was a member is not notified of its removal, and would ask to join.
+    // Let the read-only nodes (readers) learn that they are members. Otherwise a reader would not be notified of its removal, and would
+    // ask to join.
     await cluster.converge();
     cluster.kill('r1');
     await cluster.sim.runFor(25_000);

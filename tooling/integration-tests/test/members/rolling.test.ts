@@ -17,7 +17,7 @@ async function cluster(): Promise<Ledger> {
   }).ready();
 }
 
-/** Restarts one node after the other with other options, the leader among them, while clients write and read. */
+/** Restarts all nodes, including the leader, one after the other with new options, while clients write and read. */
 async function roll(of: Ledger, clients: Clients, options: JoinExtras): Promise<void> {
   const { sim } = of;
   const { group } = of.member('n1').group.status();

@@ -36,12 +36,12 @@ class Restarted {
     return await work(node);
   }
 
-  /** Starts the node with these strategies, and returns the incremented counter. */
+  /** Starts the node with these sync strategies, and returns the incremented counter. */
   count(sync: readonly AnyStateSync[], options: Options = {}): Promise<unknown> {
     return this.run((node) => increment(node, sync, options));
   }
 
-  /** Makes the store look as if a release that records no signatures had written it. */
+  /** Makes the store look as if it had been written by a release that does not record the signatures of its sync strategies. */
   forgetRecord(): void {
     Reflect.deleteProperty(this.data ?? {}, 'record');
   }

@@ -54,7 +54,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
     cluster = await Cluster.plan({
       joining: true,
       timing: QUICK,
-      // The leader would otherwise send a log this short from its memory.
+      // Shrink the in-memory log window, or the leader would send this short log from its memory.
       limits: { windowBytes: 64 * 1024 },
       flags: ['--archive', server.urlOf('orders'), '--archive-every', '1s', '--sync', 'snapshot'],
       env: () => server.environment,
@@ -74,7 +74,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
     return Number(new RegExp(`^${name}(?:{.*})? (.+)$`, 'm').exec(body)?.[1]);
   }
 
-  /** Resolves when the age of the last backup shows that it has all writes so far. */
+  /** Resolves when the age of the last backup shows that the backup contains all writes so far. */
   async function backedUp(): Promise<void> {
     const since = performance.now();
     await until('the writes are archived', async () => {
@@ -89,7 +89,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
     client.close();
   }
 
-  /** Starts an observer, and returns the share of the checkpoint that it has fetched from the bucket. */
+  /** Starts an observer, and returns the fraction of the checkpoint that the observer has fetched from the bucket. */
   async function joinAs(id: string): Promise<number> {
     const bytes = await metricOf(leader, 'smalti_checkpoint_size_bytes');
     const node = cluster.node(id);
@@ -105,7 +105,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
     return runToEnd(['restore', server.urlOf('orders'), ...place], { log, env });
   }
 
-  /** Flips one bit in the middle of the largest pack. A second call repairs it. */
+  /** Flips one bit in the middle of the largest pack file. A second call repairs it. */
   async function flipBit(): Promise<void> {
     const archive = server.open('orders');
     let largest = { key: '', bytes: 0 };
@@ -140,7 +140,7 @@ describe('a cluster with an archive in a bucket', { timeout: 60_000 }, () => {
 
   it('gives a new member the rest from its peers if the bucket fails in the middle', async () => {
     await backedUp();
-    // The leader reads whole packs, so a range that starts later belongs to the new member.
+    // The leader reads whole packs, so a range request that does not start at byte 0 comes from the new member.
     let reads = 0;
     server.judge = ({ url, headers: { range } }) =>
       url?.includes('/packs/') && !range?.startsWith('bytes=0-') && reads++ >= 3 ? 'reset' : 'pass';

@@ -8,7 +8,7 @@ import { until } from '../../processes/until.ts';
 
 const CHECKPOINT_BYTES = 64 * 1024;
 
-/** Every run covers this on virtual time, in `checkpoint-rows/steady.test.ts`. */
+/** The default test run covers this on virtual time, in `checkpoint-rows/steady.test.ts`. */
 it.runIf(THOROUGH)(
   'five nodes whose logs are compacted under steady writes bring an empty joiner up to voter',
   {
@@ -40,7 +40,7 @@ it.runIf(THOROUGH)(
       });
     await cutOn([n1, n2, n3, n4, n5], 1);
 
-    // Remove one node to make room for another.
+    // Remove one voter, so that the next node to join takes its place.
     await operator.does('remove', 'n3');
     await n3.ended;
     n6.launch(join);
@@ -54,7 +54,8 @@ it.runIf(THOROUGH)(
     await load.stop();
     expect(load.failed).toEqual([]);
 
-    // When idle, a log holds the entries between the two newest checkpoints, plus too few for another checkpoint.
+    // When idle, a log holds the entries between the two newest checkpoints, plus later entries that are too few to trigger another
+    // checkpoint.
     await until('all logs are short', async () => {
       const lengths = await Promise.all(
         five.map(async (node) => {

@@ -7,10 +7,10 @@ import { RespClient } from '../../processes/resp-client.ts';
 import { until } from '../../processes/until.ts';
 
 const MISSING = 100_000;
-/** Keep so little in memory that missing entries must be fetched. */
+/** Keep so little of the log in memory that missing entries must be fetched. */
 const LIMITS = { windowBytes: 1024 * 1024, maxInflightBytes: 512 * 1024 };
 
-/** Every run covers a smaller case, in `counter-catch-up.test.ts`. */
+/** The default test run covers a smaller case, in `counter-catch-up.test.ts`. */
 it.runIf(THOROUGH)(
   'a node that lacks 100,000 writes fetches them from two peers while writes continue',
   {

@@ -6,7 +6,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 
-/** An address of a network for documentation: no machine has it. It might be assigned later, so the exit code is 1 and not 2. */
+/**
+ * An address from a range reserved for documentation, so no machine has it. The node assumes that it might be assigned later, so the
+ * exit code is 1 and not 2.
+ */
 const ELSEWHERE = '192.0.2.1:9001';
 let directory: string;
 let right: Record<string, string>;
@@ -39,7 +42,7 @@ async function run(command: string, flags: Readonly<Record<string, string>>) {
 }
 
 describe('a process with an invalid flag names it, exits, and creates nothing', () => {
-  // The tests of the flag parser check each message.
+  // A sample is enough here, because the flag parser's own tests check every error message.
   it.each(
     oneIn(3, [
       ['id', 'a b', 2],

@@ -7,7 +7,7 @@ import { RespClient } from '../../processes/resp-client.ts';
 
 /**
  * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request
- * gets twice as long. This is twice the time that nodes take on an idle machine.
+ * gets twice as long. The value is twice the time that nodes take on an idle machine.
  */
 const WAIT_TIMEOUT_MS = 12_000;
 

@@ -8,7 +8,7 @@ import { RespClient } from '../../processes/resp-client.ts';
 import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
-/** The number of writes and reads that a client can make while a leader discovers that it is isolated, and afterwards. */
+/** The minimum number of writes and reads that a client sends to the isolated leader, before and after the leader notices its isolation. */
 const ASKED = 15;
 
 /** These tests require Linux and root. */

@@ -4,10 +4,10 @@ import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
 import { Load } from '../../processes/writers.ts';
 
-/** The time limit for real processes, in milliseconds. */
+/** Writes must resume within this many milliseconds after the leader is killed. */
 const WRITES_GO_ON_MS = 10_000;
 
-/** In every run, `tooling/chaos` also kills nodes under load and checks every reply. */
+/** In the default test run, `tooling/chaos` also kills nodes under load and checks every reply. */
 it.runIf(THOROUGH)(
   'kill -9 of the leader under load: writes continue, and it returns to the same state',
   {

@@ -11,7 +11,10 @@ import { freePorts } from '../../processes/ports.ts';
 const ROOT = resolve(import.meta.dirname, '../../../..');
 const FENCE = pathToFileURL(join(ROOT, 'tooling/docs-examples/src/database/fenced-write.ts'));
 
-/** On request, writes a report while holding the lock. It keeps running, because the others need it for a majority. */
+/**
+ * A program that writes a report on request, while it holds the lock. It keeps running afterwards, because the other processes need it
+ * for a majority.
+ */
 const PROGRAM = `
 import { DatabaseSync } from 'node:sqlite';
 import { openSmalti } from 'smalti';

@@ -39,7 +39,7 @@ it(
     expect(await operator.does('transfer', 'n5')).toMatch(/^n5 is the leader\n/);
     await load.more(200);
 
-    // One of them is the leader. It transfers leadership first, and is then notified like the other.
+    // One of these two nodes is the leader. It transfers leadership first, and is then notified of its removal like the other node.
     const [four, five] = [cluster.node('n4'), cluster.node('n5')];
     await operator.does('remove', 'n4', 'n5');
     expect(await Promise.all([four.ended, five.ended])).toEqual([

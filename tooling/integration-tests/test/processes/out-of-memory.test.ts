@@ -24,7 +24,8 @@ it('H50: the node with the least memory limits the size of the state, and all no
   const set = async (writer: RespClient, key: string): Promise<Reply> => await writer.call('SET', key, VALUE);
   const isRefused = (reply: Reply): boolean =>
     reply instanceof Error && /^OOM command not/.test(reply.message);
-  // Wait for this node to apply each write, or the others could get ahead by more than it has memory for.
+  // Write through this node, so that it applies each write before the next. Otherwise the other nodes could get ahead by more data than
+  // this node has memory for.
   const filler = await clientOf(small);
   let keys = 0;
   while (!isRefused(await set(filler, `key ${keys}`))) {
@@ -34,7 +35,8 @@ it('H50: the node with the least memory limits the size of the state, and all no
   filler.close();
   expect(keys).toBeGreaterThan(32);
 
-  // Every node refuses the write and names the member that is out of memory. V8 may still find space for a little more.
+  // Every node refuses the write and names the member that is out of memory. A few more writes may succeed first, because V8 may still
+  // find some space.
   for (const node of cluster.nodes) {
     const client = await clientOf(node);
     let extra = 0;
@@ -49,7 +51,7 @@ it('H50: the node with the least memory limits the size of the state, and all no
     client.close();
   }
 
-  // A restarted node determines its capacity again.
+  // A restarted node determines its memory capacity again.
   await small.kill();
   const writer = await clientOf(first);
   await until('its place is kept', async () => isRefused(await set(writer, `key ${keys++}`)));

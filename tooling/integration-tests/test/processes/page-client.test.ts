@@ -10,7 +10,7 @@ import { Cluster } from '../../processes/cluster.ts';
 
 const [key, password] = ['t'.repeat(32), 'the password of the backend'];
 
-/** Shows a map from its watch. The page starts at the first address, and records each socket that it opens. */
+/** A web page that watches a map and shows its contents. It connects to the first address first, and records each socket that it opens. */
 const PAGE = `<!doctype html><meta charset="utf-8"><pre id="prices"></pre><output></output>
 <script type="module">
 import { connectSmalti } from '/client.js';

@@ -82,7 +82,7 @@ describe.skipIf(CHROMIUM === undefined)(
     const cell = (page: Page, row: string, column: string) =>
       page.locator('main:visible tr', { hasText: row }).locator(`[data-title="${column}"]`);
 
-    /** Visits every page, and calls `check` when it has its data. */
+    /** Visits every page, and calls `check` once that page has loaded its data. */
     async function tour(page: Page, check: (name: string) => Promise<void>): Promise<void> {
       await follow(page, 'Schedules');
       expect(await textOf(cell(page, 'cleanup', 'Expression'))).toBe('0 3 * * *Europe/Berlin');

@@ -9,7 +9,7 @@ import { StartPlace } from '../../processes/start-process.ts';
 import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
-/** More than a leader keeps in memory for returning followers. */
+/** More log data than a leader keeps in memory for returning followers. */
 const MISSED_BYTES = 40 * MIB;
 const isThorough = process.env.SMALTI_THOROUGH !== undefined;
 
@@ -64,7 +64,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
     await bar.waitFor();
     await forPictures(page, 3_000);
     await picture(page, 'catches-up');
-    // Concurrent writes keep their speed, at the expense of the node that catches up.
+    // Stop the writes: they take priority over state sync, and would slow the node that is catching up.
     if (isThorough) await hand.press('Stop writing');
     await until('it has caught up', async () => (await bar.getAttribute('value')) === '1');
     await hand.says('All 3 nodes are healthy');
@@ -73,7 +73,7 @@ describe.skipIf(CHROMIUM === undefined)('the dashboard of a node', () => {
   });
 });
 
-/** Appends a line to two values in turn, and expects every other byte to stay. */
+/** Appends a line to two values in turn, and expects all existing bytes to stay unchanged. */
 async function editValues(hand: DashboardDriver, address: string): Promise<void> {
   const { page } = hand;
   const values = [
@@ -157,7 +157,7 @@ async function everythingElse(
   await forPictures(phone, 15_000);
   await picture(phone, 'phone');
 
-  // Kill the node that serves the dashboard from the dashboard itself. Another node takes over.
+  // Use the dashboard to kill the very node that serves it. Another node takes over.
   await page.getByRole('link', { name: 'Cluster' }).click();
   await strike(hand, 'Kill', 'n1');
   await hand.says('n1 is down; the cluster is still available');

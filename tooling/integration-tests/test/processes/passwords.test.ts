@@ -23,7 +23,7 @@ let node: ClusterNode;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'smalti-passwords-'));
   file = join(directory, 'password');
-  // As Windows editors save it.
+  // Write the file as Windows editors do, with a byte order mark and CRLF.
   writeFileSync(file, `\ufeff${PASSWORD}\r\n`);
   cluster = await Cluster.start({ nodes: 1, flags: ['--password-file', file] });
   [node] = cluster.nodes as [ClusterNode];
@@ -39,7 +39,7 @@ interface Ended {
   readonly stderr: string;
 }
 
-/** Also returns the result of a program that fails. */
+/** Runs a program and returns its result, even if the program fails. */
 async function run(name: string, ...args: readonly string[]): Promise<Ended> {
   return await promisify(execFile)(name, args).catch((error: Ended) => error);
 }

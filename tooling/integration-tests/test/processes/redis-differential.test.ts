@@ -7,13 +7,13 @@ import { RedisServer } from '../../processes/redis-server.ts';
 import { ErrorReply, type Reply, RespClient } from '../../processes/resp-client.ts';
 
 const SEQUENCES = often(100, 300);
-/** The allowed TTL difference beyond a test's duration, for rounding and millisecond clocks. */
+/** TTLs may differ by the test's duration plus this slack, which covers rounding and millisecond clocks. */
 const TTL_SLACK_MS = 1_000;
 
 let cluster: Cluster;
 let redis: RedisServer;
 let model: RespClient;
-/** To the leader and to a follower. */
+/** One client connected to the leader, and one to a follower. */
 let nodes: readonly [RespClient, RespClient];
 
 beforeAll(async () => {
@@ -42,7 +42,7 @@ function plain(reply: Reply, isSet = false): unknown {
   return isSet ? all.sort() : all;
 }
 
-/** Returns the milliseconds per unit for a command that reports a key's lifetime, or null for other commands. */
+/** For a command that reports a key's lifetime, returns the unit of its reply in milliseconds. Returns null for other commands. */
 function unitOf([name = '']: Words): number | null {
   const unit = { ttl: 1_000, pttl: 1 }[name.toLowerCase()];
   return unit ?? null;
@@ -62,7 +62,7 @@ function callAll(client: RespClient, commands: readonly Words[]): Promise<Reply[
   return Promise.all(commands.map((words) => client.call(...words)));
 }
 
-/** All keys of an iteration, as a set, or the error that it ended with. */
+/** Returns all keys of a `SCAN` iteration as a set, or the error that ended the iteration. */
 async function scanAll(client: RespClient, options: Words): Promise<unknown> {
   const seen = new Set<string>();
   let cursor = '0';
@@ -121,7 +121,8 @@ describe('a real Redis and the cluster', () => {
   it('agree on the names, arities and keys of the supported commands', async () => {
     const all = (await nodes[1].call('COMMAND')) as readonly (readonly Reply[])[];
     expect(await nodes[0].call('COMMAND', 'COUNT')).toBe(all.length);
-    // Redis has SENTINEL only when it runs as a Sentinel. It lists sharded channels as keys, for the hash slots of its clusters.
+    // Redis has SENTINEL only when it runs as a Sentinel. Redis also lists the channels of sharded pub/sub commands as keys, because
+    // Redis Cluster needs their hash slots.
     const ours = all.filter(
       ([name]) => !/^(smalti\..*|sentinel|s(un)?subscribe|spublish)$/.test(String(name)),
     );

@@ -21,7 +21,7 @@ afterAll(async () => {
   await cluster?.[Symbol.asyncDispose]();
 });
 
-/** Debian has them in redis-tools. */
+/** Runs one of Redis's command-line tools, which Debian ships in the redis-tools package. */
 async function tool(name: string, node: ClusterNode, ...args: readonly string[]): Promise<string> {
   const place = ['-h', node.place.host, '-p', String(node.place.ports.resp)];
   const { stdout, stderr } = await promisify(execFile)(name, [...place, ...args]);

@@ -5,13 +5,13 @@ import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
 const SLOW = { timeout: 120_000 };
-/** Every value differs from the previous timing. */
+/** The timing after the rolling restart. Every value differs from the initial timing. */
 const OTHER = { heartbeatMs: 80, electionMinMs: 500, electionMaxMs: 1_000, diskStallMs: 1_500 };
 /** Three elections of maximum length, plus a margin for a busy machine. */
 const ONE_ELECTION_MS = 5_000;
 const WRITES_BETWEEN = 100;
 
-/** Restarts one node after the other, each when the one before is back. */
+/** Restarts the nodes one by one, waiting for each to be back before restarting the next. */
 async function roll(cluster: Cluster, load: SteadyWrites, more: readonly string[] = []): Promise<void> {
   for (const node of cluster.nodes) {
     expect(await node.stop()).toEqual({ code: 0, signal: null });

@@ -22,7 +22,7 @@ async function call(address: string, ...words: string[]) {
 }
 
 describe('smalti start', () => {
-  // Unlike a node, `smalti start` does not exit when its channel to this process closes.
+  // Unlike a node, `smalti start` does not exit when its IPC channel to this process closes.
   afterAll(killAll);
 
   it('continues without a node that was removed, and reports that', SLOW, async () => {
@@ -89,7 +89,7 @@ describe('smalti start', () => {
     const first = place.launch(['--nodes', '1']);
     await place.ready(first);
     await using other = await StartPlace.find(1);
-    // Once the cluster id is known, it is recorded in a file that replaces the previous one.
+    // Wait for the cluster id to be recorded, because that replaces `cluster.json` with a new file.
     await until('the cluster is noted', () =>
       /"cluster": "/.test(readFileSync(`${place.data}/cluster.json`, 'utf8')),
     );

@@ -52,7 +52,7 @@ async function shown(address: string): Promise<string> {
   return String(subject.CN);
 }
 
-/** Also returns the output of a program that fails. */
+/** Runs a program and returns its output, even if the program fails. */
 async function run(name: string, ...args: readonly string[]): Promise<string> {
   const failed = (error: { stdout: string; stderr: string }): typeof error => error;
   const { stdout, stderr } = await promisify(execFile)(name, args).catch(failed);

@@ -64,7 +64,7 @@ it('a rolling restart refuses no client request, and repeats none', { timeout: 1
   const left = new Set(cluster.nodes);
   while (left.size > 0) {
     await Promise.all(counting.map((each) => each.more()));
-    // The leader has the most to hand over.
+    // Prefer the current leader, because it has the most to hand over when it shuts down.
     const leader = await cluster.leader();
     const [node = leader] = left.has(leader) ? [leader] : left;
     left.delete(node);

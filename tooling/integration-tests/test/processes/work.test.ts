@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { programsOfReadme, withPrograms } from '../../processes/smalti-programs.ts';
 
-/** Runs the README's examples of transactions and jobs after a line on stdin. If that line is `hang`, sending a mail never ends. */
+/**
+ * Returns a program that waits for a line on stdin, then runs the README's examples of transactions and jobs. If that line is `hang`,
+ * sending an email never completes.
+ */
 function program(): string {
   const work = programsOfReadme()
     .filter((each) => each.includes('mails'))

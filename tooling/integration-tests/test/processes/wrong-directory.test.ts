@@ -8,9 +8,9 @@ import { runToEnd } from '../../processes/program.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
 import { until } from '../../processes/until.ts';
 
-/** A group whose nodes are stopped, but for the third. */
+/** A group in which only the third node is running. */
 let cluster: Cluster;
-/** A copy of the directory of n1 as it was when it stopped. */
+/** A copy of n1's data directory, taken when n1 stopped. */
 let data: string;
 let log: string;
 
@@ -93,7 +93,8 @@ describe('H35: a data directory that is not this node’s', () => {
     expect((await second.status()).online).toBe(true);
     expect((await first.status()).online).toBe(false);
     await first.kill();
-    // The log may grow, because it lists its own cluster's members and addresses, and one of them still runs.
+    // Compare only the identity files. The log may grow, because it lists the addresses of its own cluster's members, and one of those
+    // members is still running.
     const identity = (tree: Record<string, string>) =>
       Object.entries(tree).filter(([name]) => /identity/.test(name));
     expect(identity(treeHash(first.place.data))).toEqual(identity(before));

@@ -24,7 +24,7 @@ it('a node with another key is refused with the reason, and disturbs nothing', {
       (await node.status()).refusals.find(({ detail: why }) => why.includes('the same group key')),
     );
     expect(code).toBe('UNKNOWN_GROUP');
-    // The log is written asynchronously.
+    // Poll, because the node's log output is written asynchronously.
     await until('its log tells it, too', () => node.said.includes(detail));
   }
   expect((await place.status()).role).toBe('blank');

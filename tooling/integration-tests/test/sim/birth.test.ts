@@ -94,7 +94,7 @@ describe('bootstrapping a group', () => {
     expect(cluster.member('n1').group.status().trouble).toContain(
       'those of n2 are n1, n2, n3: give all of them the same',
     );
-    // Setting the bootstrap option on one node settles it, whichever peers the others list.
+    // Setting the bootstrap option on one node resolves the conflict, whichever peers the other nodes list.
     cluster.crash('n3');
     await cluster.boot('n3', { bootstrap: true });
     await cluster.untilLeader();
@@ -260,7 +260,7 @@ describe('the identity of a node', () => {
     expect(status.incarnation).not.toBe(incarnation);
     expect(status).toMatchObject({ voter: false, trouble: expect.stringContaining('not counted') });
     expect(again.machine.value).toBe(6);
-    // Two of three voters are left. With one more gone the new one must not make a quorum.
+    // Two of the three voters are left. When one of them crashes, the wiped node must not count towards a quorum.
     const leader = await cluster.untilLeader();
     const [other] = cluster.others(leader).filter(({ id }) => id !== again.id);
     cluster.crash(other?.id ?? '');

@@ -8,7 +8,7 @@ import { partsFrom } from '../../src/parts-strategy.ts';
 import type { JoinExtras } from '../../src/sim-cluster.ts';
 import { TallyCluster, type TallyMember } from '../../src/tally-cluster.ts';
 
-/** Frequent checkpoints, a log that is pruned right up to them, and little of it in memory. */
+/** Options for frequent checkpoints, with the log compacted right up to each checkpoint. Little of the log is held in memory. */
 const OFTEN = { everyEntries: 20, keepBytes: 0 };
 const SMALL = { limits: { windowBytes: 4_096 } };
 
@@ -134,7 +134,7 @@ describe('a node that lacks entries that others have compacted', () => {
   });
 });
 
-/** A world in which n3's checkpoints are on a disk that loses power with the node. */
+/** A test cluster in which n3's checkpoints are on a disk that loses power with the node. */
 class DiskWorld extends World {
   #opened: SnapshotStore | null = null;
 
@@ -166,7 +166,7 @@ class DiskWorld extends World {
   }
 }
 
-/** Returns a world in which n3 was down while the others pruned their logs, and has just restarted. */
+/** Returns a test cluster in which n3 was down while the others pruned their logs, and has just restarted. */
 async function lagging(storage: 'memory' | 'wal' | 'disk'): Promise<{ world: World; late: TallyMember }> {
   const made = storage === 'disk' ? new DiskWorld() : new World(storage);
   const world = (await made.ready()) as World;
@@ -198,7 +198,8 @@ describe.each(['memory', 'wal', 'disk'] as const)('a node that crashes while it 
       world.check();
       await world.say(3, world.member('n3'));
     }
-    // Before the checkpoint is marked as agreed, nothing changes. After that, the restart alone restores the state.
+    // A crash before the checkpoint is marked as agreed changes nothing. If the crash comes after that point, the node restores the
+    // state by itself when it restarts.
     expect(found).toEqual(new Set(['log from 1, 0 words', 'log from 106, 5 words']));
   }, 60_000);
 });
@@ -221,7 +222,7 @@ describe('a node whose checkpoint is damaged', () => {
       code: 'OFFLINE',
       outcome: 'not-applied',
     });
-    // Without it there would be no quorum.
+    // Crash the other follower, so that there is no quorum without the `bad` node.
     const other = world.others(leader).find(({ id }) => id !== bad.id) as TallyMember;
     world.crash(other.id);
     await world.say(10, leader);

@@ -24,7 +24,7 @@ function idIn(error: unknown): CommandId {
   return id;
 }
 
-/** Kills the leader every virtual second, unless it is `spared`, and restarts it half a second later. */
+/** Kills the leader every virtual second, unless the leader is the node `spared`, and restarts the killed node half a second later. */
 function killLeaders(cluster: CounterCluster, spared: string): () => number {
   const { sim } = cluster;
   let kills = 0;
@@ -338,7 +338,7 @@ describe('H6: an outcome request before the session has begun', () => {
     const { cluster, leader, follower } = await scene();
     const { sim } = cluster;
     const handle = follower.group.handle();
-    // The follower's messages are lost, and the id of its first command is known.
+    // Drop the follower's messages. Its first command times out, and the error gives that command's id.
     sim.network.cutOneWay(follower.id, leader.id);
     const lost = outcomeOf(handle.execute(1, { timeoutMs: 200 }));
     const next = outcomeOf(handle.execute(2, { timeoutMs: 60_000 }));

@@ -20,7 +20,7 @@ it('collections become available through a rolling upgrade, and are in the check
   const cluster = await new Cluster({ machine }).ready();
   await cluster.each([{ op: 'set', key: 'a', value: '1', when: 'always', expiry: 'never', get: false }]);
   for (const id of cluster.ids) {
-    // While one node cannot decode the new commands, none of them is applied.
+    // As long as one node cannot decode the new commands, no node applies them.
     const early = cluster.member('n1').group.execute(hset([['ada', '1']]));
     await expect(cluster.sim.complete(early)).rejects.toMatchObject({ code: 'REJECTED' });
     cluster.kill(id);

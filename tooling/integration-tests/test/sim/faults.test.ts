@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { CounterMachine } from '../../src/counter.ts';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 
-/** A machine that fails at 666. */
+/** A state machine that fails on the command 666. */
 class FailingMachine extends CounterMachine {
   broken = false;
 
@@ -132,7 +132,7 @@ describe('a machine that fails', () => {
     expect(leader.machine.value).toBe(1);
     expect(leader.group.status().trouble).toContain('state machine failed');
     expect(leader.node).toBeDefined();
-    // It still makes a quorum with one other.
+    // The node whose state machine failed still forms a quorum with one other node.
     cluster.crash((cluster.leader?.id === one?.id ? two?.id : one?.id) ?? '');
     const left = await cluster.untilLeader();
     expect((await sim.complete(left.group.execute(1))).result).toBe(680);

@@ -28,7 +28,7 @@ function endOf(call: Promise<unknown>): Promise<string> {
   );
 }
 
-/** Starts three nodes, and returns the typed calls of a follower. */
+/** Starts three nodes, and returns the typed API's call interface on a follower. */
 async function start({ join = SMALL_WINDOW, version = 4, maxWaitingBytes = 64 * MIB } = {}) {
   const machine = () => Object.assign(new KvMachine(), { version });
   const simulation = { seed: 1, network: { delay: [4, 5] as [number, number] } };
@@ -219,7 +219,7 @@ describe('when another voter is out of memory', () => {
     const direct = await ends(times(20, (index) => group.execute(set(`key ${index}`, value))));
     expect(direct.lastIndexOf('done')).toBe(4);
     expect(direct[5]).toBe('OUT_OF_MEMORY not-applied');
-    // These overwrite one key, so they fit if they wait for each other.
+    // These writes all overwrite one key, so they fit in memory if each waits for the previous one.
     expect(await ends(times(20, () => calls.execute(set('key 0', value))))).toEqual(times(20, () => 'done'));
   });
 });

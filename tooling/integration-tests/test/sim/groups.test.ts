@@ -84,7 +84,7 @@ describe('several groups over one transport and one store', () => {
     }
     await sim.runFor(5000);
     for (const [name, id] of all) expect(bonds(name, id)).toEqual(expected(name, id));
-    // One node leaves one group. The bonds of the other groups remain.
+    // One node leaves one group. The bonds (peer connections) of the other groups remain.
     await sim.complete(joined.get('two n3')?.close() ?? Promise.reject());
     await sim.runFor(1000);
     expect(bonds('two', 'n2')).toEqual(['n4']);

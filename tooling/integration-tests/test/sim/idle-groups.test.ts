@@ -16,7 +16,7 @@ interface Part {
 /** Three nodes, each a member of many groups. */
 class Idle {
   readonly cluster: CounterCluster;
-  /** By node, then by group. */
+  /** Each node's group memberships, by node id and then by group index. */
   readonly parts = new Map<string, Part[]>();
   /** Frames that were sent. */
   frames = 0;
@@ -81,7 +81,7 @@ class Idle {
     return (this.frames - before) / 10;
   }
 
-  /** One command for each group, sent at each of these nodes, has its effect everywhere. */
+  /** Sends one command to each group through each of these nodes, and waits for the results. */
   async write(ids: readonly string[] = IDS): Promise<void> {
     const { sim } = this.cluster;
     const calls = Array.from({ length: GROUPS }, (_, i) =>
@@ -117,7 +117,8 @@ describe('twenty idle groups on three nodes', () => {
 
   it('send a few frames per interval, regardless of their number, and hold no elections', async () => {
     const before = idle.terms();
-    // One keepalive pulse and its reply per direction, pair of nodes and link, plus transport keepalives.
+    // In each heartbeat interval, allow one coalesced heartbeat and its reply for each direction, pair of nodes and link. Add a margin
+    // for transport keepalives.
     const most = (1_000 / HEARTBEAT_MS) * 3 * 2 * 2 * 2 + 10;
     expect(await idle.perSecond()).toBeLessThan(most);
     await idle.cluster.sim.runFor(60_000);

@@ -13,7 +13,7 @@ async function scene(seed = 1, size = 3): Promise<Scene> {
   return { cluster, leader, others: cluster.others(leader) };
 }
 
-/** The ways in which a leader can lose the others. */
+/** The ways in which a leader can lose contact with the other nodes. */
 const cuts: Readonly<Record<string, (scene: Scene) => void>> = {
   'a partition': ({ cluster, leader }) => cluster.isolate(leader.id),
   'nobody hears it': ({ cluster, leader, others }) => {
@@ -52,7 +52,7 @@ describe('a leader that is cut off', () => {
         await cluster.converge();
         cluster.expectEqual();
         const applied = leader.machine.applied.map(({ command }) => command);
-        // Commands that were only in that tail are resent, and applied once.
+        // Commands that were only in the old leader's uncommitted tail are resent, and applied once.
         expect(ends.map(({ error }) => error)).toEqual([null, null, null]);
         expect([...applied].sort((a, b) => a - b)).toEqual([1, 10, 20, 30, 100, 200]);
         if (way === 'a partition') expect(applied).toEqual([1, 100, 200, 10, 20, 30]);

@@ -15,12 +15,15 @@ async function cluster(size = 3, seed = 1): Promise<Cluster> {
   return await made.ready();
 }
 
-/** Writes through that node, and waits for the answers. */
+/** Writes through the node `id`, and waits for the answers. */
 async function write(of: Cluster, id: string, ...numbers: readonly number[]): Promise<void> {
   for (const number of numbers) await of.sim.complete(of.member(id).group.execute(number));
 }
 
-/** Restarts a node, so that its directory has a mark that all peers remember and older copies lack. */
+/**
+ * Restarts a node, so that its directory has a new rollback-detection mark. All peers remember that mark, and older copies of the
+ * directory lack it.
+ */
 async function again(of: Cluster, id: string): Promise<void> {
   of.kill(id);
   await of.boot(id);
@@ -70,7 +73,7 @@ describe('a directory that was rolled back from a copy', () => {
     await all.converge();
     expect(all.member('n2').machine.entries).toEqual([1, 2, 3]);
     expect(all.member('n2').group.status()).toMatchObject({ doubt: false, trouble: null });
-    // The node's marks have restarted, so peers that remember older marks do not report a rollback again.
+    // The node has started a new series of rollback-detection marks, so peers that remember older marks do not report a rollback again.
     await again(all, 'n2');
     all.kill('n1');
     all.kill('n3');
@@ -129,7 +132,8 @@ describe('a directory that was rolled back from a copy', () => {
     const original = all.copy('n1');
     await all.boot('n1');
     await all.sim.runFor(3_000);
-    // To its peers, the running node could be the copy. The killed n3 misses the write that n1 acknowledges.
+    // The peers cannot tell whether the running n1 uses the original directory or the copy. Kill n3, so that it misses the write that n1
+    // acknowledges.
     all.kill('n3');
     await all.untilLeader();
     await write(all, 'n1', 1);
@@ -151,7 +155,7 @@ describe('a node with newer data than its group continued from', () => {
     await write(all, 'n1', 1, 2);
     await all.converge();
     for (const id of all.ids) all.kill(id);
-    // No running node has received a mark since the copies were made.
+    // No running node has received a rollback-detection mark since the directories were copied.
     all.putBack('n2', n2);
     all.putBack('n3', n3);
     await all.boot('n2');

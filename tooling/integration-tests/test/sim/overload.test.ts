@@ -76,7 +76,7 @@ it('H20: at ten times the capacity of a cluster the excess is refused, nothing i
   };
   const most = { handle: 0, node: 0 };
   const flood = (): void => {
-    // Refused calls have been reported by now, and the rest are in memory.
+    // Refused calls have been reported by now, so the calls that are still waiting are held in memory.
     for (const { waiting } of all) most.handle = Math.max(most.handle, waiting);
     for (const member of [leader, follower]) {
       const here = all.filter(({ at }) => at === member).reduce((sum, { waiting }) => sum + waiting, 0);

@@ -9,7 +9,7 @@ describe('a marker between a command and its skip', () => {
     const cluster = new PoisonCluster({
       storage: 'wal',
       checkpoints: { keepBytes: 0, everyMs: 3_600_000, abandonMs: 60_000 },
-      // Returning nodes find the existing leader before they would elect another.
+      // The election timeout is long, so that restarted nodes find the existing leader before they start an election.
       join: { timing: { heartbeatMs: 100, electionMinMs: 3_000, electionMaxMs: 6_000 } },
     });
     await cluster.ready();
@@ -21,7 +21,7 @@ describe('a marker between a command and its skip', () => {
     const at = await cluster.untilFailed();
     const leader = await cluster.untilLeader();
     const others = cluster.others(leader).map(({ id }) => id);
-    // Only the leader's log has the skip when the others return with a program that can apply the command.
+    // Only the leader's log has the skip entry when the other nodes restart with a program that can apply the command.
     for (const id of others) cluster.kill(id);
     const skip = outcomeOf(leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 }));
     for (const id of others) {

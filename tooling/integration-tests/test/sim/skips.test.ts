@@ -7,7 +7,7 @@ import type { TallyMember } from '../../src/tally-cluster.ts';
 
 const REASON = 'ticket 17: a word that the machine chokes on';
 
-/** Returns a cluster in which every machine has failed on a command sent through one node. */
+/** Returns a cluster in which every state machine has failed on a command sent through one node. */
 async function poisoned(
   cluster: PoisonCluster,
 ): Promise<{ leader: TallyMember; at: number; error: SmaltiError }> {
@@ -83,7 +83,7 @@ describe('a command that no replica can apply', () => {
     const early = await sim.complete(outcomeOf(leader.group.skip(at - 1, { reason: REASON })));
     expect(reasonOf(early.error)).toBe('not-failed');
     await sim.complete(leader.group.skip(at, { reason: REASON }));
-    // Wait until the skip is in every log. A node restarted earlier would fail on the command again.
+    // Wait until the skip entry is in every log. A node restarted earlier would fail on the command again.
     await sim.runFor(1_000);
     for (const id of cluster.ids) await cluster.again(id);
     await cluster.untilLeader();
@@ -131,7 +131,7 @@ describe('a command that no replica can apply', () => {
       null,
       null,
     ]);
-    // After a restart, the log may hold the skip without the skipped command, or neither.
+    // After a restart, the log may hold the skip entry without the skipped command, or neither.
     for (const id of cluster.ids) await cluster.again(id);
     await cluster.untilLeader();
     await cluster.converge();
@@ -204,7 +204,7 @@ describe('a leader that fails while it skips a command', () => {
     const cluster = new PoisonCluster();
     const { leader, at } = await poisoned(cluster);
     const { sim } = cluster;
-    // Only this node has the skip, and it returns with a program that could apply the command.
+    // Only this node has the skip entry, and the node restarts with a program that could apply the command.
     cluster.isolate(leader.id);
     void outcomeOf(leader.group.skip(at, { reason: REASON }));
     await sim.runFor(20);
@@ -213,7 +213,7 @@ describe('a leader that fails while it skips a command', () => {
     await sim.runFor(3_000);
     expect(back.group.status()).toMatchObject({ applied: { index: at - 1 }, skipped: [], trouble: null });
     expect(back.group.status().committed.index).toBeGreaterThanOrEqual(at);
-    // The others continued without the skip, so it is truncated and the command is applied.
+    // The other nodes continued without the skip entry, so that entry is truncated and the command is applied.
     await cluster.untilLeader();
     cluster.heal();
     expect(await sim.runUntil(() => back.machine.query(POISON) === 1, 30_000)).toBe(true);
@@ -276,7 +276,7 @@ describe('a skip is refused', () => {
     const now = await cluster.untilLeader();
     const again = await sim.complete(outcomeOf(now.group.skip(at, { reason: REASON })));
     expect(['not-failed', 'not-all-failed']).toContain(reasonOf(again.error));
-    // The operator discards that node's work.
+    // The operator removes n3, which discards the effect of the command that only n3 applied.
     cluster.kill('n3');
     const led = await cluster.untilLeader();
     await sim.complete(led.group.members.remove('n3', { timeoutMs: 30_000 }), 60_000);
@@ -314,12 +314,12 @@ describe('a member that restarts with code that can apply the command, before it
     const { sim } = cluster;
     const [one, two] = cluster.others(leader) as [TallyMember, TallyMember];
     cluster.cured.add(one.id);
-    // The node's disk has the commit index, and no peer has noticed its absence yet.
+    // The restarted node finds the commit index on its disk, and no peer has noticed yet that the node was down.
     const back = await cluster.again(one.id);
     await sim.runUntil(() => back.group.status().applied.index >= at, 1_000);
     expect(back.machine.query(POISON)).toBe(1);
     expect(leader.group.status().role).toBe('leader');
-    // Both nodes receive and confirm the leader's requests long before the skip is durable on their disks.
+    // Both nodes receive and confirm the leader's requests long before the skip entry is durable on their disks.
     if (hangs) for (const { sim: node } of [back, two]) node.disk.hangSyncs();
     const skip = leader.group.skip(at, { reason: REASON, timeoutMs: 20_000 });
     const ask = () => outcomeOf(back.group.query(POISON, 'strong', { timeoutMs: 20_000 }));

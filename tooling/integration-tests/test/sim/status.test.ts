@@ -64,7 +64,7 @@ describe('the status of a group', () => {
     expect(counts).toEqual({ commands: 1, reads: 2 });
     expect(commandBytes).toBeGreaterThan(0);
     await sim.complete(Promise.all(waits));
-    // The command's sequence number is not consumed yet, because that needs a leader.
+    // The command still counts as pending, because only a leader can consume its sequence number.
     expect(leader.group.status().pending).toMatchObject({ commands: 1, reads: 0 });
     cluster.heal();
     const isOver = await sim.runUntil(() => leader.group.status().pending.commands === 0, 20_000);

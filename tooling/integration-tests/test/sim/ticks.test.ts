@@ -8,7 +8,7 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
     super({ size: 3, machine: () => new LeaseMachine(), simulation: { seed } });
   }
 
-  /** A leader and a follower of it. */
+  /** Returns the leader and one of its followers. */
   async pair(): Promise<readonly [leader: LeaseMember, follower: LeaseMember]> {
     const leader = await this.untilLeader();
     const [follower] = this.others(leader);
@@ -31,7 +31,7 @@ class LeaseCluster extends SimCluster<Lease, string, boolean, LeaseMachine> {
 }
 
 const HOUR_MS = 3_600_000;
-/** The time until a leader whose clock has jumped learns the other clocks, in milliseconds. */
+/** The time until a leader whose clock has jumped learns the clock readings of the other nodes, in milliseconds. */
 const PROPAGATION_MS = 1_000;
 
 type LeaseMember = Member<Lease, string, boolean, LeaseMachine>;
@@ -45,7 +45,7 @@ function groupTime({ group }: LeaseMember): number {
   return group.status().clock.groupTime ?? Number.NaN;
 }
 
-/** Makes all clocks jump, as after machines have slept, and waits until the leader knows. */
+/** Makes all clocks jump, as after the hosts were suspended, and waits until the leader has learned the new readings. */
 async function jumpAll(cluster: LeaseCluster, ms: number): Promise<void> {
   for (const member of cluster.running) jump(member, ms);
   await cluster.sim.runFor(PROPAGATION_MS);
@@ -149,7 +149,7 @@ describe('group time', () => {
     expect(await cluster.holds(successor, 'a')).toBe(false);
     expect(await cluster.holds(successor, 'b')).toBe(true);
     await cluster.take(successor, 'c', 1);
-    // No clock has reached group time yet, but group time keeps advancing.
+    // Every node's clock is still behind group time, but group time keeps advancing.
     await cluster.sim.runFor(10_100);
     expect(await cluster.holds(successor, 'b')).toBe(false);
     await cluster.boot(leader.id);
@@ -203,7 +203,7 @@ describe('ticks', () => {
       await cluster.take(leader, 'a', 100_000);
       await cluster.take(leader, 'b', 200_000);
       expect(await cluster.holds(asked, 'a')).toBe(true);
-      // The leader's timer is not due yet, so only the reads check the time.
+      // The leader's timer is not due yet, so only the reads can trigger the expiry check.
       await jumpAll(cluster, 150_000);
       const answers = ['a', 'b', 'a'].map((name) => asked.group.query(name, 'strong'));
       const results = (await cluster.sim.complete(Promise.all(answers))).map(({ result }) => result);

@@ -133,7 +133,7 @@ describe('streams of group changes', () => {
     const run = await sim.complete(leader.group.feedMany([1, 2, 3]));
     const at = await sim.complete(follower.group.when.reaches('applied', run));
     expect(at.index).toBeGreaterThanOrEqual(run.last);
-    // A position that is already reached needs no further entry.
+    // Waiting for a position that is already reached resolves without any further entry.
     const there = follower.group.when.reaches('applied', at.index, { timeoutMs: 50 });
     expect(await sim.complete(there)).toEqual(at);
     expect((await sim.complete(follower.group.query(undefined, 'weak'))).result).toBe(6);

@@ -7,7 +7,7 @@ const THOROUGH_SEEDS = Array.from({ length: 12 }, (_, i) => i + 1);
 
 interface Case {
   readonly workload: WorkloadName;
-  /** The seeds of a default run on each backend. Seed 2 upgrades the group. */
+  /** The seeds of a default run on each backend. Seed 2 includes a rolling upgrade. */
   readonly seeds: Readonly<Record<BackendName, readonly number[]>>;
   readonly promise: string;
   /** The situations that the seeds must reach. */

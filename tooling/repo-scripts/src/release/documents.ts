@@ -64,7 +64,7 @@ function targetsOf(text: string, folder: string): string[] {
   return [...new Set(targets)];
 }
 
-/** Returns a file's path within a package, or null if it is not published with it. */
+/** Returns a file's path within a package, or null if the file is not published with that package. */
 function insideOf(folder: string, path: string, shipped: (path: string) => boolean): string | null {
   const inside = path.startsWith(`${folder}/`) ? path.slice(folder.length + 1) : null;
   return inside !== null && shipped(inside) ? inside : null;

@@ -50,7 +50,10 @@ machine.must('git', ['clone', '--quiet', '--bare', root, repository]);
 const gitUrl = `git+${pathToFileURL(repository)}`;
 let tarball: string | undefined;
 
-/** Returns the arguments of the first line of a document that runs `npm <verb>` on a git URL, with this repository's URL. */
+/**
+ * Finds the first line of a document that runs `npm <verb>` on a git URL. Returns its arguments, with the URL replaced by this
+ * repository's.
+ */
 function documentedArgs(document: string, verb: string): string[] {
   const text = machine.must('git', ['-C', repository, 'show', `HEAD:${document}`]);
   const args = new RegExp(`^npm (${verb} .*)git\\+file:\\S+$`, 'm').exec(text)?.[1];
@@ -64,7 +67,7 @@ function environmentOf({ provider, node }: Pick<Installation, 'provider' | 'node
     installManagers(machine, [provider]),
     dirname(machine.must(program, ['-p', 'process.execPath'])),
   );
-  // Yarn 4 reads no settings of npm, and by default creates no node_modules for plain `node` to search.
+  // Yarn 4 ignores npm's settings, and by default creates no node_modules for plain `node` to search.
   return { ...env, YARN_NPM_REGISTRY_SERVER: env.npm_config_registry, YARN_NODE_LINKER: 'node-modules' };
 }
 
@@ -80,7 +83,7 @@ function installArgs({ manager, from }: Installation): string[] {
     return [manager === 'npm' ? 'install' : 'add', `../${tarball}`];
   }
   if (manager === 'npm') return documentedArgs('README.md', 'install');
-  // pnpm builds a git dependency only if that is allowed.
+  // pnpm builds a git dependency only if the project explicitly allows the build.
   const commit = machine.must('git', ['-C', repository, 'rev-parse', 'HEAD']);
   return ['add', `--allow-build=smalti@${gitUrl}#${commit}`, gitUrl];
 }

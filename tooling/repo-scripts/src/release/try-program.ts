@@ -10,8 +10,8 @@ const CLOSE = 'await smalti.close();';
 const ADDRESS = /\d+(?:\.\d+){3}:\d+/g;
 
 /**
- * Runs the program from the README of the installed `smalti` package, with only its addresses changed and one process for each
- * machine that it names. @throws Error with their output if a process does not read back what it wrote.
+ * Runs the program from the README of the installed `smalti` package, changing only its addresses. It starts one process for each machine
+ * that the program lists. @throws Error with the output of the processes if one does not read back what it wrote.
  *
  * @param project the folder in which the package is installed.
  */
@@ -31,7 +31,7 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
     return start(cwd, { ...env, SMALTI_KEY: 'k'.repeat(32) });
   });
   const output = await Promise.all(processes.map(({ answer }) => answer));
-  // No process exits before all have read the value, because reads need two of the three.
+  // Let the processes exit only after all have read the value, because a read needs a majority of the three.
   for (const { child } of processes) child.stdin?.end();
   const codes = await Promise.all(processes.map(({ exited }) => exited));
   if (output.some((each) => each !== '{"name":"Ada"}') || codes.some((code) => code !== 0))

@@ -1,5 +1,5 @@
 /**
- * Runs the single package under the bundlers, runtimes and test runners that the documentation names. Needs Linux.
+ * Runs the all-in-one `smalti` package under the bundlers, runtimes and test runners that the documentation names. Needs Linux.
  *
  * Usage: pnpm try-runtimes [--project DIR] [WORD...]
  * `--project` keeps the installed tools for the next run, and the words select cases by name.
@@ -69,7 +69,10 @@ for (const fake of [false, true]) test('fake timers: ' + fake, async () => {
 }
 const IMPORTS = "import { openSmalti } from 'smalti'; import { testCluster } from 'smalti/testing';";
 
-/** Writes a route that counts its calls in a durable node with a port, and answers with `version` and the count. */
+/**
+ * Writes the source file of a route. The route counts its calls in a durable node that listens on a port, and answers with `version` and
+ * the count.
+ */
 function writeRoute(version: string, listen: string): void {
   write(
     'app/count/route.js',
@@ -112,7 +115,7 @@ async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise
     stdio: ['ignore', 'ignore', 'inherit'],
   });
   const exited = once(server, 'exit');
-  /** Returns the count in the first answer of that version of the route. */
+  /** Waits for the first answer from this version of the route, and returns the count in that answer. */
   const countOf = async (version: string): Promise<number> => {
     for (
       const end = Date.now() + TIMEOUT_MS;
@@ -149,7 +152,7 @@ await first.once('restart').wait();
 await first.close();
 await (await openSmalti(options)).once('restarted').set(true);`;
 
-/** Runs the program `client.js` under a runtime, against a node on Node.js. */
+/** Runs the program `client.js` under the given JavaScript runtime, against a Smalti node that runs on Node.js. */
 async function client(program: string, ...args: readonly string[]): Promise<void> {
   const [address, dead] = [await freeAddress(), await freeAddress()];
   rmSync(join(project, 'data-client'), { recursive: true, force: true });

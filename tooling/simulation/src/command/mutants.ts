@@ -5,9 +5,9 @@ import { hunt } from '../mutants/hunt.ts';
 import type { Mutant } from '../mutants/mutant.ts';
 
 const MAX_SEEDS = 500;
-/** This many seeds find most planted bugs. For the rest, tests run before any further seeds. */
+/** This many seeds find most planted bugs. The remaining bugs are tried against the tests first, and only then against more seeds. */
 const FIRST_SEEDS = 8;
-/** The number of concurrent hunts. */
+/** The number of mutants that are tried concurrently. */
 const AT_ONCE = 2;
 /** Test files that take longer than this are skipped. */
 const TEST_MS = 60_000;

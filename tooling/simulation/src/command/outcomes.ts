@@ -4,7 +4,10 @@ import { type Marks, takeMarks } from '../reach/marks.ts';
 import type { Plan } from '../run/plan.ts';
 import { type Outcome, runPlan } from '../run/run-plan.ts';
 
-/** Plans dispatched per thread ahead of the next one to report. Some plans take ten times as long as others. */
+/**
+ * Results are reported in plan order. This many plans per thread may be dispatched while an earlier plan is still running. Some plans
+ * take ten times as long as others.
+ */
 const MAX_SEEDS_AHEAD = 8;
 
 /** The outcome of a plan and the branches it covered. */

@@ -10,14 +10,14 @@ const ROOT = join(import.meta.dirname, '../../../..');
 
 /** A seed that runs this long is in an endless loop, even on a busy machine. */
 const STUCK_MS = 900_000;
-/** After this many runs that match the unmutated run event for event, another seed is unlikely to differ. */
+/** If this many seeds give exactly the same events with and without the mutation, another seed is unlikely to differ. */
 const SAME_ENOUGH = 40;
 
 /** The result of running seeds against a mutation. */
 export interface Searched {
   /** The invariant that caught the mutation, and the seed. */
   readonly caught: { readonly by: string; readonly seed: number } | null;
-  /** How many of the seeds that cover the mutated code were run. */
+  /** The number of seeds that were run, out of those that cover the mutated code. */
   readonly tried: number;
   readonly entering: number;
   /** The number of runs that differed from the unmutated run. */
@@ -27,7 +27,7 @@ export interface Searched {
 /** Runs the seeds that cover a mutation, starting with those that execute it most often. */
 export class Seeds {
   readonly #most: number;
-  /** The unmutated result of each seed. The key hashes the simulated code, not the mutation tester. */
+  /** The unmutated result of each seed. The cache key is a hash of the simulated code, which does not include the mutation testing code. */
   readonly #cache = new Cache<SeedAnswer>(
     `seeds-${hashOf('packages/*/src/**/*.ts', 'tooling/simulation/src/{faults,invariants,observe,run,workloads,world}/*.ts')}`,
   );

@@ -46,7 +46,7 @@ interface TimeLimits {
 const OF_ALL = 'tooling/integration-tests';
 /** Packages that are also tested through the packages built on them. */
 const USERS: Readonly<Record<string, readonly string[]>> = { 'packages/sync-kit': ['packages/log-replay'] };
-/** Each of these files runs whole nodes, and most of them cover most of the code. */
+/** The total time limit for the integration tests. Each of their files runs whole nodes, and most files cover most of the code. */
 const OF_ALL_MS = 60_000;
 
 /** Runs tests against mutations: first the package's own, then the integration tests. */
@@ -133,7 +133,7 @@ class Tests {
     return null;
   }
 
-  /** Retries a test, because a busy machine may have caused the timeout, especially while modules load for the first time. */
+  /** Retries a test that timed out, because a busy machine may have caused the timeout, especially while modules load for the first time. */
   async #again(test: string, sources: TestRequest['sources']): Promise<TestFailure | null> {
     const unchanged = await this.#runner.run({ tests: [{ test, limitMs: LONGEST_MS }], sources: {} });
     if (unchanged.failure !== null) return null;
@@ -190,7 +190,10 @@ class Tests {
   }
 }
 
-/** Such tests cannot mock a module that another test file has already loaded. */
+/**
+ * Returns true if the test file mocks modules. It must run alone, because it cannot mock a module that another test file has already
+ * loaded.
+ */
 function replacesModules({ test }: TestRecord): boolean {
   return readFileSync(join(ROOT, test), 'utf8').includes('vi.mock(');
 }

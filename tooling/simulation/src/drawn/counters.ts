@@ -1,7 +1,7 @@
 /** The global in which instrumented sources keep their counters, by file and then by block. */
 const COUNTERS = '__smaltiEntered';
 
-/** Hit counts by file, as a flat list of block, count, block, count. Blocks with no hits are omitted. */
+/** Hit counts by file, as a flat list of alternating block indexes and counts. Blocks with no hits are omitted. */
 export type Entered = Readonly<Record<string, readonly number[]>>;
 
 type Counters = Readonly<Record<string, Float64Array>>;

@@ -26,7 +26,7 @@ export const FOLDERS = [
 
 /** A small, automatically generated mutation of the product. */
 export interface DrawnChange extends Change {
-  /** Depends only on the text, so it is stable when the code moves within its file. */
+  /** The id depends only on the source text, so it is stable when the code moves within its file. */
   readonly id: string;
   readonly kind: Kind;
   readonly line: number;
@@ -55,8 +55,8 @@ export function changesIn(folder: string, isWanted: (file: string) => boolean): 
 }
 
 /**
- * Orders mutations for testing: round-robin over the folders, and within a folder over the kinds of mutation. The order
- * depends on the seed. Adding mutations does not reorder the existing ones of a kind.
+ * Orders mutations for testing: round-robin over the folders, and within a folder over the kinds of mutation. The order depends on the
+ * seed. When mutations are added, the existing ones of each kind keep their relative order.
  */
 export function shuffled(folders: readonly (readonly DrawnChange[])[], seed: string): DrawnChange[] {
   const queues = folders.map((changes) => {

@@ -70,7 +70,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
   if (errors[0] !== undefined) throw new Error(`${path}: ${errors[0].message}`);
   const edits: Edit[] = [];
   const quiet: Span[] = [];
-  /** Nested conditions, which need their parentheses. */
+  /** The start offsets of nested conditions, which must keep their parentheses. */
   const inner = new Set<number>();
   const text = ({ start, end }: Span): string => source.slice(start, end);
   const edit = (kind: Kind, { start, end }: Span, by: string): void => {
@@ -122,7 +122,7 @@ export function editsOf(path: string, source: string): readonly Edit[] {
     SwitchCase: ({ consequent }) => steps(consequent),
     BinaryExpression(node) {
       const { left, right, operator } = node;
-      // In a product, one factor is a size or a duration.
+      // Do not mutate the literals of a multiplication, because one factor is a size or a duration.
       if (operator === '*') for (const side of [left, right]) if (side.type === 'Literal') beQuiet(side);
       const between = { start: left.end, end: right.start };
       const by = (other: string): string => text(between).replace(operator, other);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Change } from '../mutants/mutant.ts';
 
-/** A mutation that is known to break nothing, with the reason. */
+/** A mutation that is known to break nothing, and the reason why it is harmless. */
 export interface Harmless extends Change {
   readonly why: string;
 }
@@ -13,7 +13,7 @@ export const HARMLESS = JSON.parse(
 
 const keyOf = ({ file, find, replace }: Change): string => JSON.stringify([file, find, replace]);
 
-/** Finds the mutations that are known to be harmless, and the stale reasons whose source text is gone. */
+/** Finds the mutations that are known to be harmless, and the stale entries of the harmless list, whose source text no longer exists. */
 export function judge<C extends Change>(
   changes: readonly C[],
   known: readonly Harmless[],

@@ -5,7 +5,7 @@ import type { Change } from '../mutants/mutant.ts';
 import type { Entered } from './counters.ts';
 
 export interface SeedJob {
-  /** Null to record the coverage of each seed instead. */
+  /** The mutation to apply. If null, the job records the coverage of each seed instead. */
   readonly change: Change | null;
   readonly seeds: readonly number[];
 }

@@ -23,7 +23,7 @@ class RequestedOrder {
 
 process.chdir(join(ROOT, folder));
 if (entered !== undefined) process.env.SMALTI_ENTERED = entered;
-// Child processes would run the built, unmutated code.
+// Skip the process tests, because their child processes would run the built, unmutated code.
 process.env.SMALTI_TESTS = 'others';
 process.env.SMALTI_REPLACED = '1';
 const vitest = await createVitest(
@@ -36,7 +36,7 @@ const vitest = await createVitest(
     sequence: { sequencer: RequestedOrder },
     globals: true,
     reporters: [{ onTestModuleQueued: ({ moduleId }) => onBegin(relative(ROOT, moduleId)) }],
-    // That cache is keyed by the file's contents on disk.
+    // Disable the module cache, because it is keyed by each file's contents on disk.
     fsModuleCache: false,
     ...(entered === undefined ? {} : { setupFiles: [join(import.meta.dirname, 'write-entered.ts')] }),
   },
@@ -97,7 +97,7 @@ async function run({ tests: files, sources }: TestRequest): Promise<void> {
     tests.filter(({ moduleId }) => relative(ROOT, moduleId) === test),
   );
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications);
-  // Files after a failure may still hold the results of an earlier run.
+  // Stop at the first failed file, because the files after it may still hold the results of an earlier run.
   for (const { test } of files) {
     const how = failureOf(testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test));
     if (how !== null) return end({ test, how, hangs: how.includes('timed out') });

@@ -10,7 +10,7 @@ export interface TestFile {
 
 /** A request to the test process: the test files to run, and the sources to replace. */
 export interface TestRequest {
-  /** Run in this order until one fails. Their imports are loaded once. */
+  /** The test files, which run in this order until one fails. Their imports are loaded once. */
   readonly tests: readonly TestFile[];
   /** Replacement sources by file path. */
   readonly sources: Readonly<Record<string, string>>;

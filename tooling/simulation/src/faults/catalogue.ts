@@ -131,7 +131,7 @@ export const STAGED: readonly Fault[] = [
   removedFile,
 ];
 
-/** Faults that need otherwise undamaged disks, and so rarely apply alongside the others: see `plan.ts`. */
+/** Faults that apply only if no other fault has damaged a disk, which is rare in a run with the general faults: see `plan.ts`. */
 export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   bitRot,
   olderDirectory,

@@ -2,7 +2,7 @@ import type { Fault } from './fault.ts';
 
 const POLL_INTERVAL_MS = 10;
 
-/** Each new leader is soon isolated for a while, so successive leaders leave work unfinished. */
+/** Each new leader is isolated soon after its election, so a series of leaders each leave work unfinished. */
 export const coups: Fault = {
   name: 'coups',
   weight: 0.7,

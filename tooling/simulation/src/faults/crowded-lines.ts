@@ -3,12 +3,12 @@ import type { Fault } from './fault.ts';
 const POLL_INTERVAL_MS = 50;
 /** The probability that a connection is dropped between two checks. */
 const GIVEN_UP = 1 / 12;
-/** One in this many slow links is slow in both directions, so requests queue up too. */
+/** One in every `BOTH_WAYS` slow links is slow in both directions, so that requests queue up as well as responses. */
 const BOTH_WAYS = 3;
 
 /**
- * One node, and any other that is catching up, receives data over links with too little bandwidth. Responses queue up, arrive
- * late, and are lost with the connection.
+ * The links to one node, and to any other node that is catching up, have too little bandwidth. Responses queue up, arrive late, and are
+ * lost with the connection.
  */
 export const crowdedLines: Fault = {
   name: 'crowded lines',
@@ -52,7 +52,7 @@ export const crowdedLines: Fault = {
       over = true;
       for (const id of thin) {
         set(id, {});
-        // Data in flight would still arrive at the slow rate.
+        // Reset the connections, or data already in flight would still arrive at the slow rate.
         for (const other of world.ids) if (other !== id) network.reset(other, id);
       }
     };

@@ -7,8 +7,8 @@ import { bitsOfPart, rot } from './rotten-part.ts';
 const POLL_INTERVAL_MS = 100;
 
 /**
- * Corrupts a stopped node's starting checkpoint after its log was compacted. The node must participate without a state and
- * fetch one from its peers.
+ * Corrupts the checkpoint of a stopped node whose log was compacted, so that it cannot restore its state on restart. The node must
+ * participate without a state and fetch a checkpoint from its peers.
  */
 export const damagedState: Fault = {
   name: 'damaged state',
@@ -30,13 +30,13 @@ export const damagedState: Fault = {
   },
 };
 
-/** @returns false if the node is not running or does not need that checkpoint. */
+/** @returns false if the node is not running or needs no checkpoint to restart. */
 function damage(world: World, member: Member, bit: number): boolean {
   const { checkpoints } = world.truth;
   const { id, live, sim } = member;
   const { base } = world.truth.mirror(id);
   const needed = checkpoints.of(id).filter(({ agreed, anchor }) => agreed && anchor.index >= base.index);
-  // If there are several checkpoints, sometimes corrupt the root of one too.
+  // If there are several checkpoints, sometimes corrupt the root chunk of one of them.
   const isRoot = bit % 2 === 1 && needed.length > 1;
   const tops = new Set(
     needed.map(({ root }, i) =>

@@ -13,7 +13,7 @@ function failing(name: string, kinds: readonly DiskOperationKind[], most: number
     inject: (world, params) => {
       const member = targetOf(world, params);
       const { kind, after } = params;
-      // The store treats an unreadable chunk as lost.
+      // The checkpoint store treats an unreadable chunk as lost, so a failed read counts as corruption in the fault budget.
       if (kind === 'read' && !world.budget.rot(member.id)) return null;
       member.excused = true;
       member.sim.disk.fail({ kind: kind as DiskOperationKind, after: Number(after) });

@@ -2,7 +2,7 @@ import type { SimRandom } from '@smalti/simulator';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** The parameters of one occurrence of a fault, sampled with the plan. They are plain values, so that a plan can be printed. */
+/** The parameters of one occurrence of a fault, sampled when the run is planned. They are plain values, so that a plan can be printed. */
 export type FaultParams = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 /** A kind of fault that the simulator can inject. */
@@ -11,7 +11,7 @@ export interface Fault {
   readonly name: string;
   /** The sampling weight relative to other faults. Default 1. */
   readonly weight?: number;
-  /** The range of the fault's duration in milliseconds. By default there is nothing to undo. */
+  /** The range of the fault's duration in milliseconds. If omitted, the fault is instantaneous and there is nothing to undo. */
   readonly lasts?: readonly [min: number, max: number];
   /** @param nodes the cluster's nodes. The name `leader` is valid too, and means the leader at injection time. */
   draw(random: SimRandom, nodes: readonly string[]): FaultParams;

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** Flips a bit in a part of a node's in-memory state that no client sees. Only its checkpoints reveal the change. */
+/** Flips a bit in a part of a node's in-memory state that no client sees. Only the node's checkpoints reveal the change. */
 export const flippedState: Fault = {
   name: 'flipped state',
   weight: 1.5,

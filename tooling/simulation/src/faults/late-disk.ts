@@ -1,8 +1,8 @@
 import type { Fault } from './fault.ts';
 
 /**
- * A leader has one follower left, whose disk write is slow. Meanwhile another leader overwrites those entries, so the completion
- * of that write proves nothing.
+ * A leader has only one follower left, and that follower's disk write is slow. Meanwhile another leader overwrites the entries being
+ * written, so the write's completion no longer proves that the follower has them.
  */
 export const lateDisk: Fault = {
   name: 'late disk',

@@ -9,8 +9,8 @@ const TIMEOUT_MS = 2_000;
 const AFTERWARDS_MS = 4_000;
 
 /**
- * A node joins over a slow link. An operator removes it as soon as it is a member, while its join requests are still
- * arriving. It may then be restarted with its directory, and the operator may add it again.
+ * A node joins over a slow link. An operator removes the node as soon as it is a member, while its join requests are still arriving. The
+ * node may then be restarted with its directory, and the operator may add it again.
  */
 export const lateJoiner: Fault = {
   name: 'late joiner',
@@ -98,7 +98,7 @@ function startAgain(world: World, member: Member): void {
   world.boot(member);
 }
 
-/** An operator adds the node again with its existing directory, and starts it once that is done. */
+/** An operator adds the node again with its existing directory, and then starts it. */
 function takeBack(world: World, member: Member): void {
   const { key } = world.truth.mirror(member.id);
   const group = world.leader?.live;

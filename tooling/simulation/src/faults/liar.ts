@@ -5,7 +5,7 @@ import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
-/** The lies that are hardest to detect have more weight. */
+/** The kinds of false sync response to sample from. Those that are hardest to detect are listed more often. */
 export const DRAWN_LIES: readonly Lie[] = [
   ...LIES,
   'phantoms',
@@ -26,7 +26,10 @@ export const liar: Fault = {
   inject: (world, params) => letLie(world, targetOf(world, params), params.lie as Lie),
 };
 
-/** Makes the node's sync providers lie. @returns a function that stops it, or null if the node is not participating. */
+/**
+ * Makes the node's sync providers send false responses. @returns a function that ends the fault, or null if the node is not
+ * participating.
+ */
 export function letLie(world: World, { id, live }: Member, lie: Lie): (() => void) | null {
   const found = world.liars.get(id);
   const cluster = live?.status().cluster ?? null;

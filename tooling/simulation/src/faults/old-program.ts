@@ -1,7 +1,7 @@
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 
 /**
- * A node is downgraded after the new machine version is in force. It must stop applying entries, or refuse to start, until
+ * A node is downgraded after the new state machine version has become active. It must stop applying entries, or refuse to start, until
  * it is upgraded again.
  */
 export const oldProgram: Fault = {
@@ -12,7 +12,7 @@ export const oldProgram: Fault = {
     const { programs, settings } = world;
     const member = targetOf(world, params);
     const { id } = member;
-    // In runs with poison commands, the operator already manages the programs of the failed nodes.
+    // In runs with poison commands, the simulated operator already decides which program the failed nodes run.
     if (!programs.raised || settings.poison !== undefined || member.live === null || programs.isOld(id))
       return null;
     const give = (isOld: boolean): void => {

@@ -5,12 +5,15 @@ import { drawForgetting, forgetCommit, forgetterOf } from './forgotten-commit.ts
 
 const POLL_INTERVAL_MS = 100;
 const WAIT_TIMEOUT_MS = 10_000;
-/** After this long connected to all other voters, they have persisted the generation of the node's directory. */
+/**
+ * Once a node has been connected to all other voters for this long, they have persisted the rollback-detection mark (generation) of its
+ * directory.
+ */
 const KNOWN_MS = 1_500;
 
 /**
- * Rolls a voter's directory back to an older copy, just when the voter has an entry that most others lack. Those others
- * remember a newer generation of the directory.
+ * Rolls a voter's directory back to an older copy, just when the voter has an entry that most other voters lack. Those voters remember a
+ * newer rollback-detection mark (generation) for the directory.
  */
 export const olderDirectory: Fault = {
   name: 'older directory',

@@ -1,7 +1,10 @@
 import { ADDED_STRATEGIES, type AddedStrategy } from '../world/added-strategies.ts';
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** Restarts a node with other added sync strategies. A run has many of these, which add and remove strategies as a rolling restart does. */
+/**
+ * Restarts a node with a different set of additional sync strategies. This fault occurs many times in a run, so strategies are added and
+ * removed as in a rolling restart.
+ */
 export const otherStrategies: Fault = {
   name: 'other strategies',
   draw: (random, nodes) => ({

@@ -2,12 +2,12 @@ import type { DiskStage } from '@smalti/simulator';
 import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { SEGMENT } from './written.ts';
 
-/** The file that names the active segment. */
+/** The file that records which log segment is active. */
 const SECOND_FILE = 'hard-state';
 
 /**
- * A write to a preallocated segment runs out of space halfway, as on a thin volume or over a quota. The power then
- * fails, during the rollover to another segment or shortly after.
+ * A write to a preallocated segment runs out of space halfway, as on a thinly provisioned volume or when a quota is exceeded. The power
+ * then fails, during the rollover to another segment or shortly after.
  */
 export const refusedWrite: Fault = {
   name: 'refused write',
@@ -27,7 +27,7 @@ export const refusedWrite: Fault = {
     const kind = params.kind as 'write' | 'sync';
     const { what, after, stage: at, downMs } = params;
     const end = disk.onOperation((operation, stage) => {
-      // A segment's header is written first; then the second file names the segment.
+      // A segment's header is written first; then the hard state file records the segment as active.
       const isHead = operation.offset === 0;
       const isTarget = isHead === (what !== 'entries') && SEGMENT.test(operation.path);
       if (stage !== 'submitted' || operation.kind !== 'write' || !isTarget || member.live === null) return;

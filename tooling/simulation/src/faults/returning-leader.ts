@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 
 const POLL_INTERVAL_MS = 5;
-/** Shorter than any message delay. */
+/** A delay that is shorter than any message delay. */
 const AT_ONCE_MS = 0.05;
 /** Other faults also cut and heal links, so the partition is reapplied at this interval. */
 const SPLIT_MS = 100;
@@ -12,9 +12,9 @@ const SPLIT_MS = 100;
 const STALL_TIMEOUT_MS = 5_000;
 
 /**
- * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites that entry
- * and is isolated before committing anything. The first leader is then re-elected, back in the joint configuration that it
- * had left.
+ * A leader is paused just after it writes the entry that ends a joint configuration. Its successor overwrites that entry and is isolated
+ * before committing anything. The first leader is then re-elected, and finds itself back in the joint configuration that it had already
+ * ended.
  */
 export const returningLeader: Fault = {
   name: 'returning leader',
@@ -44,7 +44,7 @@ class Scenario {
   #first: { readonly id: string; readonly joint: number } | null = null;
   #successor: { readonly id: string; readonly term: number } | null = null;
   #lines: Lines | null = null;
-  /** The time of the scenario's last step. */
+  /** The time of the scenario's most recent step. */
   #since = 0;
   #splitAt = 0;
   #held: SimProcess | null = null;

@@ -44,7 +44,7 @@ export function bitsOfPack(disk: SimDisk, where: number): readonly Bit[] {
   const packs = packsOf(disk);
   const path = packs[Math.floor(where * packs.length)];
   if (path === undefined) return [];
-  // The preallocated, unwritten part of a pack is zeros.
+  // The preallocated, unwritten part of a pack file is zeros.
   const length = disk.contents(path).findLastIndex((byte) => byte !== 0) + 1;
   if (length === 0) return [];
   const random = new SimRandom(where);
@@ -54,7 +54,7 @@ export function bitsOfPack(disk: SimDisk, where: number): readonly Bit[] {
   });
 }
 
-/** In a pack, each chunk is preceded by its name and length. */
+/** In a pack file, each chunk is preceded by its name (hash) and length. */
 const NAME_BYTES = 32;
 const HEAD_BYTES = NAME_BYTES + 4;
 
@@ -67,7 +67,7 @@ export function bitsOfPart(disk: SimDisk, name: PartName, bit: number): readonly
     for (let at = pack.indexOf(head); at >= 0; at = pack.indexOf(head, at + 1)) {
       const offset = at + HEAD_BYTES;
       if (offset > pack.length) break;
-      // The name also occurs in chunks that refer to this one.
+      // Verify the match, because a chunk's name (hash) also occurs inside the chunks that refer to it.
       const part = pack.subarray(offset, offset + pack.readUInt32LE(at + NAME_BYTES));
       if (nameOfPart(part, nodeHasher) === name) found.push({ path, offset, mask: 1 << bit });
     }

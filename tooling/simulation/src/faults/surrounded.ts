@@ -4,12 +4,12 @@ import type { World } from '../world/world.ts';
 import type { Fault } from './fault.ts';
 import { DRAWN_LIES, letLie } from './liar.ts';
 
-/** The fraction of the other nodes that lie, unless all tell the same lie. */
+/** The fraction of the other nodes that send false sync responses. It does not apply if all nodes send the same kind of false response. */
 const LYING = 0.8;
-/** The lies that do most harm when all peers tell them. */
+/** The kinds of false sync response that do the most harm when all peers send them. */
 const ALL: readonly Lie[] = ['empty', 'empty', 'damaged', 'silent', 'never pruned'];
 
-/** A node was down or lost its disk, and most of the peers that it could catch up from lie. */
+/** A node was down or lost its disk, and has to catch up. Most of its peers lie in their sync responses. */
 export const surrounded: Fault = {
   name: 'surrounded by liars',
   lasts: [4_000, 14_000],

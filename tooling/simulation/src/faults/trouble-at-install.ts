@@ -6,7 +6,7 @@ import { bitsOfPack, bitsOfPart, rot } from './rotten-part.ts';
 
 /** Faults that can hit a fetched checkpoint just before it is installed. */
 const INSTALL_FAULTS = {
-  /** The root, or the chunks below it, must be fetched again. */
+  /** The root chunk, or the chunks below it, must be fetched again. */
   'its root rots': (member: Member, _: World, root: PartName) => {
     rot(member, bitsOfPart(member.sim.disk, root, 1));
   },

@@ -1,6 +1,6 @@
 import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
-/** The probability of picking a checkpoint file. The files with a node's essential state are few. */
+/** The probability of picking a checkpoint file. Only a few of a node's files hold its essential state. */
 const OF_CHECKPOINTS = 0.6;
 
 /** Part of a log or of another file is unreadable for a while. */
@@ -22,7 +22,7 @@ export const unreadableFile: Fault = {
     const paths = disk.paths().filter((each) => each.includes('checkpoints/') === isOfCheckpoint);
     const path = paths[Math.floor(Number(where) * paths.length)];
     const { budget } = world;
-    // Losing any other file puts all of a node's data in doubt.
+    // Losing any file other than a checkpoint file means that none of the node's data can be trusted.
     const isWithinBudget =
       path !== undefined && (isOfCheckpoint ? budget.rot(member.id) : budget.spend(member.id));
     if (!isWithinBudget) return null;

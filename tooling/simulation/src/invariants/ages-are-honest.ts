@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A read with a maximum age sees every write that was acknowledged anywhere longer ago than that age. */
+/** A read with a maximum age (bounded staleness) sees every write whose acknowledgement, on any node, is older than that age. */
 export const agesAreHonest: WatchMaker = (truth) => {
   const name = 'an answer is no older than its reported age';
   /** The highest acknowledged index over time. Both fields increase. */

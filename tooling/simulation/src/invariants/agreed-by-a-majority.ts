@@ -4,14 +4,14 @@ import { marksIn } from '../observe/marks.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A checkpoint root is agreed only when a majority of the voters at its marker reported it (of both sets in a joint
- * configuration). A node treats a root as agreed only if the log records it so.
+ * A checkpoint's root hash is agreed only when a majority of voters reported it (of both sets in a joint configuration). The voters are
+ * those at the checkpoint's marker entry. A node treats a root hash as agreed only if the log records the agreement.
  */
 export const agreedByAMajority: WatchMaker = (truth) => {
   const name = 'a majority has reported each agreed root';
-  /** The members that reported each root, by marker and root. */
+  /** For each pair of checkpoint marker entry and root hash, the members that reported that root hash. */
   const reports = new Map<string, Set<MemberKey>>();
-  /** The log positions, on any node, that record the agreement, by marker and root. */
+  /** For each pair of checkpoint marker entry and root hash, the log positions at which any node recorded that root hash as agreed. */
   const agreed = new Map<string, { readonly index: number; readonly term: number }[]>();
   const noted = (marker: number, root: PartName): Set<MemberKey> => {
     const those = reports.get(`${marker} ${root}`) ?? new Set<MemberKey>();

@@ -17,7 +17,7 @@ function textOf({ term, version, id, result: { before, value } }: Applied): stri
   return `${term} ${id} ${before} ${value}, by version ${version}`;
 }
 
-/** All nodes apply the same command at each index, with the same machine version and result. No command is applied twice. */
+/** All nodes apply the same command at each index, with the same state machine version and result. No command is applied twice. */
 export const appliedAlike: WatchMaker = (truth) => {
   const results = new Map<number, Applied>();
   const places = new Map<number, number>();

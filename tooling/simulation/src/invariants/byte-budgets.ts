@@ -1,9 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** The maximum header that a link adds to a message. Its exact size is unknown when capacity is checked. */
+/** The maximum size of the header that a link adds to a message. Its exact size is unknown when capacity is checked. */
 const HEAD_BYTES = 16;
 
-/** The bytes queued in each lane of a bond are bounded, except that an empty lane accepts one message of any size. */
+/** The bytes queued in each lane of a bond (peer connection) are bounded, except that an empty lane accepts one message of any size. */
 export const byteBudgets: WatchMaker = (truth) => {
   const name = 'byte budgets hold';
   return {

@@ -5,11 +5,11 @@ import type { WatchMaker } from '../observe/watch.ts';
 interface AsOf {
   /** Group time. */
   readonly stamp: number;
-  /** The machine version in force. */
+  /** The active state machine version. */
   readonly version: number;
 }
 
-/** A checkpoint has the group time of its marker, and the machine version that is in force at that point of the log. */
+/** A checkpoint has the group time of its marker entry, and the state machine version that is active at that point of the log. */
 export const checkpointsSayWhatTheLogSays: WatchMaker = (truth) => {
   const name = 'checkpoints match the log';
   const known = new Map<number, AsOf>();

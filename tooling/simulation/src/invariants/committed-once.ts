@@ -1,6 +1,9 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** Raft figure 3, state machine safety, for all kinds of entry: all nodes agree on any entry that one considers committed. */
+/**
+ * Raft figure 3, state machine safety, for all kinds of entry: once any node considers an entry committed, all nodes agree on that
+ * entry.
+ */
 export const committedOnce: WatchMaker = (truth) => ({
   name: 'state machine safety',
   claimed: (node, index) => {

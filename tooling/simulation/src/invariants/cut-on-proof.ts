@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** An entry is deleted only on proof of another term at its index: the truncating write contains that entry. */
+/** An entry is deleted only on proof of a conflict: the write that truncates the log must contain an entry of another term at that index. */
 export const cutOnProof: WatchMaker = (truth) => {
   const name = 'entries are truncated only on a proven conflict';
   return {

@@ -1,8 +1,8 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A client session's commands take effect exactly once: however often one is sent, every node applies it at the same
- * single index.
+ * A client session's commands take effect exactly once: however often a command is sent, every node applies it only once, and at the
+ * same index.
  */
 export const effectOnce: WatchMaker = (truth) => {
   const name = 'commands are applied exactly once';

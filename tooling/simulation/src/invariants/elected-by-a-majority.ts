@@ -4,8 +4,8 @@ import type { Mirror } from '../observe/mirror.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * Returns true if a node is a voter in the configuration it knows to be committed, or in a later one before that entry. Such a
- * node may be needed as leader, but its own vote counts only if the newest configuration includes it (Thesis §4.2.2).
+ * Returns true if a node is a voter in the configuration it knows to be committed, or in a later configuration before index `end`. Such
+ * a node may be needed as leader, but its own vote counts only if the newest configuration includes it (Thesis §4.2.2).
  */
 export function mayLead(
   { key, configurations }: Pick<Mirror, 'key' | 'configurations'>,
@@ -20,14 +20,15 @@ export function mayLead(
 }
 
 /**
- * Raft §5.2 and §6: a leader is a voter, or has refused its vote to a candidate whose log was behind. It has the votes of a majority of the
- * newest configuration in its log (of both sets in a joint one). A vote cast in doubt counts only if all voters have voted.
+ * Raft §5.2 and §6: a leader is a voter, or has refused its vote to a candidate whose log was behind. The leader has the votes of a
+ * majority of the newest configuration in its log (of both sets in a joint one). The vote of a node in doubt (possible log loss) counts
+ * only if all voters have voted.
  */
 export const electedByAMajority: WatchMaker = (truth) => {
   const name = 'a leader is elected by a majority of the voters';
   const given = new Map<string, Map<MemberKey, { readonly sure: boolean }>>();
   const seen = new Set<number>();
-  /** The nodes that have refused a vote. */
+  /** The nodes that have refused to vote for a candidate. */
   const refusers = new Set<string>();
   const votesFor = (candidate: string, term: number): Map<MemberKey, { readonly sure: boolean }> => {
     const votesOfTerm = given.get(`${candidate} ${term}`) ?? new Map<MemberKey, { readonly sure: boolean }>();

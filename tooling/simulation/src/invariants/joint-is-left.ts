@@ -4,16 +4,16 @@ import type { HealthySince, WatchMaker } from '../observe/watch.ts';
 
 /** The time allowed until the joint configuration commits, in milliseconds: many round trips. */
 const LIMIT_MS = 2_000;
-/** After the commit, only a failed leadership transfer can cause a delay. */
+/** The time allowed for leaving a joint configuration once it is committed. Only a failed leadership transfer can delay that. */
 const COMMITTED_MS = 1_000;
 
 /**
- * A joint configuration is transient (Raft §6). A stable leader leaves it once it is committed, or once a majority of both sets
- * has been reachable for long enough and no sync provider has lied.
+ * A joint configuration is transient (Raft §6). A stable leader must leave it once the joint entry is committed. The leader must also
+ * leave it once a majority of both sets has been reachable for long enough, provided that no sync provider has sent false responses.
  */
 export const jointIsLeft: WatchMaker = (truth) => {
   const name = 'joint configurations are left in time';
-  /** For each leader: its joint configuration, and since when it has been free to leave it. */
+  /** For each leader: its joint configuration, and the time since which the leader has been free to leave that configuration. */
   const open = new Map<string, { readonly at: string; readonly since: number }>();
   return {
     name,

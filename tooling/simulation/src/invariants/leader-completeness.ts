@@ -11,7 +11,7 @@ export const leaderCompleteness: WatchMaker = (truth) => {
       seen.add(body.term);
       const { terms } = truth.mirror(from);
       const { committed, committedIn } = truth;
-      // A leader may be observed late, after leaders of higher terms have committed more.
+      // The simulator may notice a leader late, after leaders of higher terms have committed more.
       const end = committedIn.findLastIndex((term) => term < body.term);
       // By log matching, two logs are equal up to any entry that both hold.
       if (terms[end] === committed[end]) return;

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A checkpoint leased to a sync session, and the log after it, are kept for as long as promised. */
+/** While a sync session has a lease on a checkpoint, that checkpoint and the log after it are kept for as long as the lease promises. */
 export const leasesHold: WatchMaker = (truth) => {
   const name = 'leases hold';
   return {

@@ -7,13 +7,13 @@ export const nothingIsLeftOver: WatchMaker = (truth) => {
     name,
     rests: (node, { status, leases }) => {
       const { pending, members, sync, checkpoints } = status;
-      // A checkpoint can become due at any time, so its marker may be in flight.
+      // A checkpoint can become due at any time, so its marker entry may be in flight.
       const inflight = members.reduce(
         (sum, { inflightBytes, lag }) => sum + (lag === 0 ? (inflightBytes ?? 0) : 0),
         0,
       );
-      // A session's lease is left to expire so that the next session can use it, and a checkpoint being created holds
-      // one too.
+      // Two kinds of checkpoint lease may remain. A sync session's lease is left to expire so that the next session can use it. A
+      // checkpoint that is being created also holds a lease.
       const lapses = (sync?.totals.sessions ?? 0) > 0 || checkpoints?.cutting != null;
       const inUse = {
         'commands that wait': pending.commands,

@@ -16,8 +16,8 @@ function mayFollow(before: Configuration, next: Configuration): boolean {
 }
 
 /**
- * Membership changes happen one at a time. The next starts only when a majority has persisted the previous one and an
- * entry of the leader's own term.
+ * Membership changes happen one at a time. A change starts only when a majority has persisted both the previous change and an entry of
+ * the leader's own term.
  */
 export const oneChangeAtATime: WatchMaker = (truth) => {
   const name = 'one membership change at a time';

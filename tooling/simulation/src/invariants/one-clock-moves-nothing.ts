@@ -4,8 +4,8 @@ import type { WatchMaker } from '../observe/watch.ts';
 /** How long a leader may rely on a reported clock reading, since processes can pause and messages can be late. */
 const MAX_READING_AGE_MS = 15_000;
 /**
- * Entries are timestamped before they are written, and a slow disk delays them. Clock errors here are minutes, so this
- * slack is safe.
+ * Entries are timestamped before they are written, and a slow disk delays them. The simulated clock errors are minutes long, so this
+ * slack cannot hide one.
  */
 const WAITED_MS = 10_000;
 
@@ -16,16 +16,16 @@ interface ClockReport {
 }
 
 /**
- * Group time jumps ahead only as far as the clocks of a majority of voters, including the leader's. Otherwise it advances
- * no faster than real time.
+ * Group time may jump ahead only to a time that the clocks of a majority of voters have reached. That majority must include the leader.
+ * Otherwise it advances no faster than real time.
  */
 export const oneClockMovesNothing: WatchMaker = (truth) => {
   const name = 'one wrong clock does not move group time';
   /** The reported clock readings by incarnation, newest last. */
   const reported = new Map<string, ClockReport[]>();
   /**
-   * The furthest that group time has ever been ahead of simulation time. A node that saw it remembers it, whatever is
-   * written later.
+   * The furthest that group time has ever been ahead of simulation time. A node that has seen such a group time remembers it, whatever
+   * is written later.
    */
   let most = Number.NEGATIVE_INFINITY;
   /** Returns the readings of an incarnation that are still valid. */
@@ -38,7 +38,7 @@ export const oneClockMovesNothing: WatchMaker = (truth) => {
   };
   const aheadOf = (key: string): number =>
     reportsOf(key).reduce((most, { ahead }) => Math.max(most, ahead), Number.NEGATIVE_INFINITY);
-  /** Returns the offset reached by enough other voters to form a majority with the leader. */
+  /** Returns the largest clock offset that enough other voters have reached to form a majority together with the leader. */
   const reached = (members: readonly Member[], leader: string): number => {
     if (members.length === 0) return Number.POSITIVE_INFINITY;
     const others = members.map(keyOf).filter((key) => key !== leader);
@@ -65,7 +65,7 @@ export const oneClockMovesNothing: WatchMaker = (truth) => {
         const ahead = stamp - truth.now;
         // The genesis entry has no timestamp.
         if (term !== hard.term || stamp === 0 || ahead <= most) continue;
-        // A configuration entry is timestamped before that configuration is in force.
+        // A configuration entry is timestamped before that configuration takes effect.
         const before = mirror.configurationAt(index - 1) ?? configuration;
         const may = Math.max(most, majority(before, key), majority(configuration, key)) + WAITED_MS;
         if (most > Number.NEGATIVE_INFINITY && ahead > may) {

@@ -1,7 +1,10 @@
 import { marksIn, openMarker } from '../observe/marks.ts';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A leader writes a checkpoint marker only after its log has the outcome of the previous one, and writes each outcome once. */
+/**
+ * A leader writes a checkpoint marker entry only after its log holds the outcome entry of the previous checkpoint. Each outcome entry is
+ * written once.
+ */
 export const oneMarkerOpen: WatchMaker = (truth) => {
   const name = 'one marker is open at a time';
   return {

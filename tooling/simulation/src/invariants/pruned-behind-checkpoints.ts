@@ -2,7 +2,7 @@ import { sameCursor } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A log never starts after its node's newest agreed checkpoint that is complete on disk. This holds after compaction, a
+ * A node's log never starts later than the newest agreed checkpoint that is complete on the node's disk. This holds after compaction, a
  * log reset, the removal of a checkpoint, and a crash at any moment.
  */
 export const prunedBehindCheckpoints: WatchMaker = (truth) => {

@@ -4,12 +4,12 @@ import type { WatchMaker } from '../observe/watch.ts';
 const LIMIT_MS = 2_000;
 
 /**
- * Readiness, which routes clients to a node, is accurate in both directions. A ready node has a leader. A node becomes
- * ready once its leader has committed an entry of its own term and the node has applied all committed entries.
+ * Clients are routed by readiness, so it must have neither false positives nor false negatives. A ready node has a leader. A node
+ * becomes ready once its leader has committed an entry of its own term and the node has applied all committed entries.
  */
 export const readyIsTrue: WatchMaker = (truth) => {
   const name = 'a ready node reports that it is ready';
-  /** The current mismatch of each node, and when it began. */
+  /** For each node whose reported readiness is currently wrong: what is wrong, and since when. */
   const wrong = new Map<string, { readonly what: string; readonly since: number }>();
   return {
     name,

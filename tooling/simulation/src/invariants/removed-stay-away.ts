@@ -14,17 +14,20 @@ function removalOf(of: MemberKey | string, history: readonly ConfigurationAt[]):
 }
 
 /**
- * A removed member is added again only if an operator or the node has requested it since. A node's own request must come from a
- * new directory, as far as the leader or the node can tell.
+ * A removed member is added again only if an operator or the node has requested that after the removal. The node's own request counts
+ * only if neither the leader nor the node can tell that its data directory belonged to the removed member.
  */
 export const removedStayAway: WatchMaker = (truth) => {
   const name = 'a removed node is added again only on request';
   /** Every configuration that any leader has written. */
   const written = new Map<string, ConfigurationAt>();
-  /** The newest configuration at the time of a node's last join request, and of an operator's last request to add it. */
+  /**
+   * The index of the newest configuration at the time of a node's last join request (`asked`), and at the time of an operator's last
+   * request to add the node (`wanted`).
+   */
   const asked = new Map<MemberKey, number>();
   const wanted = new Map<MemberKey, number>();
-  /** Returns true if a node's log proves that it was a member. */
+  /** Returns true if a node's log proves that the node was a member. */
   const knowsOfItself = (key: MemberKey): boolean => {
     const id = memberId(key);
     const { key: now, configurations } = truth.mirror(id);

@@ -1,6 +1,6 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A log is reset only to a committed entry, and keeps the entries after it, because other nodes may rely on them. */
+/** A log is reset only to a committed entry, and the entries after that one are kept, because other nodes may rely on them. */
 export const resetsKeepWhatFollows: WatchMaker = (truth) => {
   const name = 'a reset keeps what follows';
   return {

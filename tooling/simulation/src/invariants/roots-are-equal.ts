@@ -2,8 +2,8 @@ import type { PartName } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a fault and
- * states that include a skipped command, and those are never agreed.
+ * All replicas produce byte-identical checkpoints for an index. The exceptions are states corrupted by a fault and states that include a
+ * skipped command, and their checkpoints are never agreed.
  */
 export const rootsAreEqual: WatchMaker = (truth) => {
   const name = 'checkpoints at one index are equal';

@@ -2,8 +2,8 @@ import { keyOf, membersOf } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
 /**
- * A command is skipped only if every member's machine has failed on exactly that command. A node with the skip entry in
- * its log omits the command, and a node that has already applied it stops there.
+ * A command is skipped only if every member's state machine has failed on exactly that command. A node with the skip entry in its log
+ * omits the command, and a node that has already applied the command stops at the skip entry.
  */
 export const skippedByAll: WatchMaker = (truth) => {
   const name = 'no node has applied a skipped command';

@@ -1,9 +1,12 @@
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A write is clearly slow from this duration on, and an acknowledgement is clearly fast within this fraction of it. */
+/**
+ * A write is clearly slow if it takes at least `SLOW_MS`. An acknowledgement is clearly fast if it takes at most `FAST_SHARE` of the
+ * write's duration.
+ */
 const SLOW_MS = 240;
 const FAST_SHARE = 1 / 8;
-/** A leader may need two of its windows, each of five seconds and five writes. */
+/** A leader may need two measurement windows to notice that it is slow. Each window spans five seconds and five writes. */
 const MAX_STREAK_MS = 12_000;
 const MAX_STREAK_WRITES = 12;
 
@@ -14,7 +17,7 @@ interface Write {
   readonly acks: Map<string, number>;
 }
 
-/** Consecutive slow writes of one term, and the followers that were fast in all of them. */
+/** Consecutive slow disk writes of a leader within one term, and the followers that acknowledged all of them quickly. */
 interface Streak {
   readonly since: number;
   readonly term: number;

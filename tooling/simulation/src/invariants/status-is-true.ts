@@ -9,16 +9,16 @@ const NOTICED_MS = 3_000;
 /** A node's status matches what the simulator observes. */
 export const statusIsTrue: WatchMaker = (truth) => {
   const name = 'the status of a node is accurate';
-  /** The last entry applied by each process's machine. */
+  /** The last entry applied by each process's state machine. */
   const applied = new Map<string, number>();
-  /** Since when each node's log has rejected all writes for lack of space. */
+  /** For each node, the time since which its log has rejected all writes for lack of space. */
   const full = new Map<string, number>();
   return {
     name,
     applying: (node, index) => {
       applied.set(node, index);
     },
-    // A repaired state applies its log again.
+    // After its state is repaired, a node applies its log again.
     restored: (node, _values, trail) => {
       applied.set(node, trail.last);
     },

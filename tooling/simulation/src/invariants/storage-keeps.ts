@@ -24,7 +24,7 @@ export const storageKeeps: WatchMaker = (truth) => {
         return terms.findLast(({ first }) => first <= index)?.term ?? base.term;
       };
       const end = durableTerms.length - 1;
-      // Logs with equal last entries are equal. The log may also include writes that were in flight.
+      // Comparing the last entry is enough, by the log matching property. The log may also include writes that were in flight.
       if (last < end || termAt(end) !== durableTerms[end]) {
         const what = `entries up to ${end} of term ${durableTerms[end]}, and comes back with ${last}, of term ${termAt(end)} there`;
         if (!overwritten(node)) truth.violate(name, `${node} had on disk ${what}`);
@@ -46,7 +46,10 @@ export const storageKeeps: WatchMaker = (truth) => {
         `${node} writes a vote for ${hardState.vote} over one for ${vote}, in term ${term}`,
       );
   }
-  /** A write that was in flight at the crash, or was rejected just before, may have truncated the log. */
+  /**
+   * Returns true if the log may have been overwritten. A write that was in flight at the crash, or was rejected just before, may have
+   * truncated the log.
+   */
   function overwritten(node: string): boolean {
     const { terms, refusedTerms, durableTerms } = truth.mirror(node);
     return [terms, refusedTerms ?? terms].some((submitted) =>

@@ -1,7 +1,7 @@
 import { decodeMachineVersion, EntryKind, membersOf, payloadOf } from '@smalti/core';
 import type { WatchMaker } from '../observe/watch.ts';
 
-/** A machine version comes into force only when every member's program supports it, including members that are down. */
+/** A state machine version becomes active only when every member's program supports it, including members that are down. */
 export const versionsThatAllKnow: WatchMaker = (truth) => {
   const name = 'a version comes into force only when every member supports it';
   return {

@@ -26,7 +26,7 @@ export function adjustable(url: string, code: string): string {
   const reported: string[] = [];
   for (const constant of constantsOf(limits)) {
     const pieces = changed.split(new RegExp(`^((?:export )?)const (?=${constant}\\b)`, 'm'));
-    // This is a different source with the same name.
+    // The constant is missing, so this is a different source file with the same name.
     if (pieces.length === 1) continue;
     changed = `${pieces[0]}${pieces[1]}let   ${pieces[2]}`;
     const set = `(value) => { ${constant} = value; }`;

@@ -1,8 +1,8 @@
 import type { Limits } from './limit.ts';
 
 /**
- * A time slice that is always used up. Virtual time stands still during a turn, so this value makes each piece of work yield as if
- * it had taken the whole slice.
+ * A time slice length that always counts as used up. Virtual time stands still during an event loop turn, so no positive slice would
+ * ever expire. With this value, every piece of work yields.
  */
 const AT_ONCE = -1;
 
@@ -38,7 +38,7 @@ export const LIMITS: Limits = {
     { name: 'ASK_EVERY_MS', values: [300, 2_000] },
     { name: 'KNOWN_MS', values: [1_000, 20_000] },
   ],
-  // At least the messages that one election campaign sends to all peers.
+  // Each value must be at least the number of messages that one election campaign sends to all peers.
   'raft/persistence': [{ name: 'MAX_WAITING', values: [12, 64] }],
   'raft/term-table': [{ name: 'MAX_TERM_ROWS', values: [1, 3] }],
 
@@ -150,7 +150,8 @@ export const LIMITS: Limits = {
   'snapshot-sync/lease-keeper': [{ name: 'RENEW_EVERY_MS', values: [100, 1_000] }],
   'snapshot-sync/messages': [
     { name: 'MAX_NAMES', values: [2, 32] },
-    // Enough for the checkpoint being created, the previous agreed one, and one leased to the peer.
+    // Each value must allow for the checkpoint being created, the previous agreed checkpoint, and a checkpoint that is leased to the
+    // peer.
     { name: 'MAX_OFFERED', values: [3, 4] },
   ],
   'snapshot-sync/missing-parts': [

@@ -6,17 +6,17 @@ import type { DrawnLimits, LimitValue } from './limit.ts';
 
 const KIB = 1024;
 
-/** The limits that expire client sessions. They are sampled separately, and far more often than the rest. */
+/** The limits that expire client sessions. They are sampled separately, and are overridden far more often than the other limits. */
 const SESSIONS = 'core/session-limits';
 
-/** The fractions of runs that expire clients with commands in flight, and that override other limits. */
+/** The fraction of runs that expire client sessions with commands in flight, and the fraction of runs that override other limits. */
 const FORGETFUL = 1 / 3;
 const OTHERS = 1 / 2;
 
 /** Samples the product constants that a run overrides, and their values. */
 export function drawLimits(random: SimRandom): DrawnLimits {
   const drawn: Record<string, LimitValue> = {};
-  // Override either a few limits, so that one's effect does not mask another's, or many.
+  // Override either many limits or only a few. With only a few, the effect of one limit does not mask that of another.
   const share = random.chance(OTHERS) ? random.pick([0.05, 0.2, 0.5]) : 0;
   const forgets = random.chance(FORGETFUL);
   for (const [file, limits] of Object.entries(LIMITS)) {
@@ -37,8 +37,9 @@ export function forgetsClients(limits: DrawnLimits): boolean {
 /**
  * Samples the user-configurable limits. Half of the runs keep the defaults; in the rest each limit varies independently.
  *
- * @param crowded responses queue up in the lane, and all have the maximum size, so that any leaked capacity shows.
- * @param isSurrounded a node that catches up from lying peers gives up before they stop lying.
+ * @param crowded if true, choose limits with which sync responses queue up in the lane and all have the maximum size, so that any leak of
+ * queue capacity becomes visible.
+ * @param isSurrounded if true, shorten the fetch timeout, so that a node catching up from lying peers gives up before they stop lying.
  */
 export function drawBounds(
   random: SimRandom,
@@ -88,7 +89,7 @@ export function drawBounds(
         maxUncommittedBytes: [2 * KIB, 16 * KIB],
       }),
     },
-    // Short grace periods let garbage collection run, since nothing is collected for this long after a start.
+    // Use short grace periods so that garbage collection runs: nothing is collected during the grace period after a start.
     chunks: {
       graceMs: random.pick([0, 500, 3_000, 60_000]),
       ...some<Bounds['chunks']>({

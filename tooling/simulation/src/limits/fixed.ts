@@ -2,8 +2,8 @@
 type Reason = string;
 
 /**
- * The product constants that no run overrides, by source as in `catalogue.ts`. A bare source covers all its constants that the
- * catalogue does not list; `source:NAME` covers one.
+ * The product constants that no run overrides, grouped by reason. Source files are named as in `catalogue.ts`. A bare file name stands
+ * for all constants of that file that the catalogue does not list. `source:NAME` stands for one constant.
  */
 export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'part of a storage or wire format, which every version must share': [
@@ -87,7 +87,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/bounds',
     'raft/session-state',
     'snapshot-sync/missing-parts:MAX_PUT_BYTES',
-    // Fewer than the maximum number of members. A session that gets no slot is given no lease.
+    // This limit is lower than the maximum number of members. A sync session that gets no slot is given no lease.
     'snapshot-sync/peer-leases:MAX_LEASES',
     'sync-kit/async-session',
     'sync-kit/entry-server:MAX_READS',

@@ -3,11 +3,11 @@ export type LimitValue = number | Readonly<Record<string, number>>;
 
 /** A product constant that is a limit or a delay. */
 export interface Limit {
-  /** Its name in the source. */
+  /** The constant's name in the source. */
   readonly name: string;
   /** The alternative values that a run may use. */
   readonly values: readonly LimitValue[];
-  /** Constants of the same file that are derived from this one at load time, each with its ratio to it. */
+  /** Other constants in the same file are derived from this one at load time. This maps the name of each to its ratio to this constant. */
   readonly shares?: Readonly<Record<string, number>>;
 }
 

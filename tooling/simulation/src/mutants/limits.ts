@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 const COLLECTOR = 'packages/storage-chunks/src/collector.ts';
 const SESSIONS = 'packages/core/src/client-session/session-table.ts';
 
-/** Planted bugs that appear only when a limit is reached, which no run would do with the default limits. */
+/** Planted bugs that appear only when a limit is reached. With the default limits, no run would reach one. */
 export const limits: readonly Mutant[] = [
   {
     id: 'collects-what-one-needs',

@@ -11,13 +11,13 @@ export interface Change {
 export interface Planted extends Change {
   /** The name used on the command line. */
   readonly id: string;
-  /** Additional changes that disable redundant checks for the same condition. */
+  /** Additional changes that disable other checks of the same condition, which would otherwise mask the bug. */
   readonly also?: readonly Change[];
 }
 
 /** A known bug that seeds or tests must catch. */
 export interface Mutant extends Planted {
-  /** The hazard that it reintroduces, or the Raft rule that it breaks. */
+  /** The hazard that the bug reintroduces, or the Raft rule that it breaks. */
   readonly of: string;
   /** A description of the bug. */
   readonly what: string;

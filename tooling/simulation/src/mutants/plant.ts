@@ -34,7 +34,7 @@ export function plant(mutant: Planted): void {
 }
 
 /**
- * Loads these files' packages from source from now on, substituting the given contents.
+ * From now on, loads the packages that contain these files from source, and replaces the files with the given contents.
  *
  * @param sources the contents by path, relative to the repository root.
  */

@@ -1,6 +1,6 @@
 import type { Mutant } from './mutant.ts';
 
-/** Planted bugs in upgrades: which machine version is in force where. */
+/** Planted bugs in upgrades: which state machine version is active at which log index. */
 export const versions: readonly Mutant[] = [
   {
     id: 'raised-before-all-know',

@@ -12,17 +12,17 @@ import type { Place } from './skips.ts';
 
 /** Tracks the checkpoints in every node's store, and which of them are expected to diverge. */
 export class Checkpoints {
-  /** The roots of states with a flipped bit. */
+  /** The checkpoint root hashes of states with a flipped bit. */
   readonly odd = new Set<PartName>();
-  /** The roots of states that include a command that others may skip, with that command's entry. */
+  /** The checkpoint root hashes of states that include a command which other nodes may skip. Each maps to that command's entry. */
   readonly doubtful = new Map<PartName, Place>();
-  /** The checkpoint headers by root, for the roots that any store has received. */
+  /** The header of every checkpoint whose root chunk any store has received, by root hash. */
   readonly headers = new Map<PartName, CheckpointRoot>();
   /** The nodes whose checkpoints a fault has corrupted. */
   readonly rotten = new Set<string>();
   /**
-   * Counts of markers and their outcomes as written by leaders, log resets to a checkpoint, starts from a checkpoint,
-   * compacted entries, and pack files that garbage collection removed or rewrote.
+   * Counters for: checkpoint marker and outcome entries written by leaders; log resets to a checkpoint; starts from a checkpoint;
+   * compacted entries; and pack files that garbage collection removed or rewrote.
    */
   readonly counts = {
     markers: 0,
@@ -135,7 +135,7 @@ export class Checkpoints {
     return all;
   }
 
-  /** Records that a node is about to commit a checkpoint of its current or an earlier state. */
+  /** Records that a node is about to commit a checkpoint of its current state or of an earlier one. */
   keeping(node: string, { anchor, root, agreed }: Manifest): void {
     const after = this.#flips.get(node) ?? Number.POSITIVE_INFINITY;
     if (!agreed && anchor.index > after) this.odd.add(root);

@@ -24,7 +24,7 @@ export class ClientSessions {
     const envelope = decodeEnvelope(payloadOf(entry));
     if (envelope.type === 'close') this.#table.close(envelope.session, entry.stamp);
     if (!('sequence' in envelope)) return;
-    // For a multi-part command, the last part decides.
+    // For a multi-part command, only the last part is checked against the session table.
     if ('of' in envelope && envelope.part < envelope.of - 1) return;
     const { session, sequence } = envelope;
     const { type } = this.#table.take(envelope, index, entry.stamp);

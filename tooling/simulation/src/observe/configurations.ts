@@ -30,14 +30,17 @@ export function configurationsIn(entries: readonly Entry[]): ConfigurationAt[] {
   return found;
 }
 
-/** Returns true if the log's newest configuration comes from these most recently written entries. If not, none does. */
+/**
+ * Returns true if the log's newest configuration is in `entries`, the most recently written entries. Otherwise `entries` contains no
+ * configuration.
+ */
 export function bringsNewest(entries: readonly Entry[], configurations: readonly ConfigurationAt[]): boolean {
   const [first] = entries;
   const newest = configurations.at(-1);
   return first !== undefined && newest !== undefined && newest.index >= first.index;
 }
 
-/** Returns the voter sets: one, or two in a joint configuration (Raft §6). This is independent of the product's code. */
+/** Returns the voter sets: one, or two in a joint configuration (Raft §6). This function deliberately does not reuse the product's code. */
 export function electorates({ voters, outgoing }: Configuration): readonly (readonly Member[])[] {
   return [voters, outgoing].filter((list) => list.length > 0);
 }

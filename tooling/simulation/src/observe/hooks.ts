@@ -2,10 +2,10 @@ import type { Watch } from './watch.ts';
 
 type Hook = Exclude<keyof Watch, 'name'>;
 
-/** The callbacks of each hook, in the order of the watches. */
+/** The callbacks of each hook, in the order of the watches (invariant checkers). */
 export type Hooks = { readonly [Name in Hook]: readonly NonNullable<Watch[Name]>[] };
 
-/** Collects the callbacks once per run, because most watches implement few hooks and some hooks fire on every event. */
+/** Collects the callbacks once per run, because most watches (invariant checkers) implement few hooks and some hooks fire on every event. */
 export function hooksOf(watches: readonly Watch[]): Hooks {
   const of = <Name extends Hook>(name: Name): readonly NonNullable<Watch[Name]>[] =>
     watches.flatMap((watch) => {

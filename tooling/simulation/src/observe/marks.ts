@@ -1,14 +1,14 @@
 import { type CheckpointOutcome, decodeOutcome, type Entry, EntryKind, payloadOf } from '@smalti/core';
 
-/** A log entry about a checkpoint: either a marker that requests one, or its outcome. */
+/** A log entry about a checkpoint: either the marker entry that requests the checkpoint, or the entry that records its outcome. */
 export interface Mark {
   readonly index: number;
   readonly term: number;
-  /** Null for a marker. */
+  /** Null if the entry is the marker that requests the checkpoint. */
   readonly outcome: CheckpointOutcome | null;
 }
 
-/** Returns the marks in these log entries, in order. */
+/** Returns the checkpoint marks (marker and outcome entries) in these log entries, in order. */
 export function marksIn(entries: readonly Entry[]): Mark[] {
   const marks: Mark[] = [];
   for (const entry of entries) {
@@ -19,7 +19,7 @@ export function marksIn(entries: readonly Entry[]): Mark[] {
   return marks;
 }
 
-/** Returns the marker that has no outcome among these marks, or null. */
+/** Returns the checkpoint marker entry that has no outcome entry in `marks`, or null. */
 export function openMarker(marks: readonly Mark[]): Mark | null {
   const at = marks.findLastIndex(({ outcome }) => outcome === null);
   const marker = marks[at];

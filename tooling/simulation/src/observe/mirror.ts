@@ -13,8 +13,8 @@ import { type ConfigurationAt, configurationsIn } from './configurations.ts';
 import { type Mark, marksIn } from './marks.ts';
 
 /**
- * A log as terms by index, where index 0 precedes the first entry. It includes compacted entries and those covered by
- * an installed checkpoint, because the state contains them.
+ * A log, reduced to the term of the entry at each index. Index 0 precedes the first entry. It includes compacted entries and those
+ * covered by an installed checkpoint, because the state contains them.
  */
 export type Terms = number[];
 
@@ -28,34 +28,37 @@ export interface LogNow {
   readonly configurations: readonly Entry[];
 }
 
-/** Mirrors a node's log: what the node has submitted, and what its store has reported as durable. */
+/** The simulator's copy of a node's log: what the node has submitted to its store, and what its store has reported as durable. */
 export class Mirror {
-  /** As last submitted. */
+  /** The term at each index, as last submitted to the store. */
   readonly terms: Terms = [0];
   hard: HardState = NO_HARD_STATE;
   /** The log's configurations in order, as last submitted. */
   configurations: ConfigurationAt[] = [];
-  /** The log's checkpoint marks, as last submitted. */
+  /** The log's checkpoint marker and outcome entries, as last submitted. */
   marks: Mark[] = [];
-  /** The entry before the log's first, as last submitted. */
+  /** The position just before the log's first entry, as last submitted to the store. */
   base: Cursor = ORIGIN;
-  /** As of the last completed write. */
+  /** The term at each index, as of the last completed write. */
   readonly durableTerms: Terms = [0];
   durableHard: HardState = NO_HARD_STATE;
-  /** The log including writes rejected since the last completed one. A full disk may have persisted them anyway. */
+  /**
+   * The log, including the writes that were rejected since the last completed write. A full disk may have persisted the rejected writes
+   * anyway.
+   */
   refusedTerms: Terms | null = null;
   /** The member key of the node's current directory. */
   key: MemberKey | null = null;
   /** A fault has corrupted the disk, so nothing can be expected of its contents. */
   damaged = false;
-  /** The terms of committed entries by index, used for the part below a log's base. */
+  /** The terms of committed entries by index, used for the compacted prefix of a log. */
   readonly #committed: Terms;
   /**
-   * The entries that each of the node's past directories reported as durable and did not itself truncate. They remain
-   * after a disk is lost or damaged, because a leader that counts an earlier acknowledgement cannot know of that.
+   * For each data directory that the node has had, the entries that it reported as durable and did not truncate. Entries stay in this
+   * map after a disk is lost or damaged, because a leader that counts an earlier acknowledgement cannot know of the loss.
    */
   readonly #held = new Map<MemberKey, Terms>();
-  /** The marks that the log has or had. Some reappear when a write is rejected. */
+  /** The checkpoint marker and outcome entries that the log has or once had. Some reappear in the log when a write is rejected. */
   readonly #seen = new Map<string, Mark>();
 
   constructor(committed: Terms) {
@@ -106,7 +109,7 @@ export class Mirror {
     if (write.hardState !== undefined) this.durableHard = write.hardState;
   }
 
-  /** Returns true if the log has this entry. If so, later entries survive when it becomes the base. */
+  /** Returns true if the log has this entry. If so, resetting the log to this entry keeps the later entries. */
   has({ index, term }: Pick<Mark, 'index' | 'term'>): boolean {
     return this.terms[index] === term;
   }
@@ -140,7 +143,7 @@ export class Mirror {
     this.#replace(this.durableTerms, now);
     this.durableHard = now.hard;
     const held = this.#heldNow;
-    // Entries that a damaged disk has lost still count as once held.
+    // Remember the entries that a damaged disk has lost, because the node did once acknowledge them.
     const lost = this.damaged ? held.slice(now.last + 1) : [];
     this.#replace(held, now);
     held.push(...lost);
@@ -188,7 +191,7 @@ export class Mirror {
     }
   }
 
-  /** Fills the log up to its base with the committed entries that the base stands for. */
+  /** Fills in the compacted prefix of the log, up to the given base entry, with the terms of the committed entries. */
   #fill(terms: Terms, { index, term }: Cursor): void {
     for (let i = 1; i < index; i++) terms[i] = this.#committed[i] ?? -1;
     if (index > 0) terms[index] = term;

@@ -15,7 +15,7 @@ export interface Place {
   readonly term: number;
 }
 
-/** A skip and the entry that contains it. */
+/** An instruction to skip a command, and the log entry that contains it. */
 export interface SkipAt {
   readonly at: Cursor;
   readonly entry: EntryName;
@@ -29,45 +29,49 @@ export interface SkipsPort {
   keyOf(node: string): MemberKey | null;
 }
 
-/** Returns the last entry of a command's batch. Skips and machine failures refer to that entry. */
+/** Returns the last entry of a command's batch. Skip entries and state machine failures refer to that entry. */
 export function lastOf({ index, term }: Place, { more }: KvCommand): Place {
   return { index: index + more, term };
 }
 
 /**
- * Tracks skipped commands, machine failures, and the nodes that applied a command that is poison to others. A process
- * that can apply such a command may reach it before the skip entry arrives. It then stops, and until then its state must
- * not be relied on. So its actions are checked against the other nodes' only once a client has relied on them.
+ * Tracks skipped commands, state machine failures, and the nodes that applied a poison command: one on which other nodes' state machines
+ * fail. A process that can apply such a command may reach it before the skip entry arrives. That process stops when the skip entry
+ * arrives, and its state must not be relied on in the meantime. Its actions are therefore checked against those of the other nodes only
+ * once a client has relied on them.
  */
 export class Skips {
   readonly #port: SkipsPort;
-  /** Every skip that was ever written, by index and term. */
+  /** Every skip entry that was ever written, by index and term. */
   readonly #all = new Map<string, SkipAt>();
-  /** Machine failures, by member and entry. */
+  /** State machine failures, by member and entry. */
   readonly #failed = new Set<string>();
-  /** The nodes whose machine has failed in their current process. */
+  /** The nodes whose state machine has failed in their current process. */
   readonly #failing = new Set<string>();
   readonly #appliers = new Map<string, Set<MemberKey>>();
-  /** The poison entries whose application a client has relied on. */
+  /** The poison entries that were applied, and whose effect a client has relied on. */
   readonly #relied = new Map<string, Place>();
-  /** For each node, the poison entry it applied that no client relies on yet, and its deferred events since. */
+  /**
+   * For each node: the poison entry that it applied and that no client relies on yet, and the node's events that were deferred since
+   * then.
+   */
   readonly #held = new Map<string, { readonly entry: Place; readonly rest: (() => void)[] }>();
 
   constructor(port: SkipsPort) {
     this.#port = port;
   }
 
-  /** The committed skips. */
+  /** The committed skip entries. */
   get committed(): readonly SkipAt[] {
     return [...this.#all.values()].filter(({ at }) => this.#port.isCommitted(at));
   }
 
-  /** The number of distinct pairs of failed machine and command. */
+  /** The number of state machine failures. Each pair of member and command counts once. */
   get failures(): number {
     return this.#failed.size;
   }
 
-  /** Records entries written to any log. @returns the skips among them. */
+  /** Records entries written to any log. @returns the skip entries among them. */
   wrote(entries: readonly Entry[]): readonly SkipAt[] {
     const skips: SkipAt[] = [];
     for (const written of entries) {
@@ -84,12 +88,12 @@ export class Skips {
     return this.committed.some((skip) => isSame(skip.entry, entry));
   }
 
-  /** Returns true if the node's log has a skip for this entry. */
+  /** Returns true if the node's log has a skip entry that skips `entry`. */
   isSkippedIn(node: string, entry: Place): boolean {
     return [...this.#all.values()].some((skip) => isSame(skip.entry, entry) && this.#port.has(node, skip.at));
   }
 
-  /** Records that a node's machine failed on this entry's command. */
+  /** Records that a node's state machine failed on this entry's command. */
   fails(node: string, entry: Place): void {
     this.#failing.add(node);
     this.#failed.add(`${this.#port.keyOf(node)} ${nameOf(entry)}`);
@@ -99,7 +103,7 @@ export class Skips {
     return this.#failed.has(`${key} ${nameOf(entry)}`);
   }
 
-  /** Records that a node applied a command that is poison to others. */
+  /** Records that a node applied a poison command on which other nodes fail. */
   applies(node: string, entry: Place): void {
     const key = this.#port.keyOf(node);
     const those = this.#appliers.get(nameOf(entry)) ?? new Set();
@@ -112,7 +116,7 @@ export class Skips {
     return this.#appliers.get(nameOf(entry)) ?? new Set();
   }
 
-  /** Returns true if there is a known reason why the node's machine has stopped applying. */
+  /** Returns true if there is a known reason why the node's state machine has stopped applying. */
   explains(node: string): boolean {
     return this.#failing.has(node) || this.#held.has(node);
   }
@@ -121,7 +125,7 @@ export class Skips {
     return this.#relied.has(nameOf(entry));
   }
 
-  /** The entries that were skipped even though a client relies on their application. */
+  /** The entries that were skipped even though a client relies on their having been applied. */
   get broken(): readonly Place[] {
     if (this.#relied.size === 0) return [];
     return this.committed.flatMap(({ entry }) => (this.isReliedOn(entry) ? [entry] : []));
@@ -132,7 +136,10 @@ export class Skips {
     return this.#held.get(node)?.entry ?? null;
   }
 
-  /** Returns the index at which the node must stop, as far as is known. */
+  /**
+   * Returns the index at which the node must stop applying: that of the committed skip entry for a poison command that the node has
+   * applied. Returns infinity if there is none.
+   */
   limitOf(node: string): number {
     const held = this.heldBy(node);
     const skips = held === null ? [] : this.committed.filter(({ entry }) => isSame(entry, held));
@@ -143,7 +150,7 @@ export class Skips {
     this.#held.set(node, { entry, rest: [] });
   }
 
-  /** Defers an event until a client relies on the process. */
+  /** Defers an event until a client relies on the poison entry that the node has applied. */
   later(node: string, what: () => void): void {
     this.#held.get(node)?.rest.push(what);
   }

@@ -38,7 +38,7 @@ export interface Violation {
 export interface LeaderContact {
   readonly node: string;
   readonly term: number;
-  /** The configuration it wrote, or null if it has just become leader. */
+  /** The configuration that the leader wrote, or null if the node has just become leader. */
   readonly change: ConfigurationAt | null;
 }
 
@@ -56,18 +56,21 @@ export class Truth {
   });
   readonly checkpoints = new Checkpoints((node) => this.skips.heldBy(node));
   readonly clientSessions = new ClientSessions();
-  /** The newest machine version that each node's latest program supports. */
+  /** The newest state machine version that each node's latest program supports. */
   readonly programs = new Map<string, number>();
   /** The leader of each term. */
   readonly leaders = new Map<number, string>();
-  /** The term at each index that any node considers committed. */
+  /** The term of each entry that any node considers committed, by index. */
   readonly committed: number[] = [0];
-  /** By index, the highest term with a leader when the entry was first considered committed. Never decreases. */
+  /**
+   * For each index, the highest term with an elected leader at the moment when that entry was first considered committed. The values
+   * never decrease.
+   */
   readonly committedIn: number[] = [0];
   #newestTerm = 0;
   /** The commit index that each running process has revealed. */
   readonly claims = new Map<string, number>();
-  /** The number of entries overwritten by another leader's. */
+  /** The number of entries overwritten by entries from another leader. */
   truncations = 0;
   /** The number of configuration entries that leaders have written. */
   configurations = 0;
@@ -121,8 +124,9 @@ export class Truth {
   }
 
   /**
-   * Returns true if the entry is on a majority under any configuration, at or after its index, of a log that has it. Its
-   * leader may have committed it under a later configuration that other nodes do not have yet.
+   * Returns true if the entry may have been committed: some log has the entry, and a majority of voters has it on disk. Any
+   * configuration in that log from the entry's index onward may define the majority, because the leader may have committed the entry
+   * under a later configuration that other nodes do not have yet.
    */
   mayBeCommitted(index: number, term: number): boolean {
     return [...this.mirrors.values()].some(
@@ -132,7 +136,7 @@ export class Truth {
     );
   }
 
-  /** The configurations that may be in force: the newest committed one, and any later one in any log. */
+  /** The configurations that may be in effect: the newest committed one, and any later one in any log. */
   get inForce(): readonly ConfigurationAt[] {
     const all = [...this.mirrors.values()].flatMap(({ configurations }) => configurations);
     const agreed = all.filter(({ index, term }) => this.committed[index] === term);
@@ -170,8 +174,8 @@ export class Truth {
       this.#tell(`${node} cuts its log from ${write.truncateFrom}, it ended at ${before}`);
     }
     const cutTerm = write.truncateFrom === undefined ? undefined : mirror.terms[write.truncateFrom];
-    // Followers learn the commit index with this write's entries or later, and a leader whose machine failed applies
-    // nothing.
+    // Take the commit index from the hard state too. Followers learn the commit index with this write's entries or later, and a leader
+    // whose state machine failed applies nothing.
     if (write.hardState !== undefined) this.claim(node, write.hardState.commit);
     mirror.submitted(write);
     this.#noteLeader(node, write);
@@ -331,7 +335,7 @@ export class Truth {
     for (const report of this.skips.reliedOn(entry)) report();
   }
 
-  /** Records that a node's machine failed on a command. */
+  /** Records that a node's state machine failed on a command. */
   machineFails(node: string, at: AppliedAt, command: KvCommand): void {
     const last = lastOf(at, command);
     this.claim(node, last.index);
@@ -350,18 +354,19 @@ export class Truth {
   }
 
   weakly(node: string, key: string, value: string | null, index: number, ageMs: number): void {
-    // As the operations guide documents, such a node may expose a command that others skip.
+    // As the operations guide documents, a node that has applied a poison command may expose its effect, even though other nodes skip
+    // it.
     if (this.skips.heldBy(node) !== null) return;
     for (const hook of this.#hooks.weakly) hook(node, key, value, index, ageMs);
   }
 
-  /** Records a message that a node's provider received from a peer's sync session. */
+  /** Records a message that a node's sync provider received from a peer's sync session. */
   heard(node: string, peer: string, { type, nonce, at, root, release = false }: ObservedMessage): void {
     if (type !== 'lease' || nonce === undefined || at === undefined || root === undefined) return;
     this.leased(node, { peer, nonce, at, root }, release);
   }
 
-  /** Records that a session requested or released a checkpoint lease. */
+  /** Records that a sync session requested or released a checkpoint lease. */
   leased(node: string, lease: Asked, release: boolean): void {
     if (release) this.leases.released(node, lease);
     else {
@@ -370,7 +375,7 @@ export class Truth {
     }
   }
 
-  /** Snapshot sync's default lease is one minute. If the total bytes or time are capped, leases are not guaranteed. */
+  /** Snapshot sync's default lease is one minute. If the run limits the total size or duration of leases, they are not guaranteed. */
   get #leaseTerms(): LeaseTerms {
     const { leaseMs = 60_000, maxLeaseMs, leasedBytes } = this.bounds.parts;
     return { leaseMs, promised: maxLeaseMs === undefined && leasedBytes === undefined };

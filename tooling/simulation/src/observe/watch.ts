@@ -29,7 +29,7 @@ export interface Reset {
   readonly after: number;
 }
 
-/** Since when components have been healthy, as seen by the simulator; infinity if they are not. */
+/** Reports since when a link or node has been healthy, as seen by the simulator. The time is infinity for an unhealthy component. */
 export interface HealthySince {
   ofNode(node: string): number;
   /** Considers only the link between two nodes. */
@@ -43,7 +43,7 @@ export interface HealthySince {
 /** A node at the end of a run, when all requests are answered and all nodes have caught up. */
 export interface SettledNode {
   readonly status: GroupStatus;
-  /** The number of unreleased leases in its checkpoint store. */
+  /** The number of unreleased leases in the node's checkpoint store. */
   readonly leases: number;
   /** Reads a checkpoint chunk. The result is null if it is missing or corrupt. */
   read(part: PartName, done: (bytes: Uint8Array | null) => void): void;
@@ -66,21 +66,21 @@ export interface Watch {
   /** A store was opened. `truth` still has the node's previous state. */
   opening?(node: string, opened: LogNow): void;
   /**
-   * A write was submitted to the store, and the mirror already has it. `before` is the previous end of the log. `cutTerm`
-   * is the term of the first truncated entry, or undefined if there was none.
+   * A write was submitted to the store, and the simulator's `Mirror` of the log already has it. `before` is the previous end of the log.
+   * `cutTerm` is the term of the first truncated entry, or undefined if there was none.
    */
   wrote?(node: string, write: LogWrite, before: number, cutTerm: number | undefined): void;
   /** A write has completed. */
   persisted?(node: string, write: LogWrite): void;
   /** A log is about to be compacted through this index. */
   pruning?(node: string, through: number): void;
-  /** A reset was submitted to the store, and the mirror already has it. */
+  /** A reset was submitted to the store, and the simulator's `Mirror` of the log already has it. */
   reset?(node: string, reset: Reset): void;
   /** A checkpoint was durably committed. `truth.checkpoints` already includes it. */
   kept?(node: string, manifest: Manifest): void;
   /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
-  /** A machine's state was replaced by a checkpoint. */
+  /** A state machine's state was restored from a checkpoint. */
   restored?(node: string, values: Iterable<[string, string]>, trail: Trail): void;
   /** Called periodically for each running node. @param has returns whether its store has a chunk. */
   looked?(node: string, has: (part: PartName) => boolean): void;
@@ -101,13 +101,16 @@ export interface Watch {
   /** A node revealed that it considers everything through this index committed. */
   claimed?(node: string, index: number): void;
   applied?(node: string, at: AppliedAt, command: KvCommand, result: KvResult): void;
-  /** A machine reached a poison command, and either fails on it or applies it. @param last the last entry of its batch. */
+  /** A state machine reached a poison command, and either fails on it or applies it. @param last the last entry of its batch. */
   meets?(node: string, last: Place): void;
-  /** A machine is applying the command at this index. `applied` follows once it is known that all nodes apply it. */
+  /**
+   * A state machine is applying the command at this index. The `applied` hook follows once it is known that all nodes apply this
+   * command.
+   */
   applying?(node: string, index: number): void;
   /** A client's command was acknowledged as applied. */
   acknowledged?(node: string, reported: ClientResponse): void;
-  /** A client's command was reported as not applied, and must never be. */
+  /** A client's command was reported as not applied, so it must never be applied. */
   refused?(node: string, command: KvCommand): void;
   /** A stale read was answered from the state at `index`. `ageMs` is its maximum age, or infinity if unknown. */
   weakly?(node: string, key: string, value: string | null, index: number, ageMs: number): void;
@@ -115,5 +118,5 @@ export interface Watch {
   ended?(node: string): void;
 }
 
-/** Creates a watch for one run. Each file in `invariants` exports one. */
+/** Creates a watch (invariant checker) for one run. Each file in `invariants` exports one. */
 export type WatchMaker = (truth: Truth) => Watch;

@@ -15,7 +15,7 @@ export function changed(bytes: Uint8Array, random: SimRandom): Uint8Array {
 
 /**
  * Corrupts a value's encoding several times. Each result must be rejected, or decode to a value that encodes to the same bytes,
- * which shows that the decoder ignored nothing.
+ * which shows that the decoder ignored no bytes.
  *
  * @throws Error if neither holds. Decoder errors other than a rejection of the bytes are rethrown.
  */

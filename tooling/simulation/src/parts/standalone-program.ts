@@ -23,7 +23,7 @@ export class StandaloneProgram {
     this.node = this.sim.node('alone');
   }
 
-  /** The ports of the running process. */
+  /** The platform ports (clock, disk and so on) of the running process. */
   get ports(): SimPorts {
     return { ...this.node.ports, hasher: nodeHasher };
   }

@@ -8,10 +8,10 @@ export interface Branch {
   /** The branch's range in the source. */
   readonly start: number;
   readonly end: number;
-  /** `rest` means the remaining statements of a statement list. */
+  /** The kind of branch. `rest` means the remaining statements of a statement list. */
   readonly kind: Kind;
   readonly line: number;
-  /** The names of the enclosing functions, or the branch's own; empty if there are none. */
+  /** The names of the enclosing functions, including the branch itself if it is a function; empty if there are none. */
   readonly within: string;
   /** The branch's code and its condition, on one line. */
   readonly text: string;

@@ -42,7 +42,7 @@ export class Coverage {
    * @param first the first seed of the run.
    * @param lists whether to list the missed branches.
    * @param keeps whether to save this coverage as the new baseline.
-   * @returns whether coverage fell below the baseline for as many seeds.
+   * @returns whether coverage fell below the baseline. Always false if the run had fewer seeds than the baseline.
    */
   tell(
     print: (line: string) => void,

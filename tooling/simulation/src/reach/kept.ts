@@ -4,22 +4,25 @@ import type { Share } from './report.ts';
 export interface Kept {
   /** The number of seeds, starting at 1. */
   readonly seeds: number;
-  /** For each folder, the percentage of branches that were covered or have a reason. */
+  /** For each folder, the percentage of branches that were covered or have a documented reason for being missed. */
   readonly shares: Readonly<Record<string, number>>;
 }
 
 /**
- * Any product change alters what the seeds do, and so which rarely covered branches they miss. This is the tolerated
- * drop, in percent of a folder and in branches.
+ * The tolerated drop in coverage, as a percentage of a folder's branches and as a number of branches. Some tolerance is needed because
+ * any product change alters what the seeds do, and therefore which rarely covered branches they miss.
  */
 const NOISE = { percent: 1, branches: 2 } as const;
 
-/** Returns the percentage of branches that were covered or have a reason, to one decimal. */
+/** Returns the percentage of branches that were covered or have a documented reason for being missed, to one decimal. */
 export function percentOf({ all, entered, reasoned }: Share): number {
   return percent(entered + reasoned, all);
 }
 
-/** Returns the percentage of branches that were covered, ignoring reasons, to one decimal. */
+/**
+ * Returns the percentage of branches that were really covered, to one decimal. Missed branches count as missed even if they have a
+ * documented reason.
+ */
 export function enteredOf({ all, entered }: Share): number {
   return percent(entered, all);
 }

@@ -1,14 +1,17 @@
 import { type Insertion, withInsertions } from '../insertions.ts';
 import type { Branch } from './branches.ts';
 
-/** The global, one per thread, through which instrumented sources report newly covered branches by file. */
+/**
+ * The name of the global variable through which instrumented sources report newly covered branches by file. Each thread has its own copy
+ * of the variable.
+ */
 const MARKS = '__smaltiMarks';
 
 /** The covered branches by file, as indexes into the file's list of branches. */
 export type Marks = Readonly<Record<string, readonly number[]>>;
 
 /**
- * Instruments a source to mark each branch it enters, preserving line numbers. Each branch has its own variable, which is the
+ * Instruments a source to record each branch that is executed, preserving line numbers. Each branch has its own variable, which is the
  * fastest thing to set; that matters because instrumented code runs for hours.
  */
 export function marked(path: string, source: string, branches: readonly Branch[]): string {

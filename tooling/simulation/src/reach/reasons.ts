@@ -9,7 +9,7 @@ export interface Reason {
   readonly branch: string;
 }
 
-/** The prefix of reasons for reachable branches. */
+/** The prefix that marks a reason's branches as reachable, but rarely covered. */
 const SELDOM = 'Seldom: ';
 
 /**

@@ -7,15 +7,15 @@ import type { Source } from './sources.ts';
 export interface Share {
   readonly all: number;
   readonly entered: number;
-  /** Branches that were not covered but have a reason. */
+  /** Branches that were not covered but have a documented reason for that. */
   readonly reasoned: number;
-  /** How many of those are unreachable. */
+  /** How many of the branches counted in `reasoned` are unreachable. */
   readonly unreachable: number;
 }
 
 const NOTHING: Share = { all: 0, entered: 0, reasoned: 0, unreachable: 0 };
 
-/** A branch that no seed covered, although some covered the enclosing code. */
+/** A branch that no seed covered, although some seeds covered the enclosing code. */
 export interface Missed {
   readonly source: Source;
   readonly branch: Branch;
@@ -24,7 +24,7 @@ export interface Missed {
 /** The branch coverage report. */
 export interface Report {
   readonly shares: ReadonlyMap<string, Share>;
-  /** The missed branches that have no reason. Branches nested in them are not listed. */
+  /** The missed branches that have no documented reason. Branches nested in them are not listed. */
   readonly missed: readonly Missed[];
   /** Reasons whose branches no longer exist, or were covered although declared unreachable. */
   readonly outdated: readonly Reason[];

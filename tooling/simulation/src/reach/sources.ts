@@ -54,7 +54,7 @@ export function measuredSources(): readonly Source[] {
   });
 }
 
-/** Loads the measured packages from instrumented sources from now on: see `marks.ts`. None of their modules may be imported yet. */
+/** From now on, loads the measured packages from instrumented sources: see `marks.ts`. None of their modules may be imported yet. */
 export function loadMarked(sources: readonly Source[]): void {
   const packages = new Set(sources.map(({ url }) => url.slice(0, url.indexOf('/src/'))));
   const byUrl = new Map(sources.map((source) => [source.url, source]));
@@ -69,7 +69,7 @@ export function loadMarked(sources: readonly Source[]): void {
       const loaded = next(url, context);
       const source = byUrl.get(url);
       if (source === undefined || loaded.source == null) return loaded;
-      // Earlier load hooks preserve the positions of all branches.
+      // The branch offsets are still valid for this text, because earlier load hooks do not move any code.
       const text =
         typeof loaded.source === 'string' ? loaded.source : new TextDecoder().decode(loaded.source);
       return { ...loaded, source: marked(source.path, text, source.branches) };

@@ -6,26 +6,26 @@ import type { Place } from '../observe/skips.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** The polling intervals in milliseconds. The operator polls slowly unless a machine has failed. */
+/** The polling intervals in milliseconds. The operator polls slowly unless a state machine has failed. */
 const POLL_INTERVAL_MS = 50;
 const REST_MS = 250;
 const TIMEOUT_MS = 2_000;
-/** The candidates for a run's maximum pause between two node restarts, in milliseconds. */
+/** Each run picks one of these values as its maximum pause between two node restarts, in milliseconds. */
 const PAUSES = [100, 500, 2_000] as const;
-/** The probability of each optional action per poll. At the end of a run they are always taken. */
+/** The probability of each optional action per poll. At the end of a run the optional actions are always taken. */
 const OPTIONAL_ACTION_PROBABILITY = 0.002;
 const SKIPS = 0.2;
-/** The probability of requesting a checkpoint between the command and its skip. */
+/** The probability of requesting a checkpoint after a command has failed and before it is skipped. */
 const TAKES = 0.3;
 /** The fraction of skip requests that are deliberately invalid. */
 const WRONG = 0.1;
-/** The probability of restarting other nodes with a fixed program just before requesting the skip. */
+/** The probability of restarting other nodes with a corrected program just before the operator asks to skip the failed command. */
 const RASH = 0.5;
 
 /**
- * Simulates an operator who handles machine failures: skips commands that no replica can apply, restarts nodes, and
- * deploys fixed programs. A command that a former member has applied is never skipped, since only an operator can know
- * about that.
+ * Simulates an operator who handles state machine failures by skipping commands that no replica can apply, restarting nodes, and
+ * deploying corrected programs. The operator never skips a command that a former member has applied. The group cannot detect that case;
+ * only an operator can.
  */
 export class Operator {
   readonly counts = { skipped: 0, refused: 0 };
@@ -71,7 +71,7 @@ export class Operator {
       if (needsStart(status)) waiting.push({ member, leads: role === 'leader' });
       else if (machineFailure === null) continue;
       else if (this.#isToBeMended(machineFailure.at)) this.#mend(member);
-      // Other nodes may have failed before the leader, and be waiting for its restart.
+      // Prefer the leader's failure: other nodes may have failed at an earlier entry, and be waiting for the leader's restart.
       else if (failed === null || role === 'leader') failed = machineFailure.at;
     }
     this.#startOne(waiting);
@@ -97,7 +97,7 @@ export class Operator {
   #isToBeMended(at: Place): boolean {
     const { truth, settings } = this.#world;
     if (settings.poison?.mends === true && this.#random.chance(OPTIONAL_ACTION_PROBABILITY)) return true;
-    // A node has applied the command, so deploying a fixed program is ultimately the only remedy.
+    // A node has applied the command, so deploying a corrected program is ultimately the only remedy.
     return truth.skips.appliersOf(at).size > 0 && this.#happens(OPTIONAL_ACTION_PROBABILITY);
   }
 
@@ -119,8 +119,8 @@ export class Operator {
   }
 
   /**
-   * Returns true if a member or earlier incarnation that the skip does not consult may have given a client the
-   * command's result.
+   * Returns true if a former member or an earlier incarnation applied the command. A skip request does not consult such nodes, although
+   * they may have given a client the command's result.
    */
   #wasAppliedElsewhere(at: Place): boolean {
     const { truth } = this.#world;
@@ -156,7 +156,10 @@ export class Operator {
     );
   }
 
-  /** Removes members that have not failed and never will: permanently lost nodes, and incarnations whose disk is gone. */
+  /**
+   * Removes members whose state machine has not failed on the command and never will: permanently lost nodes, and incarnations whose
+   * disk is gone.
+   */
   #removeLost(leader: Member, named: readonly string[]): void {
     const { truth } = this.#world;
     const members = truth.inForce.flatMap(({ configuration }) => membersOf(configuration));
@@ -171,12 +174,15 @@ export class Operator {
   }
 }
 
-/** Returns true if a member's machine has stopped applying. Removed nodes are ignored. */
+/** Returns true if a member's state machine has stopped applying. Removed nodes are ignored. */
 function needsCare({ machineFailure, trouble }: GroupStatus): boolean {
   return machineFailure !== null && trouble?.includes('was removed') !== true;
 }
 
-/** Returns true if the node needs a restart: the command it failed on was skipped, or it applied a skipped command. */
+/**
+ * Returns true if the node needs a restart: either the command that it failed on has been skipped, or it applied a command that was
+ * later skipped.
+ */
 function needsStart({ trouble }: GroupStatus): boolean {
   return trouble?.includes('start this node again') === true;
 }

@@ -72,7 +72,7 @@ const RELUCTANT_LEADER_FRACTION = 1 / 4;
 /** The fraction of runs with a rolling upgrade. */
 const UPGRADES = 1 / 4;
 
-/** Plans one restart of each initial member with the new program, in addition to its other faults. */
+/** Plans one restart of each initial member with the new program, in addition to the run's other faults. */
 function drawUpgrade(random: SimRandom, nodes: number, lengthMs: number): readonly PlannedFault[] {
   if (!random.chance(UPGRADES)) return [];
   const targets = random.shuffle(idsOf({ nodes, others: 0 }));
@@ -117,13 +117,16 @@ function withSlowLeader(plan: Plan): Plan {
   };
   return {
     ...plan,
-    // An operator would move the leadership before the leader does.
+    // Omit the `members` workload, whose operator would transfer leadership before the slow leader does so itself.
     workloads: plan.workloads.filter((name) => name !== 'members'),
     faults: [slow, ...plan.faults.filter(({ at }) => at >= UNDISTURBED_MS)],
   };
 }
 
-/** The fraction of runs that include each staged fault, and how many times it occurs. */
+/**
+ * The fraction of runs that include each staged fault (a scripted multi-step scenario), and how many times the fault occurs in such a
+ * run.
+ */
 const IS_STAGED = 1 / 2;
 const STAGED_TIMES = 3;
 
@@ -140,7 +143,7 @@ function drawStaged(seed: number | string, nodes: readonly string[], lengthMs: n
   });
 }
 
-/** The fraction of runs with one of the faults that need undamaged disks, and how many times it occurs. */
+/** The fraction of runs with one of the faults that need undamaged disks, and how many times that fault occurs in such a run. */
 const EXCLUSIVE_FRACTION = 1 / 4;
 const EXCLUSIVE_TIMES = 3;
 
@@ -178,12 +181,12 @@ function drawQuirks(random: SimRandom): MachineQuirks {
   return { alarms: random.chance(0.5), batches: random.chance(0.5) };
 }
 
-/** The bootstrap modes, repeated according to their weights. */
+/** The bootstrap modes, with more likely modes listed several times. */
 const FOUNDING = ['first', 'first', 'first', 'all', 'all', 'nobody', 'nobody', 'alone'] as const;
 
 /**
- * The faults allowed when n1 is configured to bootstrap alone. If it lost its disk while no member could reach it, it would
- * bootstrap a second cluster, and nothing could prevent that.
+ * The faults allowed when n1 is configured to bootstrap alone. If n1 lost its disk while no member could reach it, it would bootstrap a
+ * second cluster, and nothing could prevent that.
  */
 const WITHIN_REACH: ReadonlySet<string> = new Set([
   'slow disk',
@@ -205,7 +208,7 @@ const QUIET = 1 / 6;
 const CONFUSED = 1 / 6;
 const CONFUSED_TIMES = 4;
 
-/** The share of runs in which nodes are restarted with other strategies, and the number of such restarts. */
+/** The share of runs in which nodes are restarted with different sync strategies, and the number of such restarts. */
 const OTHER_STRATEGIES = 1 / 8;
 const OTHER_STRATEGIES_TIMES = 12;
 
@@ -213,9 +216,12 @@ const OTHER_STRATEGIES_TIMES = 12;
 const PLUGINS = 1 / 8;
 const UNRULY_TIMES = 10;
 const WRONG_TIMES = 2;
-/** All strategies may fail at once. Retry them soon, because runs are short. */
+/** All sync strategies may fail at once. Retry them soon, because runs are short. */
 const SHORT_PAUSES = { 'raft/bounds:MAX_PAUSE_MS': 500 };
-/** The fraction of those runs whose nodes soon abandon a session that only claims to make progress. */
+/**
+ * Among runs with third-party sync strategies, the fraction in which nodes quickly abandon a sync session that only claims to make
+ * progress.
+ */
 const LOW_CREDIT_FRACTION = 1 / 4;
 const LITTLE_CREDIT = { 'raft/sync-host:DEFAULT_STALL_MS': 4_000, 'raft/bounds:CREDIT_FACTOR': 1 };
 
@@ -257,7 +263,8 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
   const crowd = new SimRandom(`crowded ${seed}`);
   const crowded = crowd.chance(CROWDED) && !isAlone ? drawOften(crowd, crowdedLines, 4, run) : [];
   const limits = drawLimits(new SimRandom(`limits ${seed}`));
-  // A duplicate arrives after its session expired only if a node missed the first response and is still waiting.
+  // For a duplicate command to arrive after its client session has expired, a node must have missed the first response and still be
+  // waiting.
   const forgets = forgetsClients(limits) && !isAlone;
   const unheard = forgets ? drawOften(new SimRandom(`unheard ${seed}`), unheardAnswers, 8, run) : [];
   const isQuiet = !isAlone && new SimRandom(`quiet ${seed}`).chance(QUIET);
@@ -283,7 +290,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     ? { reluctant: reluctance.pick(founders) }
     : {};
   const staged = isAlone || isSpared ? [] : drawStaged(seed, idsOf({ nodes, others: OTHERS }), lengthMs);
-  // With a small leader window, a lagging node has to sync from the lying peers.
+  // If the leader keeps few entries in memory, a lagging node has to sync from the lying peers.
   const isSurrounded = staged.some(({ fault }) => fault === surrounded.name);
   const hasToCatchUp = crowded.length > 0 || isSurrounded;
   const isSlow = lasting.some(({ fault }) => fault === 'slow majority');
@@ -304,7 +311,7 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     ]),
     windowBytes: Math.min(random.pick([1, 4_000, 64_000, 1_000_000]), hasToCatchUp ? 4_000 : 1_000_000),
     maxAppendBytes: random.pick([400, 4_000, 64_000]),
-    // Disks are slower than clients only if each write gets its own fsync.
+    // A batch limit of 1 gives each write its own fsync. Only then can a disk be slower than the clients.
     maxBatchBytes: random.chance(0.25) || isSlow ? 1 : 8 * 1024 * 1024,
     // Few runs use leader leases, because they leave less work for the other mechanisms that keep reads fresh.
     leases: new SimRandom(`leases ${seed}`).chance(0.25),
@@ -359,13 +366,13 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     onlyIf === undefined ? random.chance(0.6) || always : onlyIf(settings),
   )
     .map(({ name }) => name)
-    // Omit membership changes here: peers stop dialling removed nodes, the second group has no joiners, and operators wipe
-    // disks.
+    // Omit membership changes from these runs. If n1 bootstraps alone, its peers must keep dialling it, but they stop dialling removed
+    // nodes. Nodes cannot join a second group. And some runs need every disk, but this workload's operators wipe disks.
     .filter((name) => !(isAlone || isSpared) || name !== 'members');
   return withSlowLeader({ settings, workloads, faults: faults.sort((a, b) => a.at - b.at), lengthMs });
 }
 
-/** Picks the fault whose interval of the cumulative weights contains the number. */
+/** Picks the fault whose interval of the cumulative weights contains `at`. */
 function pick(faults: readonly Fault[], at: number): Fault | undefined {
   let left = at;
   return faults.find(({ weight = 1 }) => {

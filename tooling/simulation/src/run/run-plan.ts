@@ -44,10 +44,13 @@ export interface Counts {
   readonly restarts: number;
   readonly pruned: number;
   readonly collected: number;
-  /** 1 if nodes were upgraded, and if the new version came into force. */
+  /** `upgraded` is 1 if nodes were upgraded. `raised` is 1 if the new state machine version became active. */
   readonly upgraded: number;
   readonly raised: number;
-  /** 1 if the run had poison commands; then the counts of machine failures, skipped commands and refused skips. */
+  /**
+   * `poisoned` is 1 if the run had poison commands. The next three fields count state machine failures, skipped commands and refused
+   * skips.
+   */
   readonly poisoned: number;
   readonly failures: number;
   readonly skipped: number;
@@ -73,18 +76,21 @@ const READY_MS = 30_000;
 /** The time for in-flight work to drain once all nodes have caught up. */
 const REST_MS = 500;
 const POLL_INTERVAL_MS = 100;
-/** Heartbeats and their responses may be queued at any time. */
+/** The queued bytes that an idle link may have, because heartbeats and their responses may be queued at any time. */
 const HEARTBEATS_BYTES = 4_096;
-/** Many times more than any run needs. */
+/** The limit on events per run, which is many times more than any run needs. */
 const MAX_EVENTS = 5_000_000;
 /** Ten election timeouts. */
 const LIVENESS_TIMEOUT_MS = 10 * TIMING.electionMaxMs;
-/** The time allowed for the operator to resolve machine failures, and how long a poison command may still be in flight. */
+/** The time allowed for the operator to resolve state machine failures, and how long a poison command may still be in flight. */
 const OPERATED_MS = 40_000;
 const POISON_MS = 3_000;
-/** Promises get to settle after this many events, and after every event while a process starts. */
+/** The simulation lets pending promises settle after this many events, and after every event while a process starts. */
 const TURNS_EVERY = 32;
-/** The search budget for one key's history. Few need a tenth of it, and a search that gives up reports no violation. */
+/**
+ * The search budget for one key's history. Few searches need even a tenth of the budget, and a search that gives up reports no
+ * violation.
+ */
 const SEARCH_STEPS = 20_000_000;
 
 /**
@@ -126,7 +132,7 @@ class Run {
   readonly #open = new Set<() => void>();
   /** When the cluster became ready. Nothing is injected before then. */
   #began = 0;
-  /** The final state of all machines. */
+  /** The final state of all state machines. */
   #values = '';
 
   constructor(plan: Plan, invariants: readonly WatchMaker[]) {
@@ -150,7 +156,8 @@ class Run {
       await this.#recover();
     }
     this.#judge();
-    // Skip nodes with damaged disks: what they lack is unknown, and they may not have noticed.
+    // Do not recover from a node with a damaged disk. It is unknown which data such a node lacks, and the node may not have noticed the
+    // damage.
     const successor = this.#expected.find(
       ({ id }) => !truth.mirror(id).damaged && !truth.checkpoints.rotten.has(id),
     );
@@ -252,7 +259,7 @@ class Run {
       this.#world.truth.stands(member.id, status, this.#world.soundness, member.readiness?.ready ?? null);
       const { checkpoints, id } = member;
       if (checkpoints !== null) this.#world.truth.looked(id, (part) => checkpoints.has(part));
-      // This comes last because it restarts the node.
+      // This step comes last, because it may restart the node.
       if (status.trouble?.includes('not counted')) this.#world.rejoinIfRemoved(member);
     }
     sim.schedule(POLL_INTERVAL_MS, 'look', () => this.#look());
@@ -294,7 +301,7 @@ class Run {
       return;
     const known = 'every member has applied the same entries, and removed nodes were notified';
     if (!(await this.#until(known, limitMs, () => this.#isAtRest()))) return;
-    // With all faults healed, a duplicate of a node must be rejected.
+    // With all faults healed, the group must reject a second process that runs on a copy of a node's directory.
     for (const member of this.#expected.slice(0, 1)) this.#world.copy(member);
     const alone = (): boolean => this.#world.copies.every(({ over }) => over);
     if (
@@ -353,7 +360,7 @@ class Run {
     await this.#until('every part is read', READY_MS, () => open === 0);
   }
 
-  /** Checks liveness once machine failures are resolved. The commands applied after that may cause the next failure. */
+  /** Checks liveness once state machine failures are resolved. The check is repeated if later commands cause another failure. */
   async #isLively(healed: number): Promise<boolean> {
     const { sim } = this.#world;
     for (;;) {
@@ -377,7 +384,10 @@ class Run {
     return this.#until('an operator has dealt with the poison commands', OPERATED_MS, done);
   }
 
-  /** An open checkpoint may have to be abandoned first. Then the next one, and possibly one more, is created slowly. */
+  /**
+   * The time allowed for agreeing on a checkpoint. An unfinished checkpoint may have to be abandoned first. Then one or two more are
+   * created, which may be slow.
+   */
   get #agreeMs(): number {
     return 2 * (this.#plan.settings.checkpoints?.abandonMs ?? 0) + LIVENESS_TIMEOUT_MS;
   }
@@ -394,7 +404,10 @@ class Run {
     return false;
   }
 
-  /** A permanently lost member never reports its supported version, so the version is then not raised. */
+  /**
+   * A permanently lost member never reports which state machine version it supports, so the active version cannot be raised in that
+   * case.
+   */
   #isRaised(): boolean {
     const here = new Set(this.#expected.map(({ id }) => this.#world.truth.mirror(id).key));
     if (
@@ -427,7 +440,7 @@ class Run {
   }
 
   /**
-   * Returns true if all nodes have applied the same entries and are in the resulting configuration at their current addresses. Only
+   * Returns true if all nodes have applied the same entries and the resulting configuration lists them at their current addresses. Only
    * nodes with untrustworthy disks and nodes that know of their removal may be missing.
    */
   #isAtRest(): boolean {

@@ -2,13 +2,13 @@ import type { SyncStatus } from '@smalti/raft';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
 
-/** The deadline of a session without progress, plus a poll or two, in milliseconds. */
+/** The deadline of a sync session without progress, plus a poll or two, in milliseconds. */
 const DEADLINE_MS = 30_000 + 500;
 
 /** Counts sync sessions, and checks that none outlives its deadline without progress or buffers too much. */
 export class SessionWatch {
   readonly #world: World;
-  /** The last totals of each process. */
+  /** The latest sync totals of each process. */
   readonly #totals = new Map<string, SyncStatus['totals']>();
   readonly #progress = new Map<string, { readonly seen: string; readonly since: number }>();
 

@@ -40,7 +40,7 @@ const LARGE: CheckpointFormat = { version: 1, minBytes: 1024, targetBytes: 64 * 
 const LONG = 1 / 16;
 const LONG_ITEMS: readonly SnapshotItem[] = [{ key: new Uint8Array(1), value: new Uint8Array(300_000) }];
 
-/** A program without a group stores its state as checkpoints. It copies them, reads them, and receives invalid ones. */
+/** A program without a group stores its state as checkpoints. It copies and reads checkpoints, and is also given invalid ones. */
 export const checkpointsByThemselves: Workload = {
   name: 'checkpoints by themselves',
   onlyIf: ({ seed }) => new SimRandom(`checkpoints by themselves ${seed}`).chance(SHARE),
@@ -107,7 +107,10 @@ function keep(random: SimRandom): void {
     throw new Error('equal states have different roots');
 }
 
-/** Returns a test for the chunks now on a shelf. It holds only complete checkpoints, so their subtrees are present too. */
+/**
+ * Returns a function that tests whether a chunk was in the store at the time of this call. The store holds only complete checkpoints, so
+ * each chunk's subtree is present too.
+ */
 function whatIsBelow(shelf: ChunkStore): (name: PartName) => boolean {
   const names = new Set(shelf.names);
   return (name) => names.has(name);
@@ -134,7 +137,10 @@ function judge(
   if (root.anchor.index !== anchor.index || root.time !== time) throw new Error('the root differs');
 }
 
-/** A reader must identify the invalid chunk of a buggy program's checkpoint, and a fetcher usually must too. */
+/**
+ * Checks a checkpoint written by a buggy program. Reading it must identify the invalid chunk, and in most cases fetching it must do so
+ * too.
+ */
 function refuseCounterfeit(random: SimRandom): void {
   const what = random.pick(Object.keys(COUNTERFEITS));
   const shelf = new ChunkStore(nodeHasher);

@@ -12,8 +12,8 @@ const SHARE = 1 / 8;
 const OF_LATER = 1 / 6;
 
 /**
- * Starts an isolated copy of a node's directory whose checkpoint was replaced by one from another machine, cluster, release or
- * buggy program. The node must reject it with the right error code and never load it.
+ * Copies a node's directory, replaces the copy's checkpoint, and starts an isolated node on the copy. The replacement comes from another
+ * state machine, cluster, release or buggy program. The node must reject that checkpoint with the right error code and never load it.
  */
 export const checkpointsMixedUp: Workload = {
   name: 'checkpoints mixed up',

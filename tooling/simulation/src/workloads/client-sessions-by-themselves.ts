@@ -26,7 +26,7 @@ const SHARE = 1 / 8;
 const SESSIONS = 5;
 const STEPS = 60;
 
-/** A program with its own log deduplicates commands with the client session table, and stores that table as items. */
+/** A program with its own log deduplicates commands with the client session table, and stores that table as snapshot items. */
 export const clientSessionsByThemselves: Workload = {
   name: 'client sessions by themselves',
   onlyIf: ({ seed }) => new SimRandom(`client sessions by themselves ${seed}`).chance(SHARE),
@@ -53,7 +53,7 @@ class CountedOnce {
   #read = new SessionTable();
   #index = 0;
   #stamp = 1_000_000;
-  /** Replies by the session's start position and the sequence number. */
+  /** The replies, keyed by the log position at which the client session started and by sequence number. */
   readonly #replies = new Map<string, Uint8Array>();
 
   constructor(random: SimRandom) {

@@ -7,7 +7,7 @@ import type { World } from '../world/world.ts';
 import { Keys } from './keys.ts';
 import type { KvAsked } from './kv-history.ts';
 
-/** How much longer a client waits for a node that does not even report a timeout. */
+/** The extra time that a client waits after its timeout, in case the node does not even report the timeout. */
 const GRACE_MS = 500;
 const SWEEP_MS = 250;
 /** The fraction of clients that look up the outcome of a call whose result was unknown. */
@@ -153,8 +153,8 @@ export class Clients {
     group.outcome(id, { timeoutMs: this.timeoutMs }).then(
       (outcome) => {
         if (!this.#end(call, member)) return;
-        // As the operations guide documents, such a node may report a skipped command, and its consequences, as
-        // applied.
+        // As the operations guide documents, a node that has applied a poison command may report that command and its consequences as
+        // applied, even though other nodes skip it.
         if (this.world.truth.skips.heldBy(member.id) !== null) forget();
         else if (outcome.applied) {
           const first = outcome.at.index - commands.length + 1;
@@ -220,7 +220,7 @@ export class Clients {
       (_, answer) => {
         if (answer === null || !process.alive) return;
         const { result, at } = answer;
-        // Whatever age it reports, the answer must not have been older than `maxAgeMs` at the time of the request.
+        // Whatever age the answer reports, it must not have been older than `maxAgeMs` at the time of the request.
         const age = Math.min(answer.ageMs ?? Number.POSITIVE_INFINITY, maxAgeMs + (sim.now - asked));
         truth.weakly(member.id, key, result.value, at.index, age);
       },

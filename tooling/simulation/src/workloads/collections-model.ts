@@ -78,7 +78,7 @@ function follow(held: Held, change: KvCommand, result: KvResult | undefined, tim
       for (const member of change.members) members.delete(member);
       return;
     case 'spop':
-      // The machine chooses the random members, so take them from its result.
+      // The state machine chooses the random members, so take them from its result.
       for (const member of result?.kind === 'values' ? result.values : []) members.delete(member ?? '');
       return;
     case 'zpop': {

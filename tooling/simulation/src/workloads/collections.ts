@@ -4,15 +4,15 @@ import type { Workload } from './workload.ts';
 
 /** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
-/** The keys per type and the members per key. Large collections are stored differently from small ones. */
+/** The number of keys per data type, and the number of members per key. Large collections are stored differently from small ones. */
 const KEYS = 2;
 const MEMBERS = 200;
 const MANY = 90;
 const EXPIRY_MS = [100, 1_000, 10_000] as const;
-/** The two zeros are equal but have different encodings. */
+/** The scores for sorted sets. -0 and 0 are equal but have different encodings. */
 const SCORES = [-0, 0, 0.5, 1, 2, Number.NEGATIVE_INFINITY] as const;
 
-/** A collection type, or strings: how to read all of one, and how to modify it. */
+/** A data type (a collection type or strings), with the commands that read its whole contents and that modify it. */
 interface Kind {
   readonly look: (key: string) => KvStep;
   readonly changes: readonly ((key: string, random: SimRandom) => KvPlainCommand)[];
@@ -22,7 +22,7 @@ const ALL = { by: 'rank', from: 0, to: -1 } as const;
 const WHEN = { nx: false, xx: false, gt: false, lt: false };
 
 const KINDS: Readonly<Record<string, Kind>> = {
-  // Each member is a separate key, and there are enough to fill several blocks.
+  // For strings, each "member" is a separate key. There are enough keys to fill several storage blocks.
   strings: {
     look: (key) => ({ op: 'mget', keys: Array.from({ length: MEMBERS }, (_, i) => `${key} member ${i}`) }),
     changes: [
@@ -100,7 +100,7 @@ const RARE: Kind['changes'] = [
   (key, random) => ({ op: 'expire', key, in: random.pick(EXPIRY_MS), when: 'always' }),
 ];
 
-/** Modifies strings, hashes, lists, sets, sorted sets and streams in the product's machine. Each command returns the full contents. */
+/** Modifies strings, hashes, lists, sets, sorted sets and streams in the product's state machine. Each command returns the full contents. */
 export const collections: Workload = {
   name: 'collections',
   onlyIf: ({ seed }) => new SimRandom(`collections ${seed}`).chance(SHARE),

@@ -5,10 +5,10 @@ interface CancelOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The fraction of cancelling callers that cancel before they call. */
+/** Among the callers that cancel, the fraction that does so before making the call. */
 const AT_ONCE = 0.1;
 
-/** Makes a `share` of callers cancel within `withinMs`, whether or not they have a response. */
+/** Makes the fraction `share` of callers cancel within `withinMs`, whether or not they have received a response. */
 export function givingUp({ random, world }: Clients, share: number, withinMs: number): CancelOptions {
   if (!random.chance(share)) return {};
   const controller = new AbortController();

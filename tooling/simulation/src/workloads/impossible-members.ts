@@ -6,7 +6,7 @@ import type { Workload } from './workload.ts';
 
 /** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
-/** Short enough that the members named in a request are still current. */
+/** This timeout is short enough that the members named in a request are still current. */
 const TIMEOUT_MS = 50;
 /** More nodes than a group may have. */
 const TOO_MANY = 257;

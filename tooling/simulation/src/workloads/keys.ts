@@ -6,9 +6,9 @@ const PASSING = 12;
 const PASSING_MS = 4_000;
 
 /**
- * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its
- * key is only read. Each such write makes the key's linearizability check more expensive, and a run has just as many of
- * them when they are spread over many keys.
+ * Chooses the keys that clients use. Half of the calls go to permanent keys. After a write with an unknown outcome, its key is retired
+ * and only read, because each such write makes the key's linearizability check more expensive. A run still has just as many of these
+ * writes, but spread over many keys.
  */
 export class Keys {
   readonly #random: SimRandom;
@@ -43,7 +43,7 @@ export class Keys {
       : this.draw();
   }
 
-  /** Retires a key after a write with an unknown outcome. */
+  /** Retires a key after a write with an unknown outcome. From then on, the key is only read. */
   retire(key: string): void {
     const [name = '', generation] = key.split('.');
     if (Number(generation) !== this.#generationOf(name)) return;

@@ -33,9 +33,9 @@ export const kvHistoryModel: SequentialModel<Register, KvAsked, KvResult> = {
 };
 
 /**
- * Removes from a history the writes of unknown outcome whose effect no client saw. Every written value is unique and
- * stays visible until the next write, which returns it. So any order that explains the other operations also explains
- * them without these writes. Deletions are not identifiable and are kept.
+ * Removes each write from a history if its outcome is unknown and no client saw its effect. Every written value is unique and stays
+ * visible until the next write, which returns that value. So any order that explains the other operations also explains them without
+ * these writes. Deletions write no unique value, so they are always kept.
  */
 export function withoutUnseen(
   history: readonly Operation<KvAsked, KvResult>[],

@@ -5,7 +5,7 @@ import type { Workload } from './workload.ts';
 
 /** The timeout of a membership request, in milliseconds. */
 const TIMEOUT_MS = 3_000;
-/** How much longer the request may still take effect. */
+/** How long after its timeout the request may still take effect. */
 const AFTERWARDS_MS = 4_000;
 
 /**
@@ -140,7 +140,7 @@ const ACTS: readonly Act[] = [
   transfer,
 ];
 
-/** Fewer than three voters tolerate no failure, so that is requested only occasionally. */
+/** Fewer than three voters tolerate no failure, so such a small group is requested only occasionally. */
 const FEW = 3;
 
 function ask(clients: Clients, changes: readonly MemberChange[], force = false): void {

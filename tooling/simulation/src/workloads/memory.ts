@@ -10,7 +10,7 @@ export const memory: Workload = {
     const member = random.pick(world.members);
     const used = Math.round(LIMIT * random.pick([0.1, 0.5, 0.91, 1, 1.2]));
     member.live?.memory.report({ used, limit: LIMIT });
-    // A node that stays out of memory for longer stops being a voter.
+    // Free the memory soon, because a node that stays out of memory for longer is demoted from voter.
     world.sim.schedule(200, 'memory is free again', () => {
       member.live?.memory.report({ used: LIMIT / 4, limit: LIMIT });
     });

@@ -1,9 +1,12 @@
 import type { Workload } from './workload.ts';
 
-/** The rate of further poison commands while machines have failed. They are reached once the earlier failure is resolved. */
+/**
+ * The probability of sending another poison command while a state machine is already stopped by a failure. The state machines reach that
+ * command once the earlier failure is resolved.
+ */
 const MORE = 0.1;
 
-/** Sends a poison command, sometimes as the first of a batch or just before a checkpoint marker. */
+/** Sends a poison command, sometimes as the first of a batch or just before a checkpoint marker entry. */
 export const poison: Workload = {
   name: 'poison',
   onlyIf: ({ poison }) => poison !== undefined,

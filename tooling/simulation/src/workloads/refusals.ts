@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Sends commands that the machine rejects, alone or within a batch. */
+/** Sends commands that the state machine rejects, alone or within a batch. */
 export const refusals: Workload = {
   name: 'refusals',
   everyMs: [200, 1_500],

@@ -71,7 +71,7 @@ function tokensOf(result: KvResult | undefined): readonly (string | null)[] {
   return result?.kind === 'values' ? result.values : [];
 }
 
-/** The token of an entry is `e`, the ID in 16 bytes, and the fields. */
+/** Extracts the entry IDs from a result. Each entry is encoded as a token: `e`, the ID in 16 bytes, and the fields. */
 function entryIds(result: KvResult | undefined): bigint[] {
   const entries = tokensOf(result).filter((token) => token?.startsWith('e'));
   return entries.map((token) => BigInt(`0x${Buffer.from(token ?? '', 'latin1').toString('hex', 1, 17)}`));

@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** One client at a time. */
+/** A light load, with one client request at a time. */
 export const trickle: Workload = {
   name: 'trickle',
   everyMs: [60, 240],

@@ -8,9 +8,9 @@ export interface Workload {
   readonly always?: boolean;
   /** Selects the runs that have this workload. By default they are chosen at random. */
   readonly onlyIf?: (settings: Settings) => boolean;
-  /** Performs one occurrence. */
+  /** Performs the activity once. */
   readonly act: (clients: Clients) => void;
-  /** Milliseconds between two occurrences. */
+  /** The range of the pause between two calls of `act`, in milliseconds. */
   readonly everyMs: readonly [min: number, max: number];
 }
 

@@ -2,7 +2,10 @@ import { behind } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 
-/** The signatures of the strategies that a node may have besides those that name the group. Two of them share a name. */
+/**
+ * The signatures of the optional sync strategies that a node may add. Unlike the other strategies, they do not affect the group id. Two
+ * of them share a name.
+ */
 export const ADDED_STRATEGIES = ['relay/1', 'relay/2', 'archive/1'] as const;
 export type AddedStrategy = (typeof ADDED_STRATEGIES)[number];
 

@@ -6,10 +6,10 @@ export function addressAfter(id: string, moves: number): string {
 }
 
 /**
- * Adapts the network of machines for nodes that dial by address. A fault between two machines affects whichever addresses
+ * Wraps the simulated network, which connects hosts, so that nodes can dial by address. A fault between two hosts affects whichever addresses
  * they currently have.
  *
- * @param addressOf returns the current address of a machine's node.
+ * @param addressOf returns the current address of a host's node.
  */
 export function byAddress(network: SimNetwork, addressOf: (id: string) => string): Medium {
   const machineAt = (address: string): string => {

@@ -7,8 +7,8 @@ import type { Truth } from '../observe/truth.ts';
  * and a corrupt one is no longer trusted, so no guarantee holds once more than a minority of voters is lost. The budget
  * is restored when the log replaces a lost incarnation. Learners count too, because they may soon be voters.
  *
- * A torn sector looks like a corrupt one, so its disk counts as possibly lost until the node knows that it lacks
- * nothing. While no disk is lost, any number may be torn, because all nodes together can still elect a leader.
+ * A torn sector looks like a corrupt one, so its disk counts as possibly lost until the node has confirmed that it has all committed
+ * entries. While no disk is lost, any number of disks may have torn sectors, because all nodes together can still elect a leader.
  */
 export class Budget {
   readonly #spent = new Set<MemberKey>();
@@ -28,7 +28,7 @@ export class Budget {
   /** Returns true if the node's disk may be lost now, and then counts it as lost. */
   spend(node: string): boolean {
     const { key } = this.#truth.mirror(node);
-    // A directory that was never opened has made no promises.
+    // A directory that was never opened holds no votes or acknowledged entries, so losing it is harmless.
     if (key === null || this.#spent.has(key)) return true;
     if (!this.#fits(key)) return false;
     this.#spent.add(key);
@@ -41,13 +41,13 @@ export class Budget {
     return key === null || this.#spentMembers() === 0 || this.#fits(key);
   }
 
-  /** Records that the log was torn, or that the node is in doubt for another reason. */
+  /** Records that the log was torn, or that the node may have lost acknowledged entries for another reason. */
   tear(node: string): void {
     const { key } = this.#truth.mirror(node);
     if (key !== null) this.#torn.add(key);
   }
 
-  /** Records that the node is no longer in doubt. */
+  /** Records that the node has recovered from a possible log loss (doubt). */
   sure(node: string): void {
     const { key } = this.#truth.mirror(node);
     if (key !== null) this.#torn.delete(key);
@@ -98,7 +98,7 @@ export class Budget {
     const leaves = (node: string): boolean => leavers.includes(node) || (this.#leaving.get(node) ?? 0) > 0;
     return this.#truth.inForce.every(({ configuration }) =>
       electorates(configuration).every((list) => {
-        // A leaving voter may also stay, so assume the worst: lost ones stay and healthy ones leave.
+        // A leaving voter may also stay, so assume the worst: voters with lost disks stay, and healthy voters leave.
         const staying = list.map(keyOf).filter((voter) => gone.has(voter) || !leaves(memberId(voter)));
         const counted = new Set([...staying, ...configuration.learners.map(keyOf)]);
         const least = staying.length - (this.#isEvenedOut(list.length, staying.length) ? 1 : 0);
@@ -112,7 +112,7 @@ export class Budget {
     return this.#truth.checkpoints.flipped.flatMap((node) => this.#truth.mirror(node).key ?? []);
   }
 
-  /** Automatic membership changes demote one voter when their number is even, unless it is two. */
+  /** Automatic membership changes demote one voter when the number of voters is even and greater than two. */
   #isEvenedOut(from: number, to: number): boolean {
     const even = from - (from % 2);
     return this.#autopilot && even >= 4 && even >= to;

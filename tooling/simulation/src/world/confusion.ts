@@ -36,7 +36,7 @@ const CATCH_UP_CORRUPTIONS: readonly ((message: MessageOf<'catch-up'>) => Messag
   }),
   (message) => {
     const through = further(message.rows.at(-1)?.first ?? message.position.index, -1);
-    // Zero would mean that there is no end.
+    // A `through` of zero would be valid: it means "no upper limit".
     return through === 0 ? null : { ...message, through };
   },
   ({ anchor, ...message }) =>
@@ -45,7 +45,7 @@ const CATCH_UP_CORRUPTIONS: readonly ((message: MessageOf<'catch-up'>) => Messag
       anchor: { ...anchor, at: { ...anchor.at, index: further(message.leaderCommit, 1) } },
     },
   ({ anchor, ...message }) => {
-    // An error before the start of the message's term table would be undetectable.
+    // A wrong term before the start of the message's term table would be undetectable.
     if (anchor === null || anchor.at.index < message.since.index) return null;
     return { ...message, anchor: { ...anchor, at: { ...anchor.at, term: later(anchor.at.term, 1) } } };
   },
@@ -63,11 +63,11 @@ const SYNC_CORRUPTIONS: readonly ((message: MessageOf<'sync'>) => MessageOf<'syn
 const ABSURD = 2 ** 45;
 
 /**
- * Simulates a buggy node, which sends an impossible message before some of its real ones. The receiver must reject that message and
+ * Simulates a buggy node, which sends an impossible message before some of its real messages. The receiver must reject that message and
  * be unaffected by it.
  */
 export class Confusion {
-  /** The fraction of messages affected. */
+  /** The fraction of real messages that are preceded by an impossible message. */
   share = 0;
   /** The number of impossible messages sent. */
   told = 0;
@@ -77,7 +77,7 @@ export class Confusion {
     this.#random = random;
   }
 
-  /** Returns the impossible messages to send before this one. */
+  /** Returns the impossible messages to send before this real message. */
   before(bytes: Uint8Array): readonly Uint8Array[] {
     if (this.share === 0 || !this.#random.chance(this.share)) return [];
     const { cluster, body } = decodeMessage(bytes);

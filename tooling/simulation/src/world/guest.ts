@@ -1,8 +1,8 @@
 import type { AnyStateMachine, SyncProvider, SyncProviderContext } from '@smalti/core';
 
-/** A nonce that sessions never generate. */
+/** A nonce that real sync sessions never generate. */
 const NONCE = Number.MAX_SAFE_INTEGER;
-/** More than any provider holds at a time. */
+/** More bytes than any sync provider buffers at a time. */
 const MAX_HELD_BYTES = 1024 * 1024 * 1024;
 
 type Context = SyncProviderContext<AnyStateMachine, unknown>;
@@ -16,16 +16,16 @@ interface SyncMessage {
 }
 
 /**
- * Requests the maximum concurrent load from each of a node's providers, as a peer's sync session would. A provider that
- * leaked capacity cannot serve it.
+ * Acts as a peer's sync session, and sends each of a node's sync providers as many concurrent requests as it should accept. A provider
+ * that has leaked capacity cannot answer them all.
  */
 export class Guest {
-  /** The providers by strategy name. */
+  /** The sync providers by strategy name. */
   readonly #hosts = new Map<string, { readonly provider: Provider; readonly context: () => Context }>();
   /** The unanswered requests. */
   readonly #asked = new Set<string>();
 
-  /** Registers a provider that a process of the node has started. */
+  /** Registers a sync provider that a process of the node has started. */
   meet(way: string, provider: Provider, context: () => Context): void {
     this.#hosts.set(way, { provider, context });
   }
@@ -72,7 +72,7 @@ export class Guest {
     }
   }
 
-  /** Returns true if the provider's message is addressed to the guest alone. */
+  /** Returns true if the sync provider's message is a response to this `Guest`, and not to a real peer. */
   hears(output: SyncMessage): boolean {
     const { nonce, type } = output.message ?? output;
     if (nonce !== NONCE) return false;

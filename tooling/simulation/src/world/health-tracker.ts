@@ -4,12 +4,15 @@ import type { World } from './world.ts';
 /** A time that is never reached. */
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** After all sync strategies have failed, the backoff is at most as long as they have been failing. */
+/**
+ * How long a node still counts as unhealthy after its sync strategies misbehaved. After all strategies have failed, the backoff lasts at
+ * most as long as the period for which they were failing.
+ */
 const PAUSE_MS = 6_000;
 
 /**
- * Tracks since when machines, disks and links have been healthy, which determines what invariants expect of a node. It
- * samples periodically. A fault that ends between samples without ending a process or connection is too short to matter.
+ * Tracks how long hosts, disks and links have been healthy. The invariants use this to decide what to expect of a node. Health is
+ * sampled periodically. A fault that begins and ends between two samples is too short to matter, unless it ends a process or connection.
  */
 export class HealthTracker {
   readonly #world: World;
@@ -41,17 +44,17 @@ export class HealthTracker {
     }
   }
 
-  /** Returns since when the node's process has run on a healthy machine and disk, or infinity if it does not. */
+  /** Returns the time since which the node's process has run on a healthy host and disk, or infinity if it is not doing so now. */
   ofNode(node: string): number {
     return this.#nodes.get(node)?.since ?? NEVER;
   }
 
-  /** Since when the line between two nodes has been healthy; infinity if it is not. */
+  /** Returns the time since which the link between two nodes has been healthy, or infinity if it is not. */
   ofLine(a: string, b: string): number {
     return this.#lines.get(lineOf(a, b)) ?? NEVER;
   }
 
-  /** Returns since when both nodes and their link have been healthy, or infinity if one is not. */
+  /** Returns the time since which both nodes and their link have been healthy, or infinity if any of them is unhealthy. */
   between(a: string, b: string): number {
     return Math.max(this.ofLine(a, b), this.ofNode(a), this.ofNode(b));
   }

@@ -15,21 +15,25 @@ import { KvSnapshot, NO_TRAIL, noValues, type Trail, trailAfter } from './kv-sna
 export interface KvCommand {
   readonly id: number;
   /**
-   * `poison` acts like `set` in programs that support it and makes the others fail; it is the first command of its batch.
-   * The machine rejects `refuse`. The value of `keyspace` is a command for the product's own state machine.
+   * `poison` acts like `set` in programs that support it and makes other programs fail. It is always the first command of its batch. The
+   * state machine always rejects a `refuse` command. In a `keyspace` command, `value` holds a command for the product's own state
+   * machine.
    */
   readonly op: 'set' | 'append' | 'cas' | 'delete' | 'poison' | 'refuse' | 'keyspace';
   readonly key: string;
   readonly value: string;
   /** The value that `cas` expects. */
   readonly expected: string | null;
-  /** The number of later commands in the same batch. The state at this entry includes them too. */
+  /**
+   * The number of later commands in the same batch. A batch is applied atomically, so the state at this entry includes those commands
+   * too.
+   */
   readonly more: number;
 }
 
 /**
  * The result of a command or query: the value before and after. For `keyspace`, `before` holds the group time and the result from the
- * product's machine.
+ * product's state machine.
  */
 export interface KvResult {
   readonly before: string | null;
@@ -40,10 +44,10 @@ export function isSameResult(a: KvResult, b: KvResult): boolean {
   return a.before === b.before && a.value === b.value;
 }
 
-/** The machine's signature, which is part of the group id. */
+/** The state machine's signature, which is part of the group id. */
 export const KV_SIGNATURE = 'smalti.test/kv/1';
 
-/** Small enough that writes during a snapshot use both paths: pending writes on the heap, and copying blocks. */
+/** This limit is small enough that writes during a snapshot use both code paths: holding pending writes on the heap, and copying blocks. */
 const SPARE_HEAP_BYTES = 8 * 1024;
 
 const OPS = ['set', 'append', 'cas', 'delete', 'poison', 'refuse', 'keyspace'] as const;
@@ -105,7 +109,7 @@ export function valueAfter(
   return before === expected ? value : before;
 }
 
-/** The position at which a command is applied, and the machine version that applies it. */
+/** The position at which a command is applied, and the state machine version that applies it. */
 export interface AppliedAt {
   readonly index: number;
   readonly term: number;
@@ -115,7 +119,7 @@ export interface AppliedAt {
 /** Called as each command is applied. */
 export type ApplyListener = (at: AppliedAt, command: KvCommand, result: KvResult) => void;
 
-/** Called when the machine fails on a command, halfway through applying it. */
+/** Called when the state machine fails on a command, halfway through applying it. */
 export type FailListener = (at: AppliedAt, command: KvCommand) => void;
 
 /** How a program handles poison commands. */
@@ -127,11 +131,11 @@ export interface Weakness {
 
 /** Optional behaviours of a program that do not affect the state. */
 export interface MachineQuirks {
-  /** The machine sets deadlines, to be notified when time passes. */
+  /** If true, the state machine sets deadlines, so that it is notified when time passes. */
   readonly alarms: boolean;
-  /** The machine applies commands in batches. */
+  /** If true, the state machine applies commands in batches. */
   readonly batches: boolean;
-  /** The machine's checkpoints are incremental. */
+  /** If true, the state machine's checkpoints are incremental. */
   readonly incremental?: boolean;
 }
 

@@ -9,7 +9,8 @@ import {
   type SnapshotSpan,
 } from '@smalti/core';
 
-// The library is CommonJS with an export named `default`. Loaders import that differently, but `require` is consistent.
+// The library is CommonJS with an export named `default`. Module loaders differ in how they import such an export, but `require` is
+// consistent.
 const { default: BTree } = createRequire(import.meta.url)('sorted-btree') as typeof import('sorted-btree');
 
 /** String values in key order. `clone()` is O(1), because copies share unchanged nodes. */
@@ -34,7 +35,7 @@ export function trailAfter({ sum }: Trail, index: number, id: number): Trail {
   return { last: index, sum: (Math.imul(sum, 0x01000193) ^ (id * 31 + index)) >>> 0 };
 }
 
-/** The first byte of the keys of items. */
+/** The first byte of an item's key, which identifies the kind of item. */
 const TRAIL = 0;
 const VALUE = 1;
 const KEYSPACE = 2;
@@ -50,13 +51,13 @@ const toText = new TextDecoder();
 /** A point-in-time snapshot of the simulation's state machine. */
 export class KvSnapshot implements Snapshot {
   values: Values;
-  /** Null until something is appended. */
+  /** The digest of the command history. While a checkpoint is being loaded, it is null until its item has been appended. */
   trail: Trail | null;
-  /** The snapshot of the product's own machine. */
+  /** The snapshot of the product's own state machine (the keyspace). */
   readonly keyspace: Snapshot;
-  /** The machine's span of each key with each value. Null makes every checkpoint read all items. */
+  /** The state machine's `SnapshotSpan` for each key-value pair, for incremental checkpoints. If null, every checkpoint reads all items. */
   valueSpans: Map<string, SnapshotSpan> | null = null;
-  /** Where the last range ended, and the iterator that continues from there. */
+  /** The position at which the last range read ended, and the iterator that continues from there. */
   #walk: { at: number; readonly rest: Iterator<[string, string]> } | null = null;
   #last: string | null = null;
 

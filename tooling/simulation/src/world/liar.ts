@@ -16,7 +16,7 @@ import type { EntryRun, LogReplayMessage } from '@smalti/log-replay';
 import { Guest } from './guest.ts';
 import { type PartsAnswer, partLies } from './part-lies.ts';
 
-/** A message of any strategy, with the fields inspected in lease messages. */
+/** A message of any sync strategy. The listed fields are those that the simulator reads from checkpoint lease messages. */
 export interface ObservedMessage {
   readonly type?: string;
   readonly nonce?: number;
@@ -32,7 +32,7 @@ interface Offer {
   readonly checkpoints: readonly { readonly at: Cursor }[];
 }
 
-/** The messages of the strategies known here: entries, chunks, and the entries that accompany chunks. */
+/** The sync messages that this file can falsify: those that carry log entries, checkpoint chunks, or the entries that accompany chunks. */
 type SyncMessage =
   | LogReplayMessage
   | PartsAnswer
@@ -47,10 +47,10 @@ interface Asked {
   readonly maxBytes?: number;
 }
 
-/** An oversized response has this many extra entries, and this many times the requested bytes. */
+/** An oversized response has `MORE` extra entries, and `MORE` times the requested bytes. */
 const MORE = 50;
 
-/** The ways in which a provider can lie. */
+/** The kinds of false response that a sync provider can send. */
 export const LIES = [
   'damaged',
   'empty',
@@ -77,17 +77,20 @@ export class Liar {
   lie: Lie | null = null;
   /** The number of false responses sent. */
   told = 0;
-  /** True once it has told a lie for which it may be blamed. Messages for another session are ignored without blame. */
+  /**
+   * True once the sync provider has sent a false response that a peer may report as wrong. A message for another sync session does not
+   * count, because peers silently ignore it.
+   */
   isToBlame = false;
-  /** Called with each request that the provider receives. */
+  /** Called with each request that the sync provider receives. */
   heard: (message: ObservedMessage, sender: PeerId) => void = () => {};
-  /** Builds phantom entries. Set only where that lie is used. */
+  /** Builds phantom entries, which are well-formed but were never committed. It is set only if the `phantoms` lie is used. */
   framer: Framer | null = null;
   readonly guest = new Guest();
   #earlierRuns: EntryRun[] = [];
   #earlierParts: PartsAnswer[] = [];
 
-  /** Wraps a strategy so that its provider can lie. */
+  /** Wraps a sync strategy so that its provider can send false responses. */
   of<Machine extends AnyStateMachine, Message>(
     strategy: StateSync<Machine, Message>,
   ): StateSync<Machine, Message> {
@@ -140,7 +143,7 @@ export class Liar {
     });
   }
 
-  /** Produces oversized responses by enlarging the request before the provider sees it. */
+  /** Produces oversized responses by enlarging the request before the sync provider sees it. */
   #misheard<Message>(message: Message): Message {
     const { type, message: inner, last, maxBytes = 0 } = message as Asked;
     if (this.lie !== 'too much') return message;
@@ -168,14 +171,14 @@ export class Liar {
   /** Returns the false messages to send instead, or null to send the real one. */
   #sayInstead(message: SyncMessage): readonly SyncMessage[] | null {
     const { lie } = this;
-    // The provider then lacks the requested entries, and reports that.
+    // Claim to have the whole log. When asked for pruned entries, the sync provider then reports that it lacks them.
     if (lie === 'never pruned') return message.type === 'available' ? [{ ...message, first: 1 }] : null;
     if (lie === 'boastful') {
       if (message.type === 'available') return [{ ...message, last: message.last + 1_000_000 }];
       if (message.type === 'offer') return [boasted(message)];
       return null;
     }
-    // Session nonces are random, so an adjacent number almost never belongs to another session.
+    // Sync session nonces are random, so a nonce that is off by one almost never belongs to a real session.
     if (lie === 'old session' && (message.type === 'available' || message.type === 'offer'))
       return [{ ...message, nonce: Math.max(1, message.nonce - 1) }, message];
     if (lie === 'other request' && (message.type === 'run' || message.type === 'parts'))

@@ -20,7 +20,7 @@ import { CountingKv } from './programs.ts';
 import { TIMING } from './settings.ts';
 import type { World } from './world.ts';
 
-/** What a copy of a node needs to join the group, the same as for the node itself. */
+/** The dependencies that a copy of a node needs to join the group. They are the same as the original node's. */
 export interface CopyDeps {
   readonly hub: Hub;
   readonly place: Place;
@@ -28,8 +28,8 @@ export interface CopyDeps {
 }
 
 /**
- * A copy of a running node's directory, started elsewhere under the same id. The peers stay with the original, and the
- * copy must stop as soon as one of them rejects it.
+ * A copy of a running node's directory, started elsewhere under the same id. The peers keep their connections to the original, and the
+ * copy must stop as soon as a peer rejects it.
  *
  * The scenario ends without a check if the original stops, or if the copy reaches a peer that has lost its connection to
  * the original. No peer could detect the duplicate in those cases.
@@ -150,7 +150,7 @@ export class LiveCopy {
     };
   }
 
-  /** Returns true if the peer has a bond with the original node. */
+  /** Returns true if the peer has a bond (peer connection) with the original node. */
   #knowsBetter(peer: string): boolean {
     const { bonds = [] } = this.#world.member(peer).group?.status() ?? {};
     return bonds.some(

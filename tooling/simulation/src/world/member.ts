@@ -22,13 +22,13 @@ export class Member {
   checkpoints: ObservedSnapshots | null = null;
   /** Null while the node is down, and on nodes whose readiness is not tracked, because tracking is slow. */
   readiness: Readiness | null = null;
-  /** Returns the bytes queued on the node's bonds. */
+  /** Returns the bytes queued on the node's bonds (peer connections). */
   queued: () => number = () => 0;
   /** The error with which the node stopped or failed to start. */
   fault: SmaltiError | null = null;
   /** A fault hit the disk since this process started, so the node is allowed to stop. */
   excused = false;
-  /** The disk was full during this process's life, so it may have exited for lack of space, but for no other reason. */
+  /** The disk was full during this process's life, so the process is allowed to exit for lack of space, but for no other reason. */
   wasFull = false;
   /** The node will not return, because its disk is lost or too damaged to trust. */
   lost = false;
@@ -38,14 +38,14 @@ export class Member {
   heldDown = false;
   /** The node has not been started yet, and joins later. */
   asleep = false;
-  /** The node is an initial member. Other nodes, and any that lost its disk, join the existing cluster. */
+  /** The node is an initial member. Other nodes, and any node that lost its disk, join the existing cluster. */
   founder = true;
   readonly observer: boolean;
   /** The node has learned that it was removed. */
   removed = false;
   /** A configuration mistake for the next start only. */
   mistake: Mistake | null = null;
-  /** The strategies that the node has besides those that name the group. */
+  /** The node's optional sync strategies, which do not affect the group id. */
   addedStrategies: readonly AddedStrategy[] = [];
   /** How many times the node has moved to a new address. */
   moves = 0;

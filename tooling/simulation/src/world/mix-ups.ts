@@ -32,11 +32,17 @@ type Parts = Map<PartName, Uint8Array>;
 
 /** A checkpoint that was placed in a directory where it does not belong. */
 interface MixedUp {
-  /** The error of a node that starts from it; null if the node skips it like a corrupt checkpoint. */
+  /**
+   * The error code with which a node must fail when it starts from this checkpoint. Null if the node skips the checkpoint as it would a
+   * corrupt one.
+   */
   readonly code: SmaltiError['code'] | null;
   /** Builds the replacement root and adds its new chunks. */
   readonly instead: (own: CheckpointRoot, parts: Parts) => CheckpointRoot;
-  /** The position it claims, if different from the node's own checkpoint; null if that position is impossible. */
+  /**
+   * Returns the log position to write into the misplaced checkpoint, or null if this log has no such position. Default: the position of
+   * the node's own checkpoint.
+   */
   readonly place?: (log: GroupLog) => Cursor | null;
 }
 
@@ -162,7 +168,10 @@ export const MIXED_UP: Readonly<Record<string, MixedUp>> = {
   },
 };
 
-/** Replaces the newest checkpoint. @returns false if there is none, or the required position is impossible. */
+/**
+ * Replaces the newest checkpoint. @returns false if there is no checkpoint, or the log has no position of the kind that the replacement
+ * needs.
+ */
 export async function mixUp(
   { log, checkpoints }: CopiedStores,
   { instead, place }: MixedUp,

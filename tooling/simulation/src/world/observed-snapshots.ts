@@ -34,7 +34,8 @@ export function observedSnapshots(
       store.put(parts, done);
     },
     commit: (manifest, done) => {
-      // A checkpoint that was not created here came from a peer.
+      // If the store does not already have a checkpoint at this index, an agreed checkpoint came from a peer, so this commit is an
+      // install.
       const { agreed, anchor, root } = manifest;
       const installs = agreed && !store.manifests().some((known) => known.anchor.index === anchor.index);
       if (installs && alive()) traps.fetched(node, root);

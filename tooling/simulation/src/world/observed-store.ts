@@ -77,7 +77,7 @@ function observedLog(
     prunePrefix: (through, done) => {
       if (alive()) truth.prunes(node, through);
       log.prunePrefix(through, (error) => {
-        // A full log rejects this operation too, and keeps its previous base.
+        // When the disk is full, the log rejects pruning too, and keeps its previous base.
         if (error !== null) truth.mirror(node).base = log.base;
         done(error);
       });

@@ -4,7 +4,7 @@ import type { Truth } from '../observe/truth.ts';
 import type { Confusion } from './confusion.ts';
 import type { Disorder } from './disorder.ts';
 
-/** What an observed transport reports to, besides `truth`. */
+/** The hooks and settings of an observed transport, other than `truth`. */
 export interface TransportWatch {
   /** The group that is observed. */
   readonly of: GroupId;
@@ -29,7 +29,7 @@ const REORDERABLE_TYPES: ReadonlySet<GroupMessage['type']> = new Set<GroupMessag
   'vote-reply',
 ]);
 
-/** A transport that exposes the bytes queued on its bonds. */
+/** A transport that exposes the bytes queued on its bonds (peer connections). */
 export interface ObservedTransport extends Transport {
   readonly queued: number;
 }

@@ -16,14 +16,14 @@ import type { Settings } from './settings.ts';
 /** The first key byte of the item that version 2 adds. It sorts after all others. */
 const TOUCHES = 3;
 
-/** The callbacks that observe a machine. */
+/** The callbacks that observe a state machine. */
 export interface MachineListeners {
   readonly applied: ApplyListener;
   readonly restored: RestoreListener;
   readonly fails: FailListener;
 }
 
-/** The upgraded machine. From version 2 on it counts commands and stores the count as an extra item. */
+/** The upgraded state machine. From version 2 on it counts commands and stores the count as an extra item. */
 export class CountingKv extends KvMachine {
   readonly version = 2;
   readonly #atOnce: boolean;
@@ -31,7 +31,7 @@ export class CountingKv extends KvMachine {
   #touches = 0;
 
   /**
-   * @param atOnce a deliberate bug: counts before version 2 is in force.
+   * @param atOnce a deliberate bug: counts before version 2 is active.
    * @param inForce called when the first command is counted under version 2.
    */
   constructor(
@@ -103,18 +103,18 @@ class CountedSnapshot extends KvSnapshot {
 }
 
 /**
- * Selects the program that a node starts with. Initial members run the old one first, and the new one from their second
- * start. Fixes for poison commands are rolled out node by node, and do not cover later poison commands.
+ * Selects the program that a node starts with. Initial members run the old program first, and the new program from their second start. A
+ * corrected program for poison commands is rolled out node by node. It cannot apply poison commands that are issued later.
  */
 export class Programs {
   readonly #upgrades: Settings['upgrades'];
-  /** The highest poison command id that each node's program can apply. Nodes that can apply all are absent. */
+  /** The highest poison command id that each node's program can apply. Nodes that can apply all commands are not listed. */
   readonly #able: Map<string, number>;
   readonly #habits: MachineQuirks | undefined;
   readonly #tell: (what: string) => void;
   readonly #started = new Set<string>();
   readonly #old = new Set<string>();
-  /** True once the new version has been in force on any node. */
+  /** True once the new state machine version has been active on any node. */
   raised = false;
   /** The id of the newest poison command. */
   poison = 0;
@@ -143,7 +143,7 @@ export class Programs {
     this.#tell(`${id} is given the ${isOld ? 'old' : 'new'} program`);
   }
 
-  /** Returns true if the node is downgraded. It must report that, and is allowed to stop. */
+  /** Returns true if the node is downgraded. A downgraded node must report the version mismatch, and is allowed to stop. */
   isOld(id: string): boolean {
     return this.#old.has(id);
   }
@@ -154,7 +154,8 @@ export class Programs {
     const weakness = able === undefined ? null : { able, fails };
     const isNew = (this.#started.has(id) || !founder) && !this.#old.has(id);
     this.#started.add(id);
-    // Every third node reads its whole state for each checkpoint, so the others' incremental roots are compared with full ones.
+    // Every third node reads its whole state for each checkpoint. This compares the other nodes' incrementally computed root hashes with
+    // hashes that are computed from scratch.
     const habits = { ...this.#habits, incremental: [...this.#started].indexOf(id) % 3 !== 1 };
     if (this.#upgrades === undefined || !isNew) return new KvMachine(applied, restored, weakness, habits);
     const inForce = (): void => {

@@ -8,16 +8,16 @@ import type { World } from './world.ts';
 
 type Quiet = Group<KvCommand, string, KvResult>;
 
-/** The quiet group's key, which differs from the main group's. */
+/** The key of the second, mostly idle group, which differs from the main group's. */
 export const QUIET_KEY = new TextEncoder().encode('the key of the quiet group');
 
 const KEY = 'quiet';
 const TIMEOUT_MS = 1_500;
 
 /**
- * A second, mostly idle group on the initial members. Its entries pin old segments of the shared log, which forces the
- * store to rewrite them, and every per-node component has to serve two groups. All writes go to one string, so that lost
- * and duplicated writes are visible.
+ * A second, mostly idle group on the initial members. Its entries pin old segments of the shared log, which forces the store to rewrite
+ * them. Also, every per-node component has to serve two groups. All writes go to one string, so that lost and duplicated writes are
+ * visible.
  */
 export class QuietGroup {
   readonly #world: World;

@@ -3,8 +3,8 @@ import type { Group } from '@smalti/raft';
 import type { KvCommand, KvResult } from './kv-machine.ts';
 
 /**
- * Tracks whether a node is ready, using the same promises as `/readyz` in the reference cluster. It stops when the group
- * closes or the process ends.
+ * Tracks whether a node is ready, using the same conditions as `/readyz` in the reference cluster. It stops when the group closes or the
+ * process ends.
  */
 export class Readiness {
   ready = false;
@@ -15,7 +15,10 @@ export class Readiness {
     this.#reportOnline(group, cameOnline).catch(() => {});
   }
 
-  /** The term comes from the events, because the status may show a later one by the time a promise's callback runs. */
+  /**
+   * Take the term from the group's events and not from its status. By the time a promise's callback runs, the status may show a later
+   * term.
+   */
   async #reportOnline(
     group: Group<KvCommand, string, KvResult>,
     cameOnline: (term: Term) => void,

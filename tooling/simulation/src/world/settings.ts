@@ -36,8 +36,8 @@ export const BOUNDS: Bounds = {
 };
 
 /**
- * The maximum number of entries by which a leader is ahead of the commit index. One forwarded batch can exceed the leader's limit,
- * with everything that a follower's clients have queued during ten seconds without a leader.
+ * The maximum number of entries by which a leader is ahead of the commit index. It allows for one forwarded batch that exceeds the
+ * leader's limit. Such a batch can hold everything that a follower's clients have queued during ten seconds without a leader.
  */
 export const MAX_AHEAD = 1_200;
 
@@ -50,9 +50,9 @@ export interface CheckpointSettings {
   readonly everyMs: number;
   readonly keepBytes: number;
   readonly abandonMs: number;
-  /** A format with chunks so small that a state has a few dozen. */
+  /** A format with chunks so small that a state has a few dozen of them. */
   readonly format: CheckpointFormat;
-  /** The bytes of state that each node chunks per second. */
+  /** For each node, how many bytes of state it splits into chunks per second. */
   readonly cutBytesPerSecond: readonly number[];
   /** The nodes that use small pack files. */
   readonly smallPacks: readonly string[];
@@ -64,7 +64,7 @@ export interface CheckpointSettings {
 export interface PoisonSettings {
   /** The nodes whose programs fail on poison commands until they are replaced. */
   readonly nodes: readonly string[];
-  /** If true, nodes occasionally get a fixed program; otherwise only as a last resort. */
+  /** If true, the operator occasionally deploys a corrected program to a node. If false, the operator does so only as a last resort. */
   readonly mends: boolean;
 }
 
@@ -76,9 +76,9 @@ export type FoundingFlags = 'first' | 'all' | 'nobody' | 'alone';
 
 /** The settings for third-party sync strategies, which run alongside the built-in ones. */
 export interface PluginSettings {
-  /** If true, they are tried before the built-in strategies. */
+  /** If true, the third-party strategies are tried before the built-in ones. */
   readonly first: boolean;
-  /** When all strategies are composed into one, whether it chooses by cost or by order. */
+  /** Some runs compose all sync strategies into one. This sets whether the composed strategy chooses among them by cost or by order. */
   readonly choose: 'cheapest' | 'first';
 }
 
@@ -87,7 +87,7 @@ export interface Settings {
   readonly seed: number | string;
   /** The number of initial members. */
   readonly nodes: number;
-  /** Default `first`. */
+  /** Which nodes get the bootstrap flag. Default `first`. */
   readonly founding?: FoundingFlags;
   /** The number of nodes that may join later. The last of them is an observer. */
   readonly others: number;
@@ -107,7 +107,7 @@ export interface Settings {
   readonly sessionBytes?: number;
   /** How long clients wait for an answer, in milliseconds. Default 1,500. */
   readonly timeoutMs?: number;
-  /** Default: {@link BOUNDS}. */
+  /** The user-configurable limits of this run. Default: {@link BOUNDS}. */
   readonly bounds?: Partial<Bounds>;
   /** Overrides of product constants for this run, on all nodes. Default: none. */
   readonly limits?: DrawnLimits;

@@ -3,10 +3,10 @@ import type { DiskStage } from '@smalti/simulator';
 import type { Member } from './member.ts';
 import type { World } from './world.ts';
 
-/** How a trap ends a process. */
+/** How a trap (a planned crash point) ends a process. */
 export type Ending = 'power loss' | 'kill';
 
-/** The crash points of an install: around its disk operations, and after the machine has restored the state. */
+/** The crash points of a checkpoint install: around its disk operations, and after the state machine has restored the state. */
 export const INSTALL_STEPS = [
   'before its manifest',
   'after its manifest',
@@ -35,7 +35,7 @@ export class Traps {
     readonly onTriggered: (member: Member) => void;
   } | null = null;
   #listening = false;
-  /** Called with the root when a node has fetched a checkpoint and is about to install it. */
+  /** Called with the root hash when a node has fetched a checkpoint and is about to install it. */
   readonly fetchers = new Set<(member: Member, root: PartName) => void>();
 
   constructor(world: World) {
@@ -53,7 +53,7 @@ export class Traps {
     this.#ofSends.set(node, { left: after, ending, onTriggered });
   }
 
-  /** Ends the next process that reaches this step of an install. */
+  /** Ends the next process that reaches this step of a checkpoint install. */
   atInstall(step: InstallStep, ending: Ending, onTriggered: (member: Member) => void): void {
     this.#ofInstalls = { step, ending, onTriggered };
   }
@@ -69,7 +69,7 @@ export class Traps {
     for (const reported of [...this.fetchers]) reported(this.#world.member(node), root);
   }
 
-  /** Called when an install reaches this step. */
+  /** Called when a checkpoint install reaches this step. */
   installing(node: string, step: InstallStep): void {
     const trap = this.#ofInstalls;
     const member = this.#world.member(node);

@@ -74,7 +74,7 @@ export class World {
   readonly random: SimRandom;
   /** A human-readable record of events. */
   readonly timeline: { readonly at: number; readonly what: string }[] = [];
-  /** The number of processes starting or closing. While there are any, the run must let promises settle. */
+  /** The number of processes starting or closing. While it is above zero, the run must let promises settle after each event. */
   starting = 0;
   crashes = 0;
   readonly liars = new Map<string, Liar>();
@@ -103,7 +103,7 @@ export class World {
     kind === 'sync' || kind === 'syncDirectory'
       ? this.random.between(...this.settings.syncMs)
       : this.random.between(0.01, 0.1);
-  /** Readiness is tracked on only one node per run, because a listener adds a little cost to every turn. */
+  /** Readiness is tracked on only one node per run, because a listener adds a little cost to every event loop turn. */
   readonly #askedWhetherReady: string;
   readonly #onEnd: ((member: Member) => void)[] = [];
 
@@ -165,7 +165,7 @@ export class World {
     return id === undefined ? null : this.member(id);
   }
 
-  /** The voters of the newest configuration that may be in force. */
+  /** The voters of the newest configuration that may be in effect. */
   get voters(): readonly string[] {
     return this.#newest?.voters.map(({ id }) => id) ?? [];
   }
@@ -388,7 +388,7 @@ export class World {
   }
 
   /**
-   * Builds the sync strategies, with providers that may lie. Without checkpoints there is only log replay.
+   * Builds the sync strategies, whose providers may send false responses. Without checkpoints there is only log replay.
    *
    * @param member null for a process that is not one of the members.
    */
@@ -409,7 +409,7 @@ export class World {
     const { checkpoints } = this.settings;
     if (checkpoints === undefined) return {};
     const { cutBytesPerSecond, smallPacks: _, auto: __, ...options } = checkpoints;
-    // A state may be corrupted repeatedly.
+    // Set `divergenceSpan` to 0, so that a node does not stop when it diverges again. Faults may corrupt its state repeatedly.
     return {
       ...options,
       divergenceSpan: 0,
@@ -419,8 +419,8 @@ export class World {
   }
 
   /**
-   * Returns the node's bootstrap or join flags, which are the same at every start. A node that no peer dials is given the
-   * current peer addresses.
+   * Returns the node's bootstrap or join flags, which are normally the same at every start. The exception is a node that no peer dials,
+   * which is given the current peer addresses.
    */
   #flagsOf(member: Member): Pick<JoinOptions<never, never, never>, 'peers' | 'join' | 'bootstrap'> {
     const { id, founder } = member;
@@ -456,7 +456,7 @@ export class World {
     return this.#isNamed(member.id, () => true) && !this.isListed(member);
   }
 
-  /** Returns true if the node is a member with a matching address in every configuration that may be in force. */
+  /** Returns true if the node is a member with a matching address in every configuration that may be in effect. */
   #isNamed(id: string, isThere: (address: string) => boolean): boolean {
     const { key } = this.truth.mirror(id);
     return this.truth.inForce.every(({ configuration }) =>
@@ -464,7 +464,7 @@ export class World {
     );
   }
 
-  /** Gives the current peer addresses to a node whose own list is outdated and that no peer can find. */
+  /** Gives the current peer addresses to a node whose own list is outdated and whose own address no peer knows. */
   announcePeerAddresses(member: Member): void {
     const now = this.members.map(({ address }) => address);
     const isLost = this.#haveMoved && !this.isListed(member) && member.told.join() !== now.join();
@@ -499,13 +499,13 @@ export class World {
           return;
         }
         const fault = new SmaltiError(fields.code as SmaltiError['code'], message);
-        // The process exits at the end of the turn in which the node stopped.
+        // The process exits at the end of the event loop turn in which the node stopped.
         member.sim.process.post(0, 'exit', () => this.#gaveUp(member, fault));
       },
       warn: (message, fields) => {
         if (!current() || message !== 'a peer gave a wrong answer') return;
         const { peer, reason } = fields as { readonly peer: string; readonly reason: string };
-        // A damaged disk can serve bad data before its node detects the damage.
+        // Blaming a peer with a damaged disk is justified too, because that disk can serve bad data before its node detects the damage.
         const isWrong = this.liars.get(peer)?.isToBlame === true || this.confusionOf(peer).told > 0;
         if (!isWrong && !this.truth.mirror(peer).damaged)
           this.truth.violate('no peer is blamed without cause', `${member.id} blames ${peer}: ${reason}`);
@@ -564,7 +564,7 @@ export class World {
     const { budget, losses, random } = this;
     const tornSectors = random.chance(0.5) && budget.mayTear(member.id);
     const choose = ({ kind }: CrashItem, options: number): number => {
-      // Sectors are torn only occasionally, but then at any offset.
+      // Tear a sector only occasionally. When a sector is torn, any offset is possible.
       if (kind === 'tear' && random.chance(0.7)) return 0;
       const choice = random.below(options);
       if (kind === 'sector' && choice < options - 1) losses['sector lost'] += 1;

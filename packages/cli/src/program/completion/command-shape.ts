@@ -18,13 +18,13 @@ export interface CommandShape {
   readonly name: string;
   readonly text: string;
   readonly flags: readonly FlagShape[];
-  /** The kind of its positional arguments; null if it takes none. */
+  /** The kind of the command's positional arguments; null if the command takes none. */
   readonly words: Value | null;
 }
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
-/** The fixed choices, by the name of the flag or argument. */
+/** The allowed values, keyed by the name of the flag or argument. */
 export const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'log-level': LOG_LEVELS,
   policy: ['autopilot', 'none'],

@@ -8,7 +8,7 @@ import type { HardState, LogExtent, StoreIdentity } from '../log-store.ts';
 export type LogChange =
   /** Records the medium's owner. This is the very first change, and it occurs only once. */
   | { readonly kind: 'identity'; readonly identity: StoreIdentity }
-  /** Replaces the node record, a few kilobytes. */
+  /** Replaces the node's rollback-detection record, a few kilobytes. */
   | { readonly kind: 'record'; readonly bytes: Uint8Array }
   /**
    * Moves the start of the group's log to just after `base`, removing any entries up to and including it. `configuration` is the one in
@@ -22,7 +22,7 @@ export type LogChange =
     }
   /** Appends entries that continue the log. */
   | { readonly kind: 'append'; readonly group: GroupId; readonly entries: readonly Entry[] }
-  /** Removes the entries from that index on. */
+  /** Removes the entries from index `from` on. */
   | { readonly kind: 'truncate'; readonly group: GroupId; readonly from: Index }
   /** Replaces the hard state. */
   | { readonly kind: 'hard-state'; readonly group: GroupId; readonly hardState: HardState };
@@ -31,13 +31,16 @@ export type LogChange =
 export interface LogHead {
   readonly group: GroupId;
   readonly base: Cursor;
-  /** The configuration of the last `base` change. */
+  /** The configuration entry that was stored by the last `LogChange` of kind `base`. */
   readonly configuration: Entry | null;
   /** The value of the last `hard-state` change, or `NO_HARD_STATE` if there was none. */
   readonly hardState: HardState;
 }
 
-/** The in-memory metadata of a log whose entries are in a medium. It is plain data, so it can be sent between threads. */
+/**
+ * The in-memory metadata of a log whose entries are in a storage backend (`LogMedium`). It is plain data, so it can be sent between
+ * threads.
+ */
 export interface LogOutline extends LogExtent<Entry> {
   readonly group: GroupId;
   readonly hardState: HardState;
@@ -45,10 +48,10 @@ export interface LogOutline extends LogExtent<Entry> {
   readonly lengths: readonly number[];
 }
 
-/** The contents of a medium, as returned by `load`. */
+/** The contents of a storage backend (`LogMedium`), as returned by `load`. */
 export interface KeptLogs {
   readonly identity: StoreIdentity;
-  /** The node record, or empty if none was ever written. */
+  /** The node's rollback-detection record, or empty if none was ever written. */
   readonly record: Uint8Array;
   readonly logs: readonly LogOutline[];
 }
@@ -62,7 +65,7 @@ export interface KeptLogs {
  * - Any other error is fatal. A `SmaltiError` is passed on unchanged. An `InvariantError` or `DecodeError` is reported as corruption.
  */
 export interface LogMedium {
-  /** The location for messages, e.g. a file path. */
+  /** The medium's location, as shown in messages, e.g. a file path. */
   readonly location: string;
   /** Reads and verifies the stored data. Resolves to null if nothing was ever committed. This is the first call. */
   load(): Promise<KeptLogs | null>;

@@ -4,8 +4,8 @@ import { SmaltiError } from '../../errors/smalti-error.ts';
 import { DiskError } from '../../ports/disk.ts';
 
 /**
- * Converts a medium's error to the store error described in `LogMedium`. `storeOver` does this itself. Call it directly in a medium that
- * runs in another thread, where error classes do not survive the thread boundary.
+ * Converts an error of a storage backend (medium) to the store error described in `LogMedium`. `storeOver` does this itself. Call this
+ * function directly in a medium that runs in another thread, where error classes do not survive the thread boundary.
  */
 export function storageErrorOf(error: unknown, location: string): SmaltiError {
   if (error instanceof SmaltiError) return error;

@@ -19,7 +19,7 @@ interface QueuedCall {
   readonly done: StoreCallback<never>;
 }
 
-/** The result of a call to the medium. */
+/** The result of a call to the storage backend (medium). */
 interface Answer<T> {
   readonly error: SmaltiError | null;
   readonly value: T;
@@ -29,8 +29,8 @@ interface Answer<T> {
 const BATCH_BYTES = 8 * 1024 * 1024;
 
 /**
- * The queue of changes and reads for a medium. It implements group commit: everything that arrives while the medium is busy forms the next
- * batch.
+ * The queue of changes and reads for a storage backend (medium). The queue implements group commit: everything that arrives while the
+ * medium is busy forms the next batch.
  */
 export class MediumLine {
   readonly medium: LogMedium;
@@ -52,7 +52,10 @@ export class MediumLine {
     this.#wake();
   }
 
-  /** Queues a call to the medium, ahead of all changes that are still queued or submitted later. */
+  /**
+   * Queues a call to the storage backend (medium). The call runs before all changes that are still queued, and before any that are
+   * submitted later.
+   */
   ask<T>(ask: () => Promise<T>, done: StoreCallback<T>): void {
     this.#calls.push({ ask, done });
     this.#wake();
@@ -66,7 +69,7 @@ export class MediumLine {
     });
   }
 
-  /** Runs `work` asynchronously, at the end of the turn. */
+  /** Runs `work` asynchronously, at the end of the event loop turn. */
   tell(work: () => void): void {
     this.#scheduler.endOfTurn(work);
   }
@@ -127,7 +130,7 @@ export class MediumLine {
     return { error, value: undefined as T };
   }
 
-  /** Runs `work` at the end of the turn, and resolves even if it throws. */
+  /** Runs `work` at the end of the event loop turn, and resolves even if it throws. */
   #turn(work: () => void): Promise<void> {
     return new Promise((resolve) => {
       this.tell(() => {
@@ -151,7 +154,7 @@ function bytesOf(change: LogChange): number {
   return change.kind === 'append' ? change.entries.reduce((sum, { frame }) => sum + frame.length, 0) : 0;
 }
 
-/** Drops all but each group's last hard state. The batch is atomic, so the intermediate ones could never be observed. */
+/** Drops all but each group's last hard state. The batch is atomic, so the intermediate hard states could never be observed. */
 function withoutSupersededStates(changes: readonly LogChange[]): readonly LogChange[] {
   const last = new Map<GroupId, LogChange>();
   for (const change of changes) if (change.kind === 'hard-state') last.set(change.group, change);

@@ -9,7 +9,7 @@ import { closed } from './medium-errors.ts';
 import type { MediumLine } from './medium-line.ts';
 import type { OutlinedLog } from './outlined-log.ts';
 
-/** The `GroupLog` of a group whose entries are in a medium. */
+/** The `GroupLog` of a group whose entries are in a storage backend (`LogMedium`). */
 export class MediumLog implements GroupLog {
   readonly #log: OutlinedLog;
   readonly #line: MediumLine;

@@ -6,7 +6,10 @@ import { bringsConfiguration, LogIndex } from '../log-index.ts';
 import type { HardState, LogWrite } from '../log-store.ts';
 import type { LogChange, LogOutline } from './log-medium.ts';
 
-/** The entries selected for a read: `first` to `kept` are in the medium, and `fresh` follows them from memory. */
+/**
+ * The entries selected for a read. Those from index `first` to index `kept` are in the storage backend (medium). The entries in `fresh`
+ * come after them, and are in memory.
+ */
 export interface Choice {
   readonly first: Index;
   readonly kept: Index;
@@ -14,8 +17,8 @@ export interface Choice {
 }
 
 /**
- * The submitted state of a log, without the entries that are already in the medium. Each write operation returns the equivalent changes for
- * the medium.
+ * The in-memory state of a log, including all submitted changes. It does not hold the entries that the storage backend (medium) has
+ * already stored. Each write operation returns the changes that the backend must commit.
  */
 export class OutlinedLog extends LogIndex<Entry> {
   readonly group: GroupId;
@@ -24,7 +27,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   bytes = 0;
   /** The frame size of each entry after the base. The array may extend beyond the last entry. */
   #lengths: number[];
-  /** The entries of each change in flight, except those truncated since. */
+  /** The entries of each change in flight, except entries that have since been truncated. */
   #inFlight: (readonly Entry[])[] = [];
 
   constructor(outline: LogOutline) {
@@ -81,7 +84,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     return [this.#begunAnew()];
   }
 
-  /** As `GroupLog.resetTo`. */
+  /** Resets the log as described for `GroupLog.resetTo`. */
   reset(cursor: Cursor, hardState: HardState, configuration: Entry | null): readonly LogChange[] {
     const from = offset(this.base.index, 1);
     const isHere = this.rebase(cursor, configuration && detached(configuration));

@@ -96,7 +96,7 @@ class MediumStore implements LogStore {
     this.#line.submit({ changes, done: told });
   }
 
-  /** Does nothing, because every fault of a medium is reported to the call that found it. */
+  /** Does nothing, because every fault of the storage backend (medium) is reported to the call that found it. */
   onFault(): void {}
 
   close(done: StoreCallback): void {

@@ -7,7 +7,7 @@ import { Dial } from './dial.ts';
 import { EventLine } from './event-line.ts';
 import type { Switchboard } from './switchboard.ts';
 
-/** A {@link TransportGroup}: one group's bonds and dials on a {@link Switchboard}. */
+/** A {@link TransportGroup}: one group's bonds (peer connections) and connection attempts on a {@link Switchboard}. */
 export class AttachedGroup implements TransportGroup {
   readonly credentials: BondCredentials;
   readonly table: BondTable;

@@ -17,11 +17,14 @@ export interface ChannelHost {
   /** Checks that the peer is still alive, and ends the link if it does not respond. */
   probe(): void;
   /**
-   * Pings the peer, and returns a function that reports whether it has answered since. Other traffic is no proof of life, because it may
-   * have been sent before the process died.
+   * Pings the peer, and returns a function that reports whether the peer has answered since the ping. Other traffic is no proof of life,
+   * because it may have been sent before the process died.
    */
   ask?(): () => boolean;
-  /** Records that the bond rejected a message, so that it is checked whenever a lane drains. */
+  /**
+   * Records that the bond rejected a message because a send queue (lane) was full. The bond is then checked for free space whenever a
+   * lane drains.
+   */
   refused(bond: BondChannel): void;
 }
 
@@ -33,7 +36,7 @@ export class BondChannel implements Bond {
   /** The bond's id, which is the same on both sides. */
   readonly bondId: Uint8Array;
   readonly channel: number;
-  /** True if this side opened it. */
+  /** True if this side opened the bond. */
   readonly openedHere: boolean;
   readonly host: ChannelHost;
   readonly pulse: Pulse;
@@ -52,7 +55,8 @@ export class BondChannel implements Bond {
     this.protocol = proven.protocol;
     this.bondId = proven.bondId;
     this.openedHere = openedHere;
-    // Lanes are not ordered relative to each other, so the acceptor's bulk data could overtake the last handshake message.
+    // The side that accepted the bond must not send bulk data yet. Lanes are not ordered relative to each other, so its bulk data could
+    // overtake the last handshake message.
     this.#bulkReady = openedHere;
     this.#head = recordHead(RecordKind.data, channel);
   }
@@ -97,7 +101,7 @@ export class BondChannel implements Bond {
     return this.drained('bulk');
   }
 
-  /** Called when a lane has drained. Returns true if the message it last rejected would now fit. */
+  /** Called when a lane has drained. Returns true if the message that the lane last rejected would now fit. */
   drained(lane: Lane): boolean {
     const bytes = this.#refused[lane];
     // If the message still does not fit, keep waiting: the link reports the lane again when it is empty.

@@ -11,11 +11,11 @@ import type { BondChannel } from './bond-channel.ts';
 export interface Attempt {
   readonly peer: PeerIdentity;
   readonly bondId: Uint8Array;
-  /** Aborts the handshake, because another one has created the bond. */
+  /** Aborts the handshake, because another handshake has created the bond. */
   abandon(): void;
 }
 
-/** An attempt in progress. */
+/** An outgoing handshake that is in progress, and competes with other handshakes with the same peer. */
 interface Rival {
   readonly attempt: Attempt;
   readonly since: number;
@@ -25,7 +25,10 @@ interface Rival {
 
 const NO_BOND = new Uint8Array(BOND_ID_BYTES);
 const MAX_REMEMBERED = 1024;
-/** The maximum number of processes tracked per bond that claim the identity of its peer. */
+/**
+ * The maximum number of duplicate processes that are tracked per bond. A duplicate is a process that claims the identity of the bond's
+ * peer.
+ */
 const MAX_DOUBLES = 16;
 
 /** Returns the peer's member key. There is at most one bond per key. */
@@ -36,15 +39,18 @@ export function keyOfPeer(peer: PeerIdentity): MemberKey {
 /**
  * Holds one group's bonds, and ensures that there is at most one per (id, incarnation).
  *
- * A node continues an outgoing handshake only if it has no bond with the peer, and names the last bond with that peer that it saw end. So
+ * A node continues an outgoing handshake only if it has no bond with the peer. The node's proof identifies the last bond with that peer
+ * whose end the node has seen. So
  * if an authenticated opener finds that the acceptor still has a bond, there are two cases. Either both dialled at once, and the dial of
  * the node with the lower key wins. Or the bond has died on the opener's side, and is replaced.
  *
- * A different process with the same identity is either a restart, whose old bond will soon time out, or runs on a copied directory. It is
- * rejected while the old process is pinged. If the old one answers, both are running, and the new one must learn that reliably. Anyone can
- * refuse a handshake, so the news is sent as the end of a bond, which requires authentication.
+ * A different process with the same identity is either a restart, whose old bond will soon time out, or runs on a copied directory. The new
+ * process is rejected while the old process is pinged. If the old process answers, both are running, and the new process must learn that
+ * reliably. Anyone can
+ * refuse a handshake, so a refusal cannot be trusted. The reason is therefore sent in a bond's end frame, which requires authentication.
  *
- * The peer of an attempt is not authenticated yet, and may be an impostor. An attempt therefore has priority only for a limited time, and
+ * The peer of an attempt (an outgoing handshake) is not authenticated yet, and may be an impostor. An attempt therefore has priority only
+ * for a limited time, and
  * then yields to a second competing handshake. An honest attempt needs just one more message, and has finished by then.
  */
 export class BondTable {
@@ -57,7 +63,7 @@ export class BondTable {
   readonly #priorityMs: number;
   #list: readonly BondChannel[] = [];
 
-  /** @param priorityMs how long an attempt may block other handshakes with the same peer. */
+  /** @param priorityMs how long an outgoing handshake (attempt) may block other handshakes with the same peer. */
   constructor(clock: Clock, priorityMs: number) {
     this.#clock = clock;
     this.#priorityMs = priorityMs;
@@ -73,8 +79,9 @@ export class BondTable {
   }
 
   /**
-   * Returns the reason to end a bond with this process as soon as it is made: another process with the same identity is bonded, and has
-   * answered a ping since this one appeared. Returns null if that is not the case, or not known yet.
+   * Decides whether a new bond with the process `peer` must be ended as soon as it is established. Returns the reason if another process
+   * with the same identity is bonded, and has answered a ping since `peer` appeared. Otherwise, or if that is not known yet, returns
+   * null.
    */
   endOf(peer: PeerIdentity): BondRefused | null {
     const bond = this.#bonds.get(keyOfPeer(peer));
@@ -106,7 +113,7 @@ export class BondTable {
     return this.#ended.get(key) ?? NO_BOND;
   }
 
-  /** Removes an attempt that has finished, with or without a bond. */
+  /** Removes an outgoing handshake that has finished, with or without a bond. */
   settled(attempt: Attempt): void {
     const key = keyOfPeer(attempt.peer);
     if (this.#attempts.get(key)?.attempt === attempt) this.#attempts.delete(key);
@@ -161,7 +168,10 @@ export class BondTable {
     this.#list = [...this.#bonds.values()];
   }
 
-  /** Handles a second process that claims a bonded peer's identity: pings the bonded one, and returns the refusal for the second. */
+  /**
+   * Handles a second process that claims a bonded peer's identity: pings the bonded process, and returns the refusal for the second
+   * process.
+   */
   #twoProcesses(bond: BondChannel, peer: PeerIdentity): BondRefused {
     const doubles = this.#doubles.get(bond) ?? new Map<BootNonce, () => boolean>();
     this.#doubles.set(bond, doubles);
@@ -178,7 +188,7 @@ export class BondTable {
     );
   }
 
-  /** Returns true if an attempt has priority over another handshake with the same peer. */
+  /** Returns true if an outgoing handshake (`rival`) has priority over another handshake with the same peer. */
   #goesFirst(rival: Rival | undefined): boolean {
     if (!rival) return false;
     if (rival.contested && this.#clock.now() - rival.since >= this.#priorityMs) return false;

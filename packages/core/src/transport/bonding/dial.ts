@@ -3,7 +3,7 @@ import type { Random } from '../../ports/random.ts';
 import type { MemberKey } from '../../vocabulary/ids.ts';
 import type { BondLimits } from './limits.ts';
 
-/** The redial interval for an address that leads to this node or an already bonded peer. The address may be reassigned later. */
+/** The redial interval for an address that leads to this node itself or to an already bonded peer. The address may be reassigned later. */
 const RECHECK_ADDRESS_MS = 30_000;
 
 /** The dependencies of a {@link Dial}. */
@@ -14,7 +14,7 @@ export interface DialParts {
   readonly limits: BondLimits;
   /** Starts a handshake. Its result is reported later, by exactly one call to a method of `dial`. */
   attempt(dial: Dial): void;
-  /** Called when a bond exists with the node at the address. */
+  /** Called when a bond exists with the node at the dialled address. */
   reached(): void;
 }
 
@@ -82,10 +82,10 @@ export class Dial {
     this.#again(RECHECK_ADDRESS_MS);
   }
 
-  /** Resumes dialling if the bond that ended is the one this dial was paused for. */
+  /** Called when a bond has ended. Resumes dialling if that bond was the reason why this dial was paused. */
   bondEnded(key: MemberKey): void {
     if (this.#rest !== key || this.#stopped) return;
-    // Only a bond that lasted resets the backoff. A flapping peer must not be redialled at full speed.
+    // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at full speed.
     const { clock, limits } = this.#parts;
     if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
     this.failed();

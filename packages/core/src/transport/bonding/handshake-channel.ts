@@ -23,7 +23,7 @@ export class HandshakeChannel {
   readonly #timer: Timer;
   #group: AttachedGroup | null;
   #attempt: Attempt | null = null;
-  /** If set, the reason to end the bond as soon as it is made. */
+  /** If set, the bond is ended for this reason as soon as it is established. */
   #ends: BondRefused | null = null;
   #over = false;
 
@@ -148,7 +148,7 @@ export class HandshakeChannel {
     this.#fail(refused, false);
   }
 
-  /** Marks the handshake as finished. Returns false if it already was. */
+  /** Marks the handshake as finished. Returns false if it had already finished. */
   #finish(): boolean {
     if (this.#over) return false;
     this.#over = true;
@@ -169,7 +169,8 @@ export class HandshakeChannel {
       if (!this.#dial) refusals.came(this.#group, refusal);
       else if (this.#group && !this.#dial.stopped) refusals.dialled(this.#group, refusal);
     }
-    // The only quiet refusal before a challenge is that of an acceptor which has recognized its own process.
+    // A quiet (unreported) refusal that arrives before the challenge has only one cause: the acceptor has recognized that this process
+    // dialled itself.
     if (quiet && code === 'ALREADY_BONDED' && claimed === null) this.#dial?.reachedOneself();
     else this.#rest(claimed);
     this.#session.failed(this);

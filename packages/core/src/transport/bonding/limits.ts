@@ -2,9 +2,12 @@
 export interface BondLimits {
   /** The largest message that a bond carries, in bytes. A larger frame ends the link with `FRAME_TOO_LARGE`. */
   readonly maxMessageBytes: number;
-  /** The bytes that may be queued in a link's control lane before `send` returns false. An empty lane always accepts one message. */
+  /**
+   * The number of bytes that may be queued in a link's control lane before `send` returns false. An empty lane always accepts one
+   * message.
+   */
   readonly controlQueueBytes: number;
-  /** The same for the bulk lane. */
+  /** The number of bytes that may be queued in a link's bulk lane before `send` returns false. An empty lane always accepts one message. */
   readonly bulkQueueBytes: number;
   /** The timeout for connecting, and then again for the handshake, in milliseconds. */
   readonly handshakeMs: number;

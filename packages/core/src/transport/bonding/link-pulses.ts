@@ -3,18 +3,21 @@ import { ByteWriter } from '../../codec/byte-writer.ts';
 import type { Clock, Timer } from '../../ports/clock.ts';
 import { Pulse } from './pulse.ts';
 
-/** The format version of pulses and their answers. Frames of another version are ignored, so neither side relies on pulses. */
+/**
+ * The format version of pulses (coalesced heartbeats) and their answers. Frames of another version are ignored, so if the versions
+ * differ, neither side relies on pulses.
+ */
 const VERSION = 1;
 
-/** The operations that pulses need from their link. */
+/** The operations that pulses (coalesced heartbeats) need from their link. */
 export interface PulseHost {
   readonly maxChannels: number;
   /** Sends a frame on the control lane, unless its queue is full. */
   pulse(body: Uint8Array): void;
   answer(body: Uint8Array): void;
-  /** Returns the pulse of the established bond on that channel. */
+  /** Returns the `Pulse` (coalesced heartbeat state) of the established bond on `channel`. */
   find(channel: number): Pulse | undefined;
-  /** Called when the peer does not confirm that bond. */
+  /** Called when the peer's answer to a pulse does not confirm the bond on `channel`. */
   objected(channel: number): void;
 }
 
@@ -36,7 +39,7 @@ export class LinkPulses {
     this.#host = host;
   }
 
-  /** Creates the pulse of a new bond. */
+  /** Creates the coalesced heartbeat state (`Pulse`) of a new bond. */
   of(channel: number): Pulse {
     return new Pulse((pulse, everyMs) => this.#begin(channel, pulse, everyMs));
   }
@@ -76,7 +79,7 @@ export class LinkPulses {
     }
   }
 
-  /** Stops listing a bond that has ended. */
+  /** Stops listing a bond in outgoing pulses, because it has ended. */
   ended(channel: number): void {
     this.#beating.delete(channel);
   }
@@ -97,8 +100,8 @@ export class LinkPulses {
   }
 
   /**
-   * Schedules the next pulse at a multiple of the interval, so that all links and quiescent groups of a process wake up together. Waking up
-   * costs more than the work itself.
+   * Schedules the next pulse (coalesced heartbeat) at a multiple of the interval, so that all links and quiescent groups of a process
+   * wake up together. Waking up costs more than the work itself.
    */
   #arm(): void {
     const every = this.#everyMs;

@@ -32,7 +32,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
   readonly #dialled: boolean;
   readonly #keepAlive: KeepAlive;
   readonly #channels = new Map<number, HandshakeChannel | { bond: BondChannel; group: AttachedGroup }>();
-  /** The bonds under backpressure. They are tracked because a link drains after nearly every write, and may have thousands of bonds. */
+  /**
+   * The bonds under backpressure. They are tracked separately to avoid scanning all bonds: a link drains after nearly every write, and
+   * may have thousands of bonds.
+   */
   readonly #crowded = new Set<BondChannel>();
   #link: Link | null = null;
   #phase: 'connecting' | 'open' | 'ending' | 'closed' = 'connecting';
@@ -42,7 +45,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
   #pings = 0;
   #pongs = 0;
   #waiting: { group: AttachedGroup; dial: Dial }[] = [];
-  /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last one. */
+  /** The timeout for the link to connect, to authenticate, or to get a new bond after losing its last bond. */
   #deadline: Timer | null = null;
 
   constructor(board: Switchboard, address: string, dialled: boolean) {
@@ -70,7 +73,10 @@ export class LinkSession implements LinkEvents, ChannelHost {
     });
   }
 
-  /** Sends a pulse or its answer. A late one is useless, so it is dropped if the control queue is full. */
+  /**
+   * Sends a pulse (coalesced heartbeat) or its answer. A late frame of either kind is useless, so it is dropped if the control queue is
+   * full.
+   */
   #say(head: Uint8Array, body: Uint8Array): void {
     const open = this.#phase === 'open' && this.link.queued('control') < this.limits.controlQueueBytes;
     if (open) this.link.send('control', head, body);
@@ -180,7 +186,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
   ask(): () => boolean {
     const before = this.#pings;
     this.#ping();
-    // Pongs do not identify their ping, but each ping gets at most one. More pongs than earlier pings prove that one answers a later ping.
+    // A pong does not identify its ping, but each ping gets at most one pong. So once the pongs outnumber the pings sent before this
+    // call, the peer has answered a ping sent since.
     return () => this.#pongs > before;
   }
 
@@ -217,7 +224,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     if (this.#phase === 'open') this.link.send('control', recordHead(kind, channel), body);
   }
 
-  /** A handshake has ended without a bond. */
+  /** Called when a handshake has ended without a bond. */
   failed(channel: HandshakeChannel): void {
     this.#channels.delete(channel.channel);
     if (!this.#proven && !this.#dialled && ++this.#failures >= MAX_FAILURES_OF_A_STRANGER) {
@@ -226,7 +233,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#settle();
   }
 
-  /** A handshake has ended with a bond. */
+  /** Called when a handshake has ended with a bond. */
   succeeded(channel: HandshakeChannel, bond: BondChannel, group: AttachedGroup, secret: Uint8Array): void {
     this.#channels.set(channel.channel, { bond, group });
     this.#proven = true;

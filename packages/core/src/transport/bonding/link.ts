@@ -26,7 +26,7 @@ export interface Link {
   received(): number;
   /**
    * Called for each bond that is authenticated on this link. Restrictions on unauthenticated peers can be lifted. Only the two ends know
-   * `secret`, and both know it under the same `channel`.
+   * `secret`, and both use the same `channel` number for the bond.
    */
   proven(channel: number, secret: Uint8Array): void;
   /** Called when the bond on that channel has ended. Its secret must no longer be accepted. */

@@ -4,11 +4,14 @@ import type { BondPulse } from '../transport.ts';
 export class Pulse implements BondPulse {
   heardAt = Number.NEGATIVE_INFINITY;
   answeredAt = Number.NEGATIVE_INFINITY;
-  /** Outgoing pulses list this bond until this time. */
+  /** Outgoing pulses (coalesced heartbeats) list this bond until this time. */
   beatUntil = Number.NEGATIVE_INFINITY;
-  /** The sequence number of the first pulse that listed this bond since it began to beat, or 0. Earlier answers do not apply to it. */
+  /**
+   * The sequence number of the first pulse (coalesced heartbeat) that has listed this bond since `beat` started the listing, or 0.
+   * Answers to earlier pulses do not apply to this bond.
+   */
   firstNamed = 0;
-  /** Incoming pulses that list this bond are confirmed until this time. */
+  /** Incoming pulses (coalesced heartbeats) that list this bond are confirmed until this time. */
   confirmUntil = Number.NEGATIVE_INFINITY;
   readonly #begin: (pulse: Pulse, everyMs: number) => void;
 

@@ -7,7 +7,7 @@ const BURST = 32;
 const PER_SECOND = 8;
 /** A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this interval. */
 const AGAIN_MS = 60_000;
-/** A peer that cannot be reached is probably starting or restarting. It is a warning only after this time. */
+/** A peer that cannot be reached is probably starting or restarting. The failure is logged as a warning only after this time. */
 const UNREACHABLE_GRACE_MS = 30_000;
 
 /** The dials to one address that have failed in a row. */
@@ -76,7 +76,7 @@ export class RefusalReporter {
     this.#warnedAt.set(reason, now);
   }
 
-  /** Sets whether the node at that address comes and goes, so that failing to reach it is never a warning. */
+  /** Sets whether the node at `address` is expected to be offline at times. If so, a failure to reach it is never logged as a warning. */
   allowAbsence(group: AttachedGroup, address: string, isAllowed: boolean): void {
     const addresses = this.#mayBeAbsent.get(group) ?? new Set<string>();
     if (isAllowed) addresses.add(address);
@@ -84,12 +84,12 @@ export class RefusalReporter {
     this.#mayBeAbsent.set(group, addresses);
   }
 
-  /** The peer at that address has connected, so its next absence gets a new grace period. */
+  /** Records that the peer at `address` has connected, so that its next absence gets a new grace period. */
   reached(group: AttachedGroup, address: string): void {
     this.#failedDials.delete(`${group.network} ${address}`);
   }
 
-  /** Reports a failed dial. The redial backoff already limits the rate of these. */
+  /** Reports a failed dial. The redial backoff already limits the rate of these reports. */
   dialled(group: AttachedGroup, refusal: Refusal): void {
     const key = `${group.network} ${refusal.address}`;
     const now = this.#clock.now();
@@ -97,7 +97,7 @@ export class RefusalReporter {
     const since = before?.since ?? now;
     const isExcused =
       now < since + UNREACHABLE_GRACE_MS || this.#mayBeAbsent.get(group)?.has(refusal.address);
-    // An address whose machine or container is gone does not refuse a dial: it times out.
+    // A timeout also counts as absence. If the host or container at an address is gone, a dial times out instead of being refused.
     const isAbsent = isAbsence(refusal) || refusal.code === 'HANDSHAKE_TIMEOUT';
     const level = isAbsent && isExcused ? 'info' : 'warn';
     const line = `${level} ${refusal.code} ${refusal.detail}`;

@@ -47,7 +47,7 @@ export class Switchboard {
     return this.#groups;
   }
 
-  /** Attaches a group: `Transport.attach`. */
+  /** Attaches a group. This implements `Transport.attach`. */
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup {
     const group = new AttachedGroup(this, credentials, events);
     this.#groups.add(group);

@@ -110,7 +110,8 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       if (!haveCommon(credentials.groups(), open.groups)) continue;
       return { candidate, group: chooseGroup(groupsOf(credentials), credentials.local(), open) };
     }
-    // A node listens before its log is open and until its groups have closed. To a peer that is the same as not listening.
+    // A node already listens before its log is open, and still listens while its groups close. A peer should treat a node in either
+    // state as not listening.
     if (others.size === 0 && !ofNetwork)
       throw new BondRefused(
         'LINK_LOST',
@@ -157,7 +158,10 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   }
 }
 
-/** Avoids allocations: a node may have thousands of groups, and scans them all for each group of a starting peer. */
+/**
+ * This function avoids allocations: a node may have thousands of groups, and when a peer starts, the node scans all of them once for
+ * each of the peer's groups.
+ */
 function haveCommon(own: readonly GroupId[], asked: readonly GroupId[]): boolean {
   for (const group of own) if (asked.includes(group)) return true;
   return false;

@@ -13,17 +13,17 @@ export function showProcess(peer: PeerIdentity): string {
   return `${showPeer(peer)} (directory ${peer.incarnation.slice(0, 8)}, process ${peer.boot.slice(0, 8)})`;
 }
 
-/** Returns true if both have the same id and incarnation, which makes them the same member for consensus. */
+/** Returns true if both peers have the same id and incarnation, which makes them the same member for consensus. */
 export function sameMember(a: PeerIdentity, b: PeerIdentity): boolean {
   return a.id === b.id && a.incarnation === b.incarnation;
 }
 
-/** True if both are the same process. */
+/** True if both identities belong to the same process. */
 export function sameProcess(a: PeerIdentity, b: PeerIdentity): boolean {
   return sameMember(a, b) && a.boot === b.boot;
 }
 
-/** Returns the group's keys. @throws RangeError if their number or length is invalid, which is the caller's mistake. */
+/** Returns the group's keys. @throws RangeError if the number of keys or the length of a key is invalid, which is the caller's mistake. */
 export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   const keys = credentials.keys();
   if (keys.length < 1 || keys.length > MAX_KEYS) {
@@ -37,7 +37,7 @@ export function keysOf(credentials: BondCredentials): readonly Uint8Array[] {
   return keys;
 }
 
-/** The ids of a group, each once. @throws RangeError if there is none. */
+/** Returns the ids of a group, without duplicates. @throws RangeError if there is none. */
 export function groupsOf(credentials: BondCredentials): readonly GroupId[] {
   const groups = [...new Set(credentials.groups())].slice(0, MAX_GROUP_IDS);
   if (groups.length === 0) throw new RangeError('a group needs at least one id');
@@ -71,7 +71,7 @@ export function refuseForeign(local: PeerIdentity, peer: PeerIdentity): void {
   );
 }
 
-/** The highest group protocol version that both speak. @throws BondRefused `VERSION_MISMATCH` if there is none. */
+/** Returns the highest group protocol version that both peers support. @throws BondRefused `VERSION_MISMATCH` if there is none. */
 export function commonProtocol(local: PeerIdentity, peer: PeerIdentity): number {
   const highest = Math.min(local.protocol.max, peer.protocol.max);
   if (highest >= Math.max(local.protocol.min, peer.protocol.min)) return highest;

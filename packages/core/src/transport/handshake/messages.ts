@@ -10,11 +10,14 @@ export const NONCE_BYTES = 32;
 export const PROOF_BYTES = 32;
 /** Length of a bond's id. */
 export const BOND_ID_BYTES = 16;
-/** The maximum number of keys that a node accepts at a time, and so of proofs in a message. */
+/** The maximum number of keys that a node accepts at a time. This is also the maximum number of proofs in a message. */
 export const MAX_KEYS = 8;
 /** The shortest group key, in bytes. */
 export const MIN_KEY_BYTES = 16;
-/** The maximum number of ids by which a node may know one group: its own, and one for each accepted key. */
+/**
+ * The maximum number of ids by which a node may know one group: the node's current id for the group, and one id derived from each
+ * accepted key.
+ */
 export const MAX_GROUP_IDS = 9;
 /** The longest address in an identity, in characters. */
 export const MAX_ADDRESS_CHARS = 256;
@@ -25,7 +28,10 @@ export const MAX_DETAIL_BYTES = 1024;
 export interface Open {
   readonly kind: 'open';
   readonly network: NetworkId;
-  /** The ids under which the opener knows the group, its own first: 1 to {@link MAX_GROUP_IDS}, each once. */
+  /**
+   * The ids under which the opener knows the group, starting with the id it uses itself. There are 1 to {@link MAX_GROUP_IDS}, without
+   * duplicates.
+   */
   readonly groups: readonly GroupId[];
   readonly identity: PeerIdentity;
   readonly nonce: Uint8Array;
@@ -34,7 +40,7 @@ export interface Open {
 /** The acceptor's answer to an acceptable {@link Open}. */
 export interface Challenge {
   readonly kind: 'challenge';
-  /** The group's id from here on. */
+  /** The group id that both sides use from this message on. */
   readonly group: GroupId;
   readonly identity: PeerIdentity;
   readonly nonce: Uint8Array;
@@ -44,15 +50,15 @@ export interface Challenge {
 export interface Prove {
   readonly kind: 'prove';
   /**
-   * The id of the last bond with this process that the opener saw end ({@link BOND_ID_BYTES} long), or zeros. The acceptor gives up a bond
-   * that it still considers alive only if it has this id.
+   * The id of the most recent bond with the acceptor whose end the opener has seen ({@link BOND_ID_BYTES} long), or zeros. If the
+   * acceptor still considers a bond with the opener alive, it replaces that bond only if the bond has this id.
    */
   readonly previous: Uint8Array;
-  /** One for each of the opener's accepted keys: 1 to {@link MAX_KEYS}, {@link PROOF_BYTES} each. */
+  /** One proof for each key that the opener accepts. There are 1 to {@link MAX_KEYS} proofs, each {@link PROOF_BYTES} long. */
   readonly proofs: readonly Uint8Array[];
 }
 
-/** The acceptor's proof, under the key that matched. With it the bond exists. */
+/** The acceptor's proof, made with the key that matched. This message completes the handshake and establishes the bond. */
 export interface Bonded {
   readonly kind: 'bonded';
   readonly proof: Uint8Array;

@@ -7,9 +7,9 @@ import { BOND_ID_BYTES, type Challenge, HANDSHAKE_VERSION, type Open } from './m
 export interface Conversation {
   readonly open: Open;
   readonly challenge: Challenge;
-  /** `Prove.previous`. */
+  /** The id of the previous bond, as sent in `Prove.previous`. */
   readonly previous: Uint8Array;
-  /** Bytes that only the two ends of this channel know (a TLS exporter's), or empty. */
+  /** The channel binding: bytes known only to the two ends of the connection, such as a TLS exporter value, or empty. */
   readonly binding: Uint8Array;
 }
 
@@ -29,7 +29,7 @@ function transcript(label: string, conversation: Conversation): Uint8Array {
     .finish();
 }
 
-/** The proof of one side under one key. */
+/** Computes one side's authentication proof with one key. */
 export function proofOf(
   hasher: Hasher,
   prover: 'opener' | 'acceptor',
@@ -39,7 +39,7 @@ export function proofOf(
   return hasher.hmacSha256(key, transcript(`proof of the ${prover}`, conversation));
 }
 
-/** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated one. */
+/** Derives a 32-byte secret known only to the two sides of the bond. It ties further connections to the authenticated connection. */
 export function secretOf(hasher: Hasher, key: Uint8Array, conversation: Conversation): Uint8Array {
   return hasher.hmacSha256(key, transcript('secret of the bond', conversation));
 }

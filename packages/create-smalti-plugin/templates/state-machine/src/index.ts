@@ -30,8 +30,8 @@ const countWordCodec: Codec<CountWord> = {
 };
 
 /**
- * Counts words. Every node applies the same commands in the same order and must reach the same state, so the machine
- * must be deterministic: it may not use clocks, randomness or any other outside input.
+ * Counts words. Every node applies the same commands in the same order and must reach the same state, so the state machine must be
+ * deterministic: it may not use clocks, randomness or any other outside input.
  */
 export function wordCounter(): StateMachine<CountWord, string, number> {
   const counts = new Map<string, number>();

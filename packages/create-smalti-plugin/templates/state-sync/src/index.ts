@@ -52,7 +52,7 @@ export const mirrorCodec: Codec<MirrorMessage> = {
 
 type ProviderContext = SyncProviderContext<AnyStateMachine, MirrorMessage>;
 
-/** The maximum bytes of entries in one reply, and the maximum overhead of the message around them. */
+/** The maximum bytes of entries in one reply, and the maximum bytes that the rest of the message adds. */
 const RUN_BYTES = 256 * 1024;
 const OVERHEAD_BYTES = 32;
 
@@ -104,7 +104,7 @@ function committedRange({ log, committed }: ProviderContext): { first: number; l
 
 type SessionContext = AsyncSessionContext<AnyStateMachine, MirrorMessage>;
 
-/** A peer misbehaved or did not reply. The session tries another one. */
+/** A peer misbehaved or did not reply. The session tries another peer. */
 class PeerFailed extends Error {}
 
 /** Runs one sync session on the lagging node. Returns the position reached, or throws the reason for failure. */
@@ -113,7 +113,8 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
   const failed = new Map<PeerId, string>();
   const sources = new Map<PeerId, number>();
   let bytesDone = 0;
-  // Stop at `position`: the leader sends later entries itself, and under load the ceiling would never be reached.
+  // Stop at `position`, because the leader sends later entries itself. `ceiling` keeps rising under load, so the session would never
+  // reach it.
   while (cx.verified.index < cx.position.index) {
     const peer = choose(cx, failed);
     try {
@@ -121,7 +122,7 @@ async function catchUp(cx: SessionContext): Promise<Cursor> {
         failed.clear();
         sources.set(peer, (sources.get(peer) ?? 0) + entries.length);
         for (const { frame } of entries) bytesDone += frame.length;
-        // Report progress to operators. More bytes, like appended entries, also reset the no-progress timeout.
+        // Report progress to operators. A growing `bytesDone` also resets the no-progress timeout, as appended entries do.
         const unknown = { bytesTotal: null, partsReused: 0, remainingMs: null };
         cx.report({ phase: 'copying', bytesDone, peers: [peer], sources, ...unknown });
       });
@@ -154,8 +155,8 @@ async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: read
   let first = cx.verified.index + 1;
   let asked: number | null = await ask(peer, first, cx);
   while (asked !== null) {
-    // `verify` also accepts an old run. Check the start, or a peer that repeats old runs would stall the session
-    // forever.
+    // `verify` also accepts a run of entries that this node already has. Check where the run starts, or a peer that repeats old runs
+    // would stall the session forever.
     const entries = cx.verify(await answerOf(peer, asked, cx));
     const end = entries.at(-1);
     if (entries[0]?.index !== first || end === undefined)
@@ -177,7 +178,8 @@ async function copyFrom(peer: PeerId, cx: SessionContext, copied: (entries: read
 async function ask(peer: PeerId, first: number, cx: SessionContext): Promise<number> {
   const nonce = Math.floor(cx.random.next() * Number.MAX_SAFE_INTEGER);
   const until = cx.clock.now() + cx.timing.electionMs;
-  // Request nothing above the ceiling, because a run that exceeds it is refused as a whole.
+  // Request nothing above `ceiling`, the highest index that may be fetched, because a run of entries that exceeds it is refused as a
+  // whole.
   while (!cx.sendTo(peer, { kind: 'pull', nonce, first, last: cx.ceiling })) {
     if (cx.clock.now() >= until) throw new PeerFailed('timed out sending to it');
     await cx.sleep(cx.timing.heartbeatMs);

@@ -25,15 +25,15 @@ import {
 } from '@smalti/core';
 
 /**
- * The contents of the file. Each log is its frames in hex: first the configuration in force at its base, then its
- * entries.
+ * The contents of the file. Each log is stored as its entry frames in hex: first the configuration entry that is active at the log's
+ * base, then its entries.
  */
 interface Saved extends StoreIdentity {
   readonly groups: readonly { group: GroupId; base: Cursor; hardState: HardState; log: string }[];
 }
 const savedCodec = jsonCodec<Saved>();
 
-/** The store's share of what a node passes to `plugins.logStore`. */
+/** The options that this store uses, out of those that a node passes to `plugins.logStore`. */
 export interface StoreOptions {
   readonly disk: Disk;
   readonly random: Random;
@@ -54,8 +54,7 @@ export async function openStore({ disk, random, node }: StoreOptions): Promise<L
       `${disk.location} belongs to ${saved.node}, but this is ${node}`,
     );
   }
-  // A node that restarts with an empty disk gets a new incarnation, so the old one's votes and acknowledgements do not
-  // count.
+  // A node that restarts with an empty disk gets a new incarnation, so the old incarnation's votes and acknowledgements do not count.
   const identity = { node, incarnation: saved?.incarnation ?? toIncarnation(toHex(random.bytes(16))) };
   const states = new Map(saved?.groups.map((each) => [each.group, stateOf(each)]));
   let fault: SmaltiError | null = null;

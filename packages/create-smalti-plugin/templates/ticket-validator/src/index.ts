@@ -5,7 +5,8 @@ export function tokenValidator(find: (token: string) => Promise<TicketClaims | u
   return {
     descriptor: { name: 'token-table', version: '0.1.0', contract: 'ticket-validator', contractVersion: 1 },
     async validate(ticket, now) {
-      // If the lookup fails, its error must pass through: the client then retries, but it gives up after DENIED.
+      // If the lookup fails, let its error propagate instead of reporting DENIED. The client retries after other errors, but gives up
+      // after DENIED.
       const claims = await find(ticket);
       if (claims === undefined) throw new SmaltiError('DENIED', 'the ticket is unknown');
       if (claims.expiresAt <= now) throw new SmaltiError('DENIED', 'the ticket has expired');

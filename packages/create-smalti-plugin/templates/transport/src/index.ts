@@ -13,7 +13,7 @@ import {
   type Transport,
 } from '@smalti/core';
 
-/** The options of the transport: a platform's ports, and the address to listen on. */
+/** The options of the transport: the platform's services (such as the clock and the logger), and the address to listen on. */
 export interface TcpOptions extends Omit<SwitchboardParts, 'limits' | 'connect'> {
   /** The `host:port` at which peers reach this node. Port 0 picks a free port. */
   readonly listen: string;
@@ -77,7 +77,7 @@ export async function tcpTransport({ listen, limits: given, ...ports }: TcpOptio
 class TcpLink implements Link {
   readonly address: string;
   readonly ended: Promise<unknown>;
-  /** The event listener. It is set in the turn in which the link is created. */
+  /** The event listener. It is set in the same event loop turn in which the link is created. */
   events: LinkEvents | null = null;
   readonly #socket: Socket;
   readonly #limits: BondLimits;
@@ -182,8 +182,8 @@ class TcpLink implements Link {
   }
 
   /**
-   * Returns the end of the first frame, or of its header if that is incomplete. Unauthenticated peers may send only
-   * small frames.
+   * Returns the end of the first frame, or the end of its header if the header is incomplete. Unauthenticated peers may send only small
+   * frames.
    */
   #endOf(bytes: Buffer): number {
     if (bytes.length < HEADER_BYTES) return HEADER_BYTES;

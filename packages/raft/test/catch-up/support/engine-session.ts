@@ -63,7 +63,7 @@ export class FakeLog implements LogView {
   }
 }
 
-/** A minimal engine session that keeps its contract. The test decides when disk operations complete. */
+/** A minimal fake that honours the `EngineSession` contract. The test decides when disk operations complete. */
 export class FakeEngineSession implements EngineSession {
   readonly epoch: number;
   readonly log: FakeLog;
@@ -83,7 +83,7 @@ export class FakeEngineSession implements EngineSession {
   readonly appended: Entry[] = [];
   /** The end cursor of each write in flight. */
   readonly #writes: Cursor[] = [];
-  /** Wakes the host so that it checks for completed writes. */
+  /** Wakes the sync host so that it checks for completed writes. */
   readonly #wake: () => void;
 
   constructor(epoch: number, log: FakeLog, terms: readonly number[], position: number, wake: () => void) {

@@ -1,7 +1,7 @@
 import type { SyncProgress } from '@smalti/core';
 import { peer } from './world.ts';
 
-/** Returns a report with `bytesDone` and the amount kept from each peer. */
+/** Returns a sync progress report with `bytesDone` and the amount of data accepted from each peer. */
 export function report(bytesDone: number, sources: Record<string, number> = {}): SyncProgress {
   return {
     phase: 'fetching',

@@ -40,11 +40,11 @@ export interface WorldOptions extends SyncHostOptions {
   readonly machine?: AnyStateMachine;
   /** The terms of the local log. */
   readonly log?: readonly number[];
-  /** Modifies the port before the host is created. */
+  /** Modifies the `SyncPort` before the sync host is created. */
   readonly tune?: (port: { -readonly [K in keyof SyncPort]: SyncPort[K] }) => void;
 }
 
-/** A simulated group around one host, on virtual time. The test plays the engine, the peers and the disk. */
+/** A simulated group around one sync host, on virtual time. The test plays the engine, the peers and the disk. */
 export class World {
   readonly sim = new Simulation({ seed: 5 });
   readonly log: FakeLog;
@@ -64,7 +64,7 @@ export class World {
   turns = 0;
   #bonds: PeerId[] = [];
   #turnDue = false;
-  /** The epoch of the newest session. */
+  /** The epoch of the newest sync session. */
   epoch = 0;
   engineSession: FakeEngineSession | null = null;
 
@@ -114,7 +114,7 @@ export class World {
     await this.sim.run(this.sim.now + ms);
   }
 
-  /** Runs exactly one turn. */
+  /** Runs exactly one event loop turn. */
   turn(): void {
     this.#turnDue = false;
     this.turns += 1;
@@ -134,7 +134,7 @@ export class World {
     this.host.unbonded(peer(name));
   }
 
-  /** Opens a session as the engine does. `terms` describes the committed entries, and `position` is the target index. */
+  /** Opens a sync session as the engine does. `terms` describes the committed entries, and `position` is the target index. */
   open(terms: readonly number[] = [1, 1, 1, 2, 2, 2], position = terms.length): FakeEngineSession {
     this.epoch += 1;
     const engineSession = new FakeEngineSession(this.epoch, this.log, terms, position, () => this.#wake());

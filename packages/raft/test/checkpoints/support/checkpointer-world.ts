@@ -36,7 +36,7 @@ import { configuration, framer, key, namesOf } from '../../engine/support/member
 
 const CLUSTER = toClusterId('c'.repeat(32));
 const GROUP = toGroupId('d'.repeat(64));
-/** The duration of one message delivery, and of one turn. */
+/** The duration of one message delivery, and of one event loop turn. */
 const HOP_MS = 1;
 export const REPEAT_MS = 200;
 
@@ -63,15 +63,15 @@ export class CheckpointerNode {
   failure: SmaltiError | null = null;
   captures = 0;
   alive = 0;
-  /** The index up to which the node does not need its log. Null uses the answer of log replay. */
+  /** The index up to which the node does not need its log. If null, the node answers as the log-replay strategy would. */
   safe: Index | null = null;
   /** Extra data that makes this node's state differ from the others'. */
   odd = '';
   /** The checkpoint format version that the node claims to write. */
   format = CHECKPOINT_VERSION;
-  /** False if the node does not write the state captured at a marker. */
+  /** False if the node does not write the state snapshot taken at a checkpoint marker entry. */
   writes = true;
-  /** Bytes of padding added to each captured state. */
+  /** Bytes of padding added to each state snapshot. */
   ballast = 0;
   /** Whether the log survives a restart; checkpoints never do. Takes effect at the next start. */
   logLasts = false;
@@ -177,7 +177,7 @@ export class CheckpointerNode {
     return this.#connected;
   }
 
-  /** Bonds with all other nodes, or ends all bonds. */
+  /** Connects this node to all other nodes, or disconnects it from all. */
   set connected(connected: boolean) {
     this.#connected = connected;
     for (const other of this.#world.nodes) if (other !== this) this.#bond(other);
@@ -263,7 +263,7 @@ export class CheckpointerWorld {
   readonly log: Entry[] = [];
   leader: CheckpointerNode | null = null;
   term = 1 as Term;
-  /** While true, reports of checkpoint roots are lost. */
+  /** While true, reports of checkpoint root hashes are lost. */
   loses = false;
   /** While true, nodes apply entries automatically as the log grows. */
   follows = true;

@@ -91,7 +91,7 @@ export class Bench {
     return this.step({ type: 'tick' });
   }
 
-  /** Wins the next election with the votes of b. */
+  /** Wins the next election with the votes of `voters`, by default only b. */
   lead(...voters: readonly string[]): readonly Effect[] {
     const term = (this.engine.view.term + 1) as Term;
     const by = voters.length === 0 ? ['b'] : voters;

@@ -53,7 +53,7 @@ export function refusalOf(effects: readonly Effect[]): string | null {
   return answer.refusal;
 }
 
-/** Returns the reasons why sessions ended. */
+/** Returns the reasons why sync sessions ended. */
 export function over(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.type === 'session-over' ? [effect.why] : []));
 }

@@ -9,7 +9,7 @@ export interface ChaosOptions {
   readonly engine?: EngineMaker;
   /** The number of events before all faults heal. */
   readonly events?: number;
-  /** Adds heavy loss, duplication, delay and reordering, with small windows and slow sessions. Default: on for some seeds. */
+  /** Adds heavy loss, duplication, delay and reordering, with small windows and slow sync sessions. Default: on for some seeds. */
   readonly rough?: boolean;
   /** The duration of the leader lease used for reads. Default: no lease. */
   readonly leaseMs?: number;
@@ -19,8 +19,8 @@ export interface ChaosOptions {
 
 /**
  * Runs one random history of a cluster: drops, delays, duplicates, reordering, partitions, crashes, pauses, slow, hung and full disks,
- * lost bonds, proposals and reads. Then all faults heal, and the cluster must elect a leader and commit an entry within ten election
- * timeouts. Throws if the checker or an engine throws, or if the cluster makes no progress.
+ * lost connections, proposals and reads. Then all faults heal, and the cluster must elect a leader and commit an entry within ten
+ * election timeouts. Throws if the checker or an engine throws, or if the cluster makes no progress.
  */
 export class Chaos {
   readonly cluster: Cluster;
@@ -39,7 +39,7 @@ export class Chaos {
       size: options.size,
       seed: options.seed,
       engine: options.engine ?? realEngine,
-      // Small bounds, so that logs are read from disk, streams pause, and sessions open.
+      // Use small limits, so that logs are read from disk, replication streams pause, and sync sessions open.
       tune: {
         maxAppendBytes: 200,
         maxInflightBytes: 500,

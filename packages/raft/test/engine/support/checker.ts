@@ -13,7 +13,10 @@ import { must } from './violation.ts';
 /** Checks the safety properties (Raft figure 3) after every step. It reads only effects, disks and the engines' public views. */
 export class Checker {
   readonly #leaders = new Map<number, MemberKey>();
-  /** One entry for each (index, term), and the term before it: by induction, all logs match (Raft §5.3). */
+  /**
+   * For each (index, term), the only entry seen there and the term of the preceding entry. If both are unique, all logs match by
+   * induction (Raft §5.3).
+   */
   readonly #known = new Map<string, { frame: Uint8Array; before: number }>();
   /** Entry `i` is at `i - 1`. */
   readonly committed: Entry[] = [];
@@ -21,16 +24,19 @@ export class Checker {
   readonly #committedIn: number[] = [];
   readonly #nodes: ReadonlyMap<string, TestNode>;
   readonly #readsAskedAt = new Map<string, number>();
-  /** For each boot of a node: how much was committed anywhere when its clock first showed each time. */
+  /**
+   * For each boot of a node, and each time on that node's clock: how many entries were committed anywhere when the clock first showed
+   * that time.
+   */
   readonly #committedAt = new Map<string, Map<number, number>>();
   readonly #freshest = new Map<TestNode, Fresh>();
-  /** How often an engine reported freshness. */
+  /** The number of times that an engine reported a staleness bound. */
   fresh = 0;
   /** The granted votes, by candidate and term. The value is true if the voter was not recovering from possible log loss. */
   readonly #votes = new Map<string, Map<MemberKey, boolean>>();
-  /** Nodes that have refused a vote. If the candidate lacked entries, such a node may lead briefly, even as a non-voter. */
+  /** Nodes that have rejected a pre-vote. A node that rejected a candidate with missing entries may lead briefly, even as a non-voter. */
   readonly #refusers = new Set<MemberKey>();
-  /** The configuration in force at the node before its step. It decides the quorum for commits in that step. */
+  /** The node's active configuration before the current step. This configuration decides the quorum for commits in that step. */
   #inForce: Configuration | null = null;
   /** True if the step changes the node's configuration. */
   #changes = false;
@@ -215,7 +221,7 @@ export class Checker {
         );
         continue;
       }
-      // The later entries, up to the index, are on the same disks.
+      // Count the copies of the entry at the commit index: a disk that holds it also holds the earlier entries.
       const counted = node.disk.durable[index - 1] ?? entry;
       const held =
         this.#inForce !== null && majorityOfEach(this.#inForce, (key) => this.#holds(key, counted));

@@ -49,7 +49,7 @@ export class Cluster {
   fate: DeliveryPlan = () => [LATENCY_MS];
   /** Whether sync sessions make progress. */
   fetches = true;
-  /** How long a session waits between two attempts. */
+  /** How long a sync session waits between two attempts. */
   fetchEvery: () => number = () => 3;
   /** Returns the offset of a node's wall clock from virtual time. */
   wallOf: (name: string) => number = () => 1_000_000;
@@ -57,7 +57,7 @@ export class Cluster {
   readonly sent: { at: number; from: string; to: string; message: Message }[] = [];
   readonly #timeline = new Timeline();
   readonly #cuts = new Set<string>();
-  /** The bond generation of each pair. A message sent on an older bond is dropped. */
+  /** The connection generation of each pair of nodes. A message sent on an older connection is dropped. */
   readonly #bonds = new Map<string, number>();
 
   constructor(options: ClusterOptions = {}) {
@@ -314,7 +314,7 @@ export class Cluster {
     this.input(node, { type: 'turn-end' });
   }
 
-  /** The oldest write of that node completes now. */
+  /** Completes the node's oldest writes now, by default only one. */
   flush(name: string, writes = 1): void {
     for (let i = 0; i < writes; i++) {
       const node = this.node(name);

@@ -31,8 +31,8 @@ function configurationsOf(log: readonly Entry[]): { entry: Entry; configuration:
 }
 
 /**
- * Checks a configuration that a leader has appended. It must be a valid successor of the previous one, and both the previous one and an
- * entry of the leader's term must be durable on a majority.
+ * Checks a configuration that a leader has appended. It must be a valid successor of the previous configuration. Both that previous
+ * configuration and an entry of the leader's term must be durable on a majority.
  */
 export function checkChange(node: TestNode, added: Entry, holds: Holds): void {
   const log = node.disk.visible;
@@ -66,7 +66,7 @@ export function wasVoter({ key, committed, disk }: TestNode): boolean {
     );
 }
 
-/** Checks that the newest configuration in the log is the one in force, also after truncation. */
+/** Checks that the newest configuration in the log is the active configuration, also after truncation. */
 export function checkInForce(node: TestNode): void {
   const newest = configurationsOf(node.disk.visible).at(-1)?.entry.index;
   const { configurationIndex } = node.engine.view;

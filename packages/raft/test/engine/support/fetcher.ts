@@ -25,7 +25,7 @@ export class Fetcher {
   readonly #port: FetcherPort;
   readonly #random: SimRandom;
   readonly #epoch: number;
-  /** The checkpoints that it began to fetch. They may be installed even if newer ones have been announced. */
+  /** The checkpoints that this fetcher began to fetch. They may be installed even if newer ones have been announced. */
   readonly #anchors: Anchor[] = [];
   installs = 0;
 
@@ -41,7 +41,7 @@ export class Fetcher {
     if (session === null || session.epoch !== this.#epoch) return false;
     const { view } = this.#port.node.engine;
     const { end } = session;
-    // Sometimes ask too early.
+    // Sometimes ask to finish the sync session too early.
     const durable = view.durable >= end.index;
     if (durable || this.#random.chance(0.2)) {
       this.#ask({ type: 'session-commit', epoch: this.#epoch, at: end });
@@ -62,7 +62,7 @@ export class Fetcher {
     return true;
   }
 
-  /** True if it asked for an install. */
+  /** Returns true if the fetcher asked the engine to install a checkpoint. */
   #install(): boolean {
     const { node, committed } = this.#port;
     const { session } = node.engine;

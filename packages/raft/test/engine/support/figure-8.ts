@@ -33,7 +33,7 @@ export function figure8(engine: EngineMaker = realEngine): { afterCopying: Index
   cluster.crash('a');
   cluster.fate = () => [1];
   cluster.restart('e');
-  // Once to learn of term 4, and once to win.
+  // Node e campaigns twice: once to learn of term 4, and once to win.
   cluster.campaign('e');
   cluster.elect('e');
   cluster.restart('a');

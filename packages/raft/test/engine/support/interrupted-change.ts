@@ -29,7 +29,7 @@ const LIMIT_MS = 10 * TIMING.electionMaxMs;
 
 /**
  * Runs a membership change, retried until it begins and interrupted by at most one crash. Afterwards, acknowledged entries must survive,
- * either the old or the new configuration must be in force, removed nodes must know of their removal, and all members must commit a new
+ * either the old or the new configuration must be active, removed nodes must know of their removal, and all members must commit a new
  * command. Throws if the checker or one of these conditions fails.
  */
 export class InterruptedChange {
@@ -121,7 +121,7 @@ export class InterruptedChange {
     must(text === 'before the change', `what was acknowledged at ${acknowledged} is ${text}`);
   }
 
-  /** True if one configuration is in force, its members have all committed entries, and removed nodes know of their removal. */
+  /** True if one configuration is active, its members have all committed entries, and removed nodes know of their removal. */
   #isAtRest(): boolean {
     const { leader, nodes, checker } = this.cluster;
     if (leader === undefined) return false;

@@ -25,7 +25,7 @@ function led(engine: EngineMaker, seed: number): Cluster {
   return cluster;
 }
 
-/** The voter that a's lease depends on restarts and is cut off from a. Then c, which never received from a, campaigns. */
+/** The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a message from a, campaigns. */
 export function restartedVoter(engine: EngineMaker, seed: number): void {
   const cluster = led(engine, seed);
   cluster.isolate('c');

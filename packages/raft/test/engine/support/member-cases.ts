@@ -15,8 +15,8 @@ const FATES = PARTS.flatMap((from) => PARTS.map((to) => ({ from, to }))).filter(
 );
 
 /**
- * Returns every change between two configurations of at most `most` nodes, ignoring names. Each kind of voter is the leader once; the
- * leader is the first node, a.
+ * Returns every change between two configurations of at most `most` nodes, ignoring names. Each change appears once for each kind of
+ * voter (by its role before and after), with that voter as the leader. The leader is always the first node, a.
  */
 export function memberCases(most: number): MemberCase[] {
   const cases: MemberCase[] = [];
@@ -29,7 +29,7 @@ export function memberCases(most: number): MemberCase[] {
   return cases;
 }
 
-/** Returns one variant of the case for each kind of voter, with that voter first. */
+/** Returns one variant of the case for each kind of voter (by its role before and after the change), with that voter first. */
 function led(chosen: readonly number[]): MemberCase[] {
   const fates = chosen.flatMap((i) => FATES[i] ?? []);
   if (!fates.some(({ to }) => to === 'voter')) return [];

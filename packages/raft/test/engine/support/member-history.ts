@@ -72,7 +72,7 @@ const others = [
 
 export const happening: fc.Arbitrary<HistoryEvent> = fc.oneof(...others);
 
-/** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to it. */
+/** Adds events in which a node takes a checkpoint of all committed entries and prunes its log up to that checkpoint. */
 export const happeningWithCheckpoints: fc.Arbitrary<HistoryEvent> = fc.oneof(...others, {
   weight: 6,
   arbitrary: fc.record({ type: fc.constant('checkpoint' as const), node }),
@@ -188,7 +188,8 @@ export class MemberHistory {
     const { configuration: now, commit, everNamed } = leader.engine.view;
     const members = new Set(membersOf(now).map(keyOf));
     return [...nodes.values()].every(({ key, engine: { view } }) =>
-      // The entry that added a node can be lost with the nodes that held it. The node is then not notified, and may ask again.
+      // The entry that added a node can be lost together with the nodes that stored the entry. The added node is then not notified, and
+      // may ask again.
       members.has(key) ? view.commit >= commit : view.removed || !(everNamed(key) && view.everNamed(key)),
     );
   }

@@ -70,7 +70,7 @@ export function command(text: string): { kind: typeof EntryKind.command; payload
   return { kind: EntryKind.command, payload: new TextEncoder().encode(text) };
 }
 
-/** Genesis, then one command of each of the terms. Equal (index, term) give equal entries. */
+/** Returns the genesis entry, followed by one command for each of `terms`. Entries with the same index and term are equal. */
 export function logOf(of: Configuration, terms: readonly number[]): Entry[] {
   const entries = [genesis(of)];
   for (const [i, term] of terms.entries()) {
@@ -80,7 +80,7 @@ export function logOf(of: Configuration, terms: readonly number[]): Entry[] {
   return entries;
 }
 
-/** Returns the shape of a log with these entries, pruned up to `from`. */
+/** Returns the metadata (`LogShape`) of a log with these entries, pruned up to `from`. */
 export function shapeOf(entries: readonly Entry[], from = 0): LogShape {
   const terms: { first: Index; term: Term }[] = [];
   const configurations: { index: Index; configuration: Configuration }[] = [];
@@ -120,7 +120,7 @@ export function optionsOf(
   };
 }
 
-/** Returns the anchor that every node computes for a marker at that entry. */
+/** Returns the anchor (checkpoint metadata) that every node computes for a checkpoint marker entry at that position. */
 export function anchorAt(index: number, term: number): Anchor {
   const root = toPartName(`${index}`.padStart(32, '0') + `${term}`.padStart(32, '0'));
   return { at: { index: index as Index, term: term as Term }, root };

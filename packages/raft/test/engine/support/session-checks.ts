@@ -2,7 +2,7 @@ import type { Entry, Index, MemberKey } from '@smalti/core';
 import type { TestNode } from './test-node.ts';
 import { must } from './violation.ts';
 
-/** Checks that the prefix that a node considers verified really matches its leader's log. */
+/** Checks that the log prefix which a node considers verified does match its leader's log. */
 export function checkVerified(
   node: TestNode,
   leaderOf: (key: MemberKey) => TestNode | undefined,
@@ -20,7 +20,10 @@ export function checkVerified(
   must(same, `${node.name} takes ${view.verified} for verified: its leader holds another entry there`);
 }
 
-/** Checks an open session's view: the committed entries up to its ceiling, and how many of them are in the log. */
+/**
+ * Checks an open sync session's view: the committed entries up to the session's upper bound (`ceiling`), and how many of them are in the
+ * log.
+ */
 export function checkSession(node: TestNode, committed: readonly Entry[]): void {
   const { session, view } = node.engine;
   if (session === null) return;
@@ -50,7 +53,7 @@ export function checkSession(node: TestNode, committed: readonly Entry[]): void 
     );
   }
   if (view.last.index === end.index) return;
-  // Otherwise the session could never finish, because nothing would remove the later entries.
+  // Otherwise the sync session could never finish, because nothing would remove the later entries.
   must(end.index < ceiling, `${output} cannot be done: the log ends at ${view.last.index}, all is fetched`);
   const next = (end.index + 1) as Index;
   must(

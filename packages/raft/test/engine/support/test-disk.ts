@@ -2,11 +2,14 @@ import type { Anchor, Entry, HardState, Index } from '@smalti/core';
 import type { Effect, LogShape } from '../../../src/engine/io.ts';
 import { shapeOf } from './members.ts';
 
-/** A reset. `prefix` represents the checkpoint that comes with it. */
+/** A reset of the log. `prefix` represents the checkpoint that is installed with the reset. */
 type Reset = Extract<Effect, { type: 'reset' }> & { readonly prefix: readonly Entry[] };
 export type Write = Extract<Effect, { type: 'persist' }> | Reset;
 
-/** A log, including the pruned entries that represent its state. Entry `i` is at `i - 1`; those up to `base` count as pruned. */
+/**
+ * A log, including the pruned entries, which stand in for the checkpointed state. Entry `i` is at `i - 1`; those up to `base` count as
+ * pruned.
+ */
 interface Held {
   readonly entries: readonly Entry[];
   readonly base: number;
@@ -15,7 +18,7 @@ interface Held {
 /** One node's disk: the durable data, and the writes in flight, which may or may not survive a crash. */
 export class TestDisk {
   hardState: HardState;
-  /** Entry `i` is at `i - 1`. Entries up to `base` exist only as state. */
+  /** Entry `i` is at `i - 1`. Entries up to `base` are pruned, and stand in for the checkpointed state. */
   durable: readonly Entry[];
   base = 0;
   pending: Write[] = [];

@@ -33,7 +33,7 @@ export class TestNode {
   offset = 0;
   /** If set, the node's clock is frozen at this time. */
   frozenAt: number | null = null;
-  /** Its clock never goes back. */
+  /** The node's clock, which never goes back. */
   clock = 0;
   /** The highest index that this boot has reported as committed. */
   committed: Index;
@@ -41,7 +41,7 @@ export class TestNode {
   readonly failed = new Set<number>();
   readonly proposed: Entry[] = [];
   readonly notes: string[] = [];
-  /** One fetcher for each session so far. */
+  /** One fetcher for each sync session so far. */
   readonly fetchers: Fetcher[] = [];
   /** Inputs that arrive while the process is paused. */
   readonly waiting: (() => void)[] = [];

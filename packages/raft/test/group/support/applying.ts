@@ -86,7 +86,7 @@ export class Script {
     return entry as Entry;
   }
 
-  /** The next command of a client session. */
+  /** Appends the next command of a client session. */
   say(word: string, session = 1): Entry {
     const sequence = (this.#next.get(session) ?? 0) + 1;
     this.#next.set(session, sequence);
@@ -118,7 +118,7 @@ export class Applying {
   readonly commands: Commands;
   readonly applier: Applier;
   readonly watches = new Watches();
-  /** The states at all markers. */
+  /** The states at all checkpoint marker entries. */
   readonly markers: Captured[] = [];
   readonly faults: SmaltiError[] = [];
   readonly failures: unknown[] = [];
@@ -207,7 +207,7 @@ export class Applying {
     return this;
   }
 
-  /** The state captured at the last marker. */
+  /** The state snapshot taken at the last checkpoint marker entry. */
   get captured(): Captured {
     return this.markers.at(-1) as Captured;
   }

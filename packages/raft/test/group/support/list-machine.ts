@@ -8,7 +8,7 @@ import {
   toHex,
 } from '@smalti/core';
 
-/** A machine whose state is the list of its commands, by index. It counts reads of snapshot items. */
+/** A state machine whose state is the list of its commands, by index. It counts reads of snapshot items. */
 export class ListMachine implements SnapshotStateMachine<string, Uint8Array, string> {
   readonly descriptor = {
     name: 'test/list',
@@ -20,10 +20,10 @@ export class ListMachine implements SnapshotStateMachine<string, Uint8Array, str
   readonly commands = textCodec;
   readonly queries = bytesCodec;
   readonly results = textCodec;
-  /** Only replaced or appended to, so that data shared with a snapshot never changes. */
+  /** This array is only replaced or appended to, so that data shared with a snapshot never changes. */
   said: SnapshotItem[] = [];
   itemsRead = 0;
-  /** The versions whose items were asked for. */
+  /** The versions whose snapshot items were requested. */
   readonly captured: number[] = [];
   snapshotsAlive = 0;
 

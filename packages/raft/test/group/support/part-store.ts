@@ -75,7 +75,7 @@ export class PartStore implements SnapshotStore {
     this.#scheduler.nextTurn(() => done(null));
   }
 
-  /** Splits the captured state into chunks and stores them. Commits the manifest unless `manifest` is null. */
+  /** Splits the state snapshot into chunks and stores them. Commits the manifest unless `manifest` is null. */
   keep(captured: Captured, manifest: { readonly agreed: boolean } | null = { agreed: true }): Anchor {
     const cutter = new CheckpointCutter(captured.checkpoint);
     while (cutter.result === null) {

@@ -79,7 +79,10 @@ function nodesOr(world: World, words: Words): string[] {
   return names.length > 0 ? names : [...world.nodes.keys()];
 }
 
-/** Selects messages in flight by `a->b`, where `*` is any node, and then by a count of the oldest or by type. */
+/**
+ * Selects messages in flight by `a->b`, where `*` is any node, and then either by message type or by a number `n`, which takes the
+ * oldest `n`.
+ */
 function lettersOf(world: World, words: Words): { from: string; to: string; message: Message }[] {
   const limit = words.lastIf((word) => !word.includes('->'));
   const most = limit !== undefined && /^\d+$/.test(limit) ? Number(limit) : Number.POSITIVE_INFINITY;
@@ -152,7 +155,7 @@ const SESSION: Readonly<Record<string, Ask>> = {
   finish: (_world, words, epoch) => ({ type: 'session-finish', epoch, at: toCursor(words.next('an entry')) }),
 };
 
-/** Setup commands, whose traces need not report that they had no effect. */
+/** The setup commands. If one of them has no effect, its trace does not have to say so. */
 const ARRANGING = new Set(['log-level', 'cut', 'heal', 'disk', 'rot', 'sleep', 'checkpoint']);
 
 const COMMANDS: Readonly<Record<string, Run>> = {
@@ -258,7 +261,7 @@ const COMMANDS: Readonly<Record<string, Run>> = {
     const node = world.alive(words.next('a node'));
     world.give(node, { type: 'repair', anchor: anchorOf(words) });
   },
-  /** `change a add=d promote=b,c remove=c` requests a single change, ordered by kind of option. */
+  /** `change a add=d promote=b,c remove=c` requests a single membership change, whose steps are ordered by kind of option. */
   change: (world, words) => {
     const node = world.alive(words.next('a node'));
     const force = words.option('force') === 'yes';

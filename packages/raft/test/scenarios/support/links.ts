@@ -2,7 +2,7 @@ import type { Message } from '../../../src/engine/messages.ts';
 
 /** The links between nodes, one per direction. A message stays in flight until it is taken off its link. */
 export class Links {
-  /** The messages in flight, in order. A link has a queue only while it is bonded. */
+  /** The messages in flight, in order. A link has a queue only while its nodes are connected. */
   readonly #waiting = new Map<string, Message[]>();
   readonly #cuts = new Set<string>();
 
@@ -28,7 +28,7 @@ export class Links {
     this.#waiting.set(nameOf(a, b), []).set(nameOf(b, a), []);
   }
 
-  /** Ends the bond and drops its messages in flight. Returns false if there was no bond. */
+  /** Ends the connection and drops its messages in flight. Returns false if there was no connection. */
   unbond(a: string, b: string): boolean {
     return this.#waiting.delete(nameOf(a, b)) && this.#waiting.delete(nameOf(b, a));
   }

@@ -92,7 +92,7 @@ export class World {
     return { configuration, stamp: prefix.at(-1)?.stamp ?? 0 };
   }
 
-  /** Delivers one input, ends the turn, and completes the writes if disks are quick. Returns only the effects of the input. */
+  /** Delivers one input, ends the event loop turn, and completes the writes if disks are quick. Returns only the effects of the input. */
   give(node: TestNode, input: Input): readonly Effect[] {
     const effects = this.#step(node, input);
     this.#step(node, { type: 'turn-end' });
@@ -202,7 +202,7 @@ export class World {
     this.give(two, { type: 'bonded', peer: one.key, boot: `${one.boot}` });
   }
 
-  /** Ends the bond and drops its messages in flight. */
+  /** Ends the connection and drops its messages in flight. */
   unbond(a: string, b: string): void {
     const [one, two] = [this.node(a), this.node(b)];
     if (!this.links.unbond(a, b)) return;

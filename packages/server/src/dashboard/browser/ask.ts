@@ -8,7 +8,10 @@ export interface Asked {
   readonly body?: string | Uint8Array<ArrayBuffer>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs?: number;
-  /** False to omit the admin token where the password, which the browser sends itself, is enough. A stale token then does no harm. */
+  /**
+   * If false, the admin token is not sent, so a stale token does no harm. Use it where the password is enough; the browser sends the
+   * password itself.
+   */
   readonly token?: boolean;
 }
 
@@ -25,7 +28,10 @@ export function keepToken(given: string | null): void {
   else sessionStorage.setItem(KEPT_AS, given);
 }
 
-/** Reads the token from the URL fragment that `smalti start` prints, which is never sent to a server, and removes it from the history. */
+/**
+ * Reads the admin token from the URL that `smalti start` prints, and removes the token from the browser history. The token is in the URL
+ * fragment, which is never sent to a server.
+ */
 export function takeTokenFromAddress(): void {
   const found = /^#token=([^&]+)$/.exec(location.hash)?.[1];
   if (found === undefined) return;

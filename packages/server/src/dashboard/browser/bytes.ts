@@ -12,7 +12,10 @@ export function textOf(latin1: string): string | null {
   }
 }
 
-/** Characters that are invisible or look like a space, and spaces that HTML collapses or that stand at an end. */
+/**
+ * Matches characters that are invisible or look like a space. Also matches spaces that HTML would collapse, and spaces at the start or
+ * end of the text.
+ */
 const INVISIBLE = /[\\\p{C}\p{Default_Ignorable_Code_Point}\u2800]|[^\P{Z} ]|^ | $|(?<= ) /gu;
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' };
 const EMPTY = '(empty)';
@@ -24,7 +27,7 @@ export function nameOf(latin1: string): string {
   const text = textOf(latin1);
   if (text === null) return latin1.replaceAll(/[^!-~]|\\/g, (each) => ESCAPES[each] ?? `\\x${hex(each)}`);
   const visible = text.replaceAll(INVISIBLE, escaped);
-  // An accent can be part of its letter or a character of its own.
+  // An accent can be part of its letter or a separate character, and both look the same. So escape text that is not normalized.
   return text === text.normalize() ? visible : visible.replaceAll(/[^ -~]/gu, escaped);
 }
 
@@ -40,7 +43,7 @@ function escaped(character: string): string {
   return ESCAPES[character] ?? (code < 0x80 ? `\\x${hex(character)}` : `\\u{${code.toString(16)}}`);
 }
 
-/** A text in the form for a `textarea`, which turns every line end into `\n`. */
+/** A text prepared for a `textarea`, which turns every line end into `\n`. */
 export interface Draft {
   readonly text: string;
   /** The character that stands for a carriage return in a text with mixed line ends, or null. */
@@ -89,7 +92,7 @@ export function dumpOf(latin1: string): string {
     .join('\n');
 }
 
-/** Indentation grows with the square of the depth, so deeper JSON is shown as text. */
+/** JSON nested deeper than this is shown as plain text, because the total indentation grows with the square of the depth. */
 const MAX_JSON_DEPTH = 64;
 const JSON_TOKEN = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:"]+/g;
 

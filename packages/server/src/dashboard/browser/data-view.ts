@@ -11,7 +11,7 @@ const search = byId<HTMLFormElement>('search');
 const keys = byId('keys');
 const moreKeys = byId<HTMLButtonElement>('more-keys');
 const moreEntries = byId<HTMLButtonElement>('more-entries');
-/** The cursors from which the next page of keys and of entries is loaded. */
+/** The cursors for loading the next page of keys and the next page of entries. */
 let next: { keys: string | null; entries: string | null } = { keys: null, entries: null };
 let shown: string | null = null;
 
@@ -68,7 +68,7 @@ async function showContent(key: string): Promise<void> {
 async function addEntries(key: string, from: string | null): Promise<KeyContent> {
   const rest = from === null ? '' : `&from=${percentOf(from)}`;
   const content = await ask<KeyContent>(`page/key?key=${percentOf(key)}${rest}`);
-  // Another key was opened while this one was loading.
+  // Another key was opened while this key was loading.
   if (shown !== key) return content;
   const { type, value, entries, expiresMs } = content;
   const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
@@ -133,7 +133,7 @@ function rowOf({ name, value, bytes: size, score }: EntryView, type: string): HT
 }
 
 function actionsOf({ key, type, value, size, expiresMs, etag }: KeyContent): Action[] {
-  // Browsers resolve these in a path even when they are encoded, so the request would reach another key.
+  // Browsers resolve `.` and `..` in a path even when they are encoded, so the request would reach another key.
   if (key === '.' || key === '..') return [];
   const name = nameOf(key);
   const path = `kv/${percentOf(key)}`;

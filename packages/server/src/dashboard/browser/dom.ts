@@ -31,7 +31,7 @@ export function say(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
 
-/** Sets the children, without moving one that is already in place, because it may have the focus. */
+/** Sets the children. A child that is already in place is not moved, because it may have the focus. */
 export function arrange(parent: Element, children: readonly Element[]): void {
   for (const child of [...parent.children]) if (!children.includes(child)) child.remove();
   for (const [at, child] of children.entries()) {

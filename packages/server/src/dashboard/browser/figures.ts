@@ -23,28 +23,28 @@ export function duration(ms: number): string {
   return count(seconds / 86_400) + (seconds < 172_800 ? ' day' : ' days');
 }
 
-/** Formats a latency in milliseconds, with decimals below 10. */
+/** Formats a latency in milliseconds, with decimals if it is below 10. */
 export function milliseconds(ms: number): string {
   return ms < 10 ? ms.toFixed(ms < 1 ? 2 : 1) : count(ms);
 }
 
-/** `a`, `a and b`, `a, b and c`. */
+/** Formats a list of names: `a`, `a and b`, `a, b and c`. */
 export function list(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** `1 job`, `2 jobs`. */
+/** Formats a count with its noun: `1 job`, `2 jobs`. */
 export function counted(number: number, noun: string): string {
   return `${count(number)} ${noun}${number === 1 ? '' : 's'}`;
 }
 
-/** Formats a rate, with a decimal below 10. Null stands for a rate that is not known yet. */
+/** Formats a rate, with one decimal if it is below 10. Null stands for a rate that is not known yet. */
 export function perSecond(rate: number | null): string {
   if (rate === null) return '…';
   return rate > 0 && rate < 10 ? rate.toFixed(1) : count(rate);
 }
 
-/** `in 5 min`, `5 min ago`. */
+/** Formats a time relative to `now`: `in 5 min`, `5 min ago`. */
 export function relative(time: number, now: number): string {
   return time > now ? `in ${duration(time - now)}` : `${duration(now - time)} ago`;
 }

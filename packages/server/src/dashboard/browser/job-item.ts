@@ -5,7 +5,7 @@ import { make, say } from './dom.ts';
 import { bytes, counted, dateTime, relative } from './figures.ts';
 import { showActions } from './node-row.ts';
 
-/** One job in a list: a summary line that opens to its data, its error and its actions. */
+/** One job in a list: a summary line that expands to show the job's data, its error and its actions. */
 export class JobItem {
   readonly #id = make('span', { class: 'key' });
   readonly #time = make('span', { class: 'quiet' });
@@ -64,7 +64,10 @@ function block(title: string, text: string | null): Element[] {
   return text === null ? [] : [make('h3', {}, title), make('pre', { tabindex: '0' }, text)];
 }
 
-/** A stack starts with the message, unless that was truncated in it. */
+/**
+ * Returns the error text of a job. A stack normally starts with the error message, so the message is added only if the stack lacks it or
+ * has only a truncated copy.
+ */
 function errorOf({ reason, stack }: JobSummary): string | null {
   if (reason === null || stack === null) return stack ?? reason;
   return stack.includes(reason) ? stack : `${reason}\n\n${stack}`;

@@ -20,7 +20,7 @@ const READ_MS = 8_000;
 const rows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
 let rate = 0;
-/** The first cluster view shows whether the other pages exist, so it is polled whatever the address is. */
+/** The cluster page is polled first, whatever the URL is, because the first cluster view shows whether the other pages exist. */
 let page: Route = { name: 'cluster' };
 
 function show(seen: ClusterView): void {
@@ -38,7 +38,7 @@ function show(seen: ClusterView): void {
   showCheckpoints(seen);
   showPlugins(seen);
   showOrigin(seen);
-  // Only the keyspace has keys, queues and locks.
+  // Only the built-in keyspace, and not a custom state machine, has keys, queues and locks.
   byId('views').hidden = seen.machine !== undefined;
   if (isFirst) navigate();
 }
@@ -81,7 +81,7 @@ function linksTo(seen: ClusterView, places: readonly Place[]): (Node | string)[]
   return links.flatMap((link, at) => [at === 0 ? 'View from ' : ' or ', link]);
 }
 
-/** Adds the token to the URL in demo mode, where all nodes share it. */
+/** Adds the admin token to the URL in demo mode, where all nodes share one token. */
 function addressOf({ rehearsal }: ClusterView, { url }: Place): string {
   const token = rehearsal === null ? null : knownToken();
   return token === null ? url : `${url}#token=${encodeURIComponent(token)}`;
@@ -93,7 +93,7 @@ function leave(seen: ClusterView): void {
   if (place !== undefined) location.assign(addressOf(seen, place));
 }
 
-/** Waits until a polled page is visible, so that a hidden tab does not poll. */
+/** Waits until the tab is visible and shows a page that polls, so that a hidden tab does not poll. */
 async function untilVisible(): Promise<void> {
   while (document.hidden || (page.name !== 'cluster' && page.poll === undefined)) {
     const heard = new AbortController();
@@ -139,13 +139,13 @@ function notice(...words: readonly (Node | string)[]): void {
 function navigate(): void {
   if (view === null) return;
   page = route(view.machine === undefined);
-  // The title of the cluster page is its health, which the other pages do not poll.
+  // The cluster page has the cluster's health as its title. The other pages do not poll the health, so they use their own name.
   if (page.name !== 'cluster')
     document.title = `${byId('views').querySelector('[aria-current]')?.textContent} – Smalti`;
   refresh();
 }
 
-/** Updates the page without waiting for the next poll, which reports a failure. */
+/** Updates the page without waiting for the next poll. A failure is ignored, because the next poll reports it. */
 function refresh(): void {
   if (view !== null) showNodes(view);
   page.poll?.().catch(() => {});

@@ -7,12 +7,12 @@ import { bytes, count, duration, list, milliseconds } from './figures.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
 const EVEN = 50;
-/** A gauge turns red from this share on. */
+/** A gauge turns red when its usage reaches this fraction. */
 const ALARM_SHARE = 0.9;
-/** The maximum speed of the log strip, in pixels per second. */
+/** The maximum speed of the animated strip that depicts a node's log, in pixels per second. */
 const FASTEST = 90;
 
-/** A line with the use of a resource, and a bar for the share that is taken. */
+/** A line of text with a resource's usage, and a bar that shows the share in use. */
 class Gauge {
   readonly #filled = make('span');
   readonly #text = make('span');
@@ -78,7 +78,7 @@ export class NodeRow {
   /**
    * Updates the row.
    *
-   * @param rate entries per second. Nodes are sampled at different moments, so a lag up to this is not shown.
+   * @param rate entries per second. Nodes are sampled at different moments, so a lag of up to this many entries is not shown.
    * @param left is called when the node that serves this page is killed or paused.
    */
   show(view: ClusterView, member: MemberView, rate: number, left: () => void): void {
@@ -127,7 +127,7 @@ export class NodeRow {
   }
 }
 
-/** Renders action buttons. They are replaced only if their labels change, because one may have the focus. */
+/** Renders action buttons. They are replaced only if their labels change, because a button may have the focus. */
 export function showActions(place: HTMLElement, actions: readonly Action[], about: string): void {
   const words = [about, ...actions.map(({ label }) => label)].join('|');
   const acts = new Map(actions.map(({ label, act }) => [label, act]));
@@ -144,7 +144,7 @@ export function showActions(place: HTMLElement, actions: readonly Action[], abou
 /** The current handlers of each container's buttons, from the newest view. */
 const latest = new WeakMap<HTMLElement, ReadonlyMap<string, () => void>>();
 
-/** Returns the end of a node's log. For a node that does not respond, it is the leader's match index. */
+/** Returns the end of a node's log. For a node that does not respond, returns the match index that the leader has for the node. */
 function endOf({ members }: ClusterView, { id, incarnation, report }: MemberView): number | null {
   if (report !== null) return Math.max(report.log.last, report.applied);
   const known = members.flatMap(({ report }) => report?.followers ?? []);

@@ -22,7 +22,7 @@ export class Pager<Page extends Listing> {
   #nextCursor: string | null = null;
   #requests = 0;
 
-  /** @param viewId names an element of `index.html` that has a `.notices` child. The buttons are appended to it. */
+  /** @param viewId the id of an element in `index.html`. The element must have a `.notices` child, and receives the buttons. */
   constructor(viewId: string, show: (page: Page) => void) {
     this.#view = byId(viewId);
     this.#show = show;
@@ -34,7 +34,10 @@ export class Pager<Page extends Listing> {
     return this.#cursors.length > 0 || this.#nextCursor !== null;
   }
 
-  /** Loads and shows the current page. @param path ends with `?` or `&`. Another path than the last starts at the first page. */
+  /**
+   * Loads and shows the current page. @param path ends with `?` or `&`. If it differs from the previous path, the listing starts at the
+   * first page.
+   */
   async load(path = this.#path): Promise<void> {
     if (path !== this.#path) this.#cursors = [];
     this.#path = path;

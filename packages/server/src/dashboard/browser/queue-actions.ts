@@ -5,11 +5,11 @@ import { shownName } from './bytes.ts';
 import { counted } from './figures.ts';
 import { question } from './question.ts';
 
-/** A change of many jobs stops after this long, and the dialog offers to continue. */
+/** A bulk action on jobs stops after this long, and the dialog offers to continue. */
 const CHANGE_MS = 30_000;
 const SLACK_MS = 5_000;
 
-/** Builds the actions on a queue and its jobs. There are none until changes are unlocked. */
+/** Builds the actions on a queue and its jobs. No actions are offered until the user has unlocked changes. */
 export class QueueActions {
   readonly #queue: QueueSummary;
   readonly #reload: () => Promise<void>;

@@ -23,7 +23,7 @@ const JOB_ID = /^\d{1,16}-\d{1,9}$/;
 const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
 const pager = new Pager<JobListing>('queue-view', show);
-/** The encoded name of the queue, and the state that is listed or the id of the one job that is shown. */
+/** The encoded name of the queue, and the selection: either the job state that is listed, or the id of the single job that is shown. */
 let place = { name: '', selection: '' };
 let items = new Map<string, JobItem>();
 
@@ -39,12 +39,12 @@ export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, se
   return `#queues/${encodedName}/${selection}`;
 }
 
-/** Loads the page for the parts of its address. */
+/** Loads the page for the queue name and the selection in the URL. */
 export async function loadQueue(name: string, given: string): Promise<void> {
   const isJob = JOB_ID.test(given);
   const selection = isJob ? given : (STATES.find((state) => state === given) ?? 'waiting');
   if (name !== place.name || selection !== place.selection) {
-    // The buttons of the previous page must not act while this one loads.
+    // The buttons of the previous page must not act while the new page loads.
     items.clear();
     byId('jobs').replaceChildren();
     for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');

@@ -11,7 +11,7 @@ export interface Route {
   readonly poll?: () => Promise<void>;
 }
 
-/** Shows the page that the address names, and returns it. A custom machine has only the cluster page. */
+/** Shows the page that the URL selects, and returns it. A node with a custom state machine has only the cluster page. */
 export function route(hasKeyspace: boolean): Route {
   const [section = '', ...rest] = hasKeyspace ? location.hash.slice(1).split('/') : [];
   const found = routeOf(section, rest);

@@ -4,7 +4,10 @@ import type { QueueSummary } from '@smalti/node/view';
 export const MAX_SAMPLES = 60;
 /** The current rate is the average over this many samples. */
 const AVERAGED_SAMPLES = 5;
-/** Samples that are closer would be noisy. After a longer gap, the page was hidden and the history starts again. */
+/**
+ * Samples that are closer together than the minimum would be noisy. A gap above the maximum means that the page was hidden, and the
+ * history starts again.
+ */
 const MIN_INTERVAL_MS = 500;
 const MAX_INTERVAL_MS = 10_000;
 

@@ -4,7 +4,7 @@ import type { Call } from './command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
 import { SYNTAX } from './set-options.ts';
 
-/** Ends the parsing of a command with an error reply. It is no `Error`, because it needs no stack trace. */
+/** Ends the parsing of a command with an error reply. It is not an `Error`, because it needs no stack trace. */
 class Rejection {
   readonly reply: string;
 
@@ -13,12 +13,12 @@ class Rejection {
   }
 }
 
-/** Ends the command that {@link parsing} runs with an error message, or else with a syntax error. */
+/** Aborts the command that {@link parsing} is running. The reply is `message`, or a syntax error by default. */
 export function reject(message?: string): never {
   throw new Rejection(message === undefined ? SYNTAX : failure(message));
 }
 
-/** Returns the `run` of a command that reads its arguments in order, and calls {@link reject} for an invalid one. */
+/** Returns the `run` function of a command. The given function reads its arguments in order, and calls {@link reject} for an invalid one. */
 export function parsing(run: (call: Call, args: Arguments) => string | null): (call: Call) => string | null {
   return (call) => {
     try {
@@ -68,7 +68,10 @@ export class Arguments {
     return toInteger(this.next(), problem);
   }
 
-  /** Reads the next argument if it is the lower-case `name` in any case, and at least `values` more follow. */
+  /**
+   * Reads the next argument if it equals `name`, ignoring case, and at least `values` more arguments follow. `name` must be in lower
+   * case.
+   */
   option(name: string, values = 0): boolean {
     const found =
       this.left > values && this.peek()?.length === name.length && this.peek()?.toLowerCase() === name;

@@ -95,7 +95,7 @@ export const bitCommands: readonly RespCommand[] = [
   },
 ];
 
-/** @param width is given where `#n` may stand for the offset of the field number n. */
+/** @param width the width of a bit field. Pass it where `#n` may stand for the offset of the nth field. */
 function toOffset(text: string, width = 0): number {
   const isIndex = width > 0 && text.startsWith('#');
   const offset = Number(parseInteger(isIndex ? text.slice(1) : text) ?? -1) * (isIndex ? width : 1);
@@ -137,7 +137,8 @@ function bitfield(call: Call, args: Arguments, mayWrite: boolean): string | null
   }
   const writes = actions.some(([how]) => how !== 'get');
   if (writes && !mayWrite) reject('ERR BITFIELD_RO only supports the GET subcommand');
-  // A session's number is used up only by a log entry.
+  // A call with a sequence number goes through the log even if it only reads, because only a log entry uses up a session's sequence
+  // number.
   if (writes || call.number !== undefined)
     return submit(call, { op: 'bitfield', key, actions }, inShape(call, NESTED));
   return askList(call, { op: 'bitget', key, bitFields: actions.map(([, field]) => field) }, NESTED);

@@ -45,7 +45,7 @@ export const chanceCommands: readonly RespCommand[] = [
   },
 ];
 
-/** Parses `key [count [option]]`. `count` is null for a single result, and `more` requests values or scores. */
+/** Parses `key [count [option]]`. `count` is null for a single result, and `more` is true if the client asked for values or scores. */
 function parse(
   { words }: Call,
   option: string,

@@ -8,7 +8,7 @@ import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
 
-/** Returns the operation in the connection's database, unless it names one. */
+/** Returns the operation with the connection's selected database added, unless the operation already names a database. */
 export function inSelected<Operation extends KvCommand | KvQuery>(
   { connection: { db } }: Pick<Call, 'connection'>,
   operation: Operation,
@@ -27,7 +27,7 @@ export function submit(call: Call, given: KvCommand, render: Render = asItIs): n
   const { gateway, scriptWindow } = connection.server;
   if (!connection.isServed) return LOADING;
   const numbered = call.number !== undefined;
-  // Each command is admitted by itself, before it joins a batch: a refused SET must not fail the DEL beside it.
+  // Each command is admitted separately, before it joins a batch: a refused SET must not make a DEL in the same batch fail.
   const verdict = gateway.admit(command);
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
@@ -35,7 +35,7 @@ export function submit(call: Call, given: KvCommand, render: Render = asItIs): n
   const answered: Answered = (error, result) => {
     gateway.release(verdict);
     leaveWindow?.();
-    // `-OOM` promises that a client's number is not used up, which is untrue once the command is in the log.
+    // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is in the log.
     if (numbered && result?.kind === 'error' && result.message === OUT_OF_MEMORY.message)
       answer(call, failure(`ERR ${result.message}`));
     else answer(call, result === null ? errorReply(error, numbered) : render(result, rendererOf(call)));
@@ -49,7 +49,7 @@ function hasScript(command: KvCommand): boolean {
   return command.op === 'transaction' ? command.steps.some(({ op }) => op === 'eval') : command.op === 'eval';
 }
 
-/** A refused command was not sent, so a number that the client gave it is not used up. */
+/** A refused command was not sent, so its sequence number, if it has one, is not used up. */
 function refusalReply(gateway: Gateway, command: KvCommand, refusal: Refusal): string {
   if (refusal.refused === 'version') return errorReply(gateway.errorOf(refusal));
   gateway.count(refusal);
@@ -73,7 +73,7 @@ export function rendererOf({ connection }: Call): (result: KvResult) => string {
   return (result) => renderPlain(result, connection.protocol, connection.server.maxReplyBytes);
 }
 
-/** Renders a whole list in the shape. */
+/** Returns a renderer that encodes a whole list in the given shape. */
 export function inShape({ connection }: Call, shape: Shape, protocol = connection.protocol): Render {
   return (result, plain) => {
     if (result.kind !== 'values' && result.kind !== 'scored') return plain(result);

@@ -15,7 +15,7 @@ const UNBLOCKED = failure('UNBLOCKED client unblocked via CLIENT UNBLOCK');
 
 type Filter = (client: ConnectionState) => boolean;
 
-/** Eviction does not exist here, so the flags that exempt a client from it have no effect. */
+/** Eviction does not exist here, so the flags that exempt a client from eviction have no effect. */
 const evictionFlag = {
   arity: 3,
   help: '(ON|OFF): Has no effect, because nothing is evicted.',
@@ -86,7 +86,7 @@ function setInfo(call: Call): string {
   return OK;
 }
 
-/** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are there, as 0. */
+/** Returns a line of `CLIENT LIST`. Clients parse it strictly, so the fields about Redis's own buffers are included, with the value 0. */
 function describe(client: ConnectionState): string {
   const { link, transaction, subscriptions } = client;
   const secondsSince = (time: number): number => Math.floor((performance.now() - time) / 1_000);
@@ -158,7 +158,7 @@ function list({ connection }: Call, args: Arguments): string {
 function kill(call: Call, args: Arguments): string {
   const { connection } = call;
   args.next();
-  // The form with only an address replies differently, and can close the caller's own connection.
+  // The old form, `CLIENT KILL address`, replies differently, and can close the caller's own connection.
   const onlyAddress = args.left === 1 ? args.next() : null;
   const filters: Filter[] = onlyAddress === null ? [] : [({ address }) => address === onlyAddress];
   let skipsCaller = onlyAddress === null;

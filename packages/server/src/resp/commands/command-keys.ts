@@ -3,7 +3,7 @@ import type { RespCommand } from './command.ts';
 /** Returns the keys in a request, or null if its arguments are invalid. */
 type KeyFinder = (words: readonly string[]) => readonly string[] | null;
 
-/** Finds the keys that follow their number, which is the word at `at`. */
+/** Finds keys that are preceded by their count. The count is the word at index `at`. */
 function counted(at: number, minCount = 1): KeyFinder {
   return (words) => {
     const count = /^\d+$/.test(words[at] ?? '') ? Number(words[at]) : -1;
@@ -40,7 +40,7 @@ const sorted: KeyFinder = (words) => {
   return [...words.slice(1, 2), ...destination];
 };
 
-/** The commands whose keys are not at the fixed positions of their row. */
+/** The commands whose keys are not at the fixed positions given in the command table. */
 const FINDERS: ReadonlyMap<string, KeyFinder> = new Map(
   (
     [

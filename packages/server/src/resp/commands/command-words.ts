@@ -7,7 +7,7 @@ export interface RedisCommandWords {
   readonly summary: string;
   /** How the command differs from Redis, or null if it does not. */
   readonly differs: string | null;
-  /** The machine version that added the command. */
+  /** The state machine version that added the command. */
   readonly since: number;
   /** True if the command is allowed between `MULTI` and `EXEC`. */
   readonly inTransactions: boolean;

@@ -3,10 +3,13 @@ import type { CommandOptions } from '@smalti/raft';
 import type { ConnectionState } from '../connection-state.ts';
 import type { Reply } from '../reply.ts';
 
-/** Converts a result to its reply, or returns null if the reply is given later. `plain` is the default renderer. */
+/** Converts a result to its reply, or returns null if the reply will be supplied later. `plain` is the default renderer. */
 export type Render = (result: KvResult, plain: (result: KvResult) => string) => string | null;
 
-/** A weight above any connection's limit, so that later requests wait until this one is answered. */
+/**
+ * A request size (for `Call.weigh`) that exceeds any connection's limit. Later requests then wait until the request with this size is
+ * answered.
+ */
 export const ALL_BYTES = 2 ** 40;
 
 /** One request, and the slot for its reply. */
@@ -23,13 +26,12 @@ export interface Call {
   weigh(bytes: number): void;
   /**
    * Blocks later requests until this one is answered, however long that takes. The socket is still read, to detect a disconnect.
-   * `stop` is called with true if the client disconnects, or false if the server closes the connection, and must then give the
-   * reply.
+   * `stop` is called with true if the client disconnects, or false if the server closes the connection. `stop` must then supply the reply.
    */
   hold(stop: (gone: boolean) => void): void;
-  /** Gives the reply; only the first call counts. Replies are sent in request order, whenever they are given. */
+  /** Supplies the reply; only the first call counts. Replies are sent in request order, regardless of when they are supplied. */
   reply(reply: Reply): void;
-  /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to them. */
+  /** True while many bytes of the connection's replies wait to be sent. A read then streams its reply instead of adding to the backlog. */
   readonly backlogged?: boolean;
   /** Sends the reply even if `CLIENT REPLY` has turned replies off. */
   unmute?(): void;
@@ -37,7 +39,7 @@ export interface Call {
   hangUp(): void;
   /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */
   collect?(step: KvStep, render: Render): void;
-  /** Set if a script calls the command. It must then reply before `run` returns. */
+  /** Set if a script calls the command. The command must then reply before `run` returns. */
   readonly script?: ScriptHost;
 }
 
@@ -62,7 +64,7 @@ export interface RespCommand {
   readonly summary: string;
   /** How the command differs from Redis, for the reference. */
   readonly differs?: string;
-  /** The machine version that added the command. If absent, every version has it. */
+  /** The state machine version that added the command. If absent, every version has it. */
   readonly since?: number;
   /** Between `MULTI` and `EXEC`, the command is queued (the default), run immediately, or refused. */
   readonly inTransaction?: 'queued' | 'now' | 'never';

@@ -11,9 +11,12 @@ import { subcommands } from './subcommands.ts';
 /** A Redis setting. */
 interface Parameter {
   get(connection: ConnectionState): string | number;
-  /** Returns a function that stores the value, or the reason why it is invalid. If absent, the setting cannot be changed. */
+  /** Returns a function that stores the value, or the reason why the value is invalid. If absent, the setting cannot be changed. */
   parse?(value: string, connection: ConnectionState): (() => void) | string;
-  /** Replaces `parse` for a setting of the whole cluster. Returns the command that stores the value, or the reason why it is invalid. */
+  /**
+   * Replaces `parse` for a setting of the whole cluster. Returns the command that stores the value, or the reason why the value is
+   * invalid.
+   */
   replicate?(value: string): KvPlainCommand | string;
 }
 
@@ -108,7 +111,7 @@ function get({ words, connection }: Call): string {
   );
 }
 
-/** Changes all of the settings, or none. A setting that cannot be changed accepts the value that it has. */
+/** Changes all of the settings, or none. A setting that cannot be changed still accepts its current value. */
 function set(call: Call): string | null {
   const { words, connection } = call;
   if (words.length % 2 === 1) return SYNTAX;
@@ -119,7 +122,7 @@ function set(call: Call): string | null {
     const parameter = PARAMETERS.get(name.toLowerCase());
     if (parameter === undefined)
       return failure(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`);
-    // This node's copy of a replicated setting may be stale.
+    // A replicated setting is never skipped as unchanged, because this node's copy of it may be stale.
     if (parameter.replicate === undefined && String(parameter.get(connection)) === value) continue;
     const change = parameter.replicate?.(value) ?? parameter.parse?.(value, connection) ?? IMMUTABLE;
     if (typeof change === 'string')
@@ -132,7 +135,7 @@ function set(call: Call): string | null {
     return OK;
   };
   if (replicated === null) return finish();
-  // A later CONFIG GET reads this node's state.
+  // Hold later requests back, because a later CONFIG GET reads this node's state.
   call.weigh(ALL_BYTES);
   return submit(call, replicated, (result, plain) => (result.kind === 'error' ? plain(result) : finish()));
 }

@@ -44,7 +44,7 @@ export const connectionCommands: readonly RespCommand[] = [
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
     summary: 'Selects the protocol version.',
-    // Like `READONLY` and `READWRITE`, it would change how other replies of the same transaction are produced or parsed.
+    // Like `READONLY` and `READWRITE`, `HELLO` would change how other replies of the same transaction are produced or parsed.
     inTransaction: 'never',
     run: hello,
   },

@@ -7,7 +7,7 @@ import { readMachine } from './reads.ts';
 import { refuseVersion } from './refuse-command.ts';
 import { SYNTAX } from './set-options.ts';
 
-/** The machine version that added databases 1 to 15. */
+/** The state machine version that added databases 1 to 15. */
 const SINCE = 4;
 
 export const SAME_KEY = failure('ERR source and destination objects are the same');
@@ -107,8 +107,8 @@ function flushAll(call: Call): string | null {
 }
 
 /**
- * Calls `run` once this node knows whether the group has several databases. A node that is still replaying its log reports an old version, so
- * that takes a read barrier.
+ * Calls `run` once this node knows whether the group has several databases. A node that is still replaying its log reports an old state
+ * machine version, so the check needs a read barrier.
  */
 function withCurrentVersion(call: Call, run: () => string | null): string | null {
   if (call.connection.server.machineVersion >= SINCE || call.collect !== undefined) return run();

@@ -1,13 +1,13 @@
 /*
- * Commands that change the meaning of a connection's later commands. Many clients pipeline those or ignore the reply, so after a
- * refusal their commands would run with a different meaning. The server therefore sends the error and closes the connection.
+ * Commands that change the meaning of a connection's later commands. Many clients pipeline these commands or ignore the reply, so after a
+ * refusal their later commands would run with a different meaning. The server therefore sends the error and closes the connection.
  *
  * Other commands also change the connection, but refusing them is harmless, because later commands keep their meaning: `AUTH` and
  * `HELLO` (there is one user, and replies stay in a format that the client can read), `SUBSCRIBE` and `MONITOR` (no data is
  * pushed then), `ASKING` (no node redirects a client) and `CLIENT TRACKING`.
  */
 const DECIDING: ReadonlySet<string> = new Set([
-  // Writes meant for another database would go to this one.
+  // Writes meant for another database would go to the currently selected database.
   'select',
   // Commands meant to be atomic would run one by one.
   'multi',

@@ -129,7 +129,10 @@ function parseConditions(
   return { when: given.has('xx') ? 'xx' : 'always' };
 }
 
-/** The result carries the time of the newest entry, which may be old, so the time since then is subtracted too. */
+/**
+ * The result carries the group time of the newest log entry, which may be old. So the time elapsed since that entry is also subtracted
+ * from the TTL.
+ */
 function timeToLive(call: Call, unit: Unit): string | null {
   return askExpiry(call, (at, time) => {
     const now = Math.max(time, timeOf(call.connection.service));

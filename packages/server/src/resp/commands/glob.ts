@@ -2,7 +2,7 @@ import { matchesGlob } from '@smalti/node/internal';
 
 export { matchesGlob };
 
-/** Returns true for the pattern that Redis accepts for every key without matching. */
+/** Returns true for `*`, which Redis accepts for every key without running the matcher. */
 export function isEveryKey(pattern: string): boolean {
   return pattern === '*';
 }

@@ -14,7 +14,7 @@ export function refuseHttp(call: Call, name: string): string | null {
   const { server, client, service } = call.connection;
   server.httpWarning.report(client);
   call.hangUp();
-  // The command line of every release extracts the address from this text.
+  // Keep this wording: the CLI of every release extracts the HTTP address from this message.
   return failure(
     `ERR this port speaks the Redis protocol, and no HTTP: that is spoken at ${service.node.http}`,
   );

@@ -112,7 +112,7 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     ),
 };
 
-/** Returns the text of `INFO`, with the default sections if `names` is empty. As in Redis, `commandstats` is not among those. */
+/** Returns the text of `INFO`, with the default sections if `names` is empty. As in Redis, `commandstats` is not a default section. */
 export function infoText(connection: ConnectionState, names: readonly string[]): string {
   const wanted = new Set(names.map((name) => name.toLowerCase()));
   const all = wanted.has('all') || wanted.has('everything');
@@ -126,7 +126,7 @@ export function infoText(connection: ConnectionState, names: readonly string[]):
   return parts.join('\r\n');
 }
 
-/** Returns a field of bytes, and its `_human` form. */
+/** Returns an `INFO` field with a size in bytes, and the matching `_human` field. */
 function inBytes(name: string, bytes: number): Record<string, string | number> {
   const power = Math.min(5, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   const human = power === 0 ? `${bytes}B` : `${(bytes / 1_024 ** power).toFixed(2)}${'BKMGTP'[power]}`;

@@ -26,7 +26,10 @@ export function parseLifetime(text: string, unit: Unit, command: string): KvInte
   return (amount > 0 ? toMilliseconds(amount, unit) : null) ?? invalidExpiry(command);
 }
 
-/** Renders the result of a command that sets an expiry. It adds the command's name, which the machine does not know, to the error. */
+/**
+ * Renders the result of a command that sets an expiry. It adds the command's name to an error, because the state machine does not know
+ * that name.
+ */
 export function expiringBy(command: string): Render {
   return (result, plain) => {
     const tooLate = result.kind === 'error' && result.message === 'ERR invalid expire time';

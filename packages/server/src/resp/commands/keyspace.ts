@@ -67,7 +67,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     name: 'object',
     arity: -2,
     flags: ['readonly'],
-    // Redis reports no keys for a command whose subcommands take them.
+    // Redis reports no keys for a command whose subcommands take keys.
     keys: [0, 0, 0],
     group: 'generic',
     summary: "Returns the encoding of a key's value.",
@@ -134,7 +134,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
       'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases.',
-    // As with SCAN, a tiny log entry would block every replica while it examines all keys.
+    // As with SCAN, this is refused in a transaction: one tiny log entry would block every replica while the command examines all keys.
     inTransaction: 'never',
     run: keys,
   },
@@ -191,7 +191,7 @@ function exists(call: Call): string | null {
 
 function type(call: Call): string | null {
   const key = word(call, 1);
-  // Before machine version 3, all values are strings and the `type` query does not exist.
+  // Before state machine version 3, all values are strings and the `type` query does not exist.
   if (call.connection.server.machineVersion < 3) {
     return ask(call, { op: 'exists', keys: [key] }, (result, plain) => {
       return result.kind === 'integer' ? simple(result.value === 0 ? 'none' : 'string') : plain(result);
@@ -252,7 +252,7 @@ function copy(call: Call): string | null {
 function keys(call: Call): string | null {
   const pattern = word(call, 1);
   const { protocol, server } = call.connection;
-  // A snapshot of all keys makes writes copy what they change, so a pipeline takes one at a time.
+  // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such snapshot at a time.
   call.weigh(server.maxReplyBytes);
   return readMachine(call, (machine, db) =>
     streamedList(
@@ -293,8 +293,8 @@ function withScanOrder(call: Call, read: (db: number) => Reply): string | null {
 }
 
 /**
- * The scan orders that are being built, by machine and database. They are shared by all waiting clients. With many keys, the first `SCAN` may return an
- * empty page and a cursor, which Redis allows: only cursor 0 ends an iteration.
+ * The scan orders that are being built, by state machine and database. They are shared by all waiting clients. With many keys, the first
+ * `SCAN` may return an empty page and a cursor, which Redis allows: only cursor 0 ends an iteration.
  */
 const preparing = new WeakMap<KvMachine, Map<number, Promise<void>>>();
 

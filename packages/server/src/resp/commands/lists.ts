@@ -119,7 +119,7 @@ export const listCommands: readonly RespCommand[] = [
     run(call) {
       const index = parseInteger(word(call, 2));
       if (index === null) {
-        // Redis looks at the index only if the key holds a list.
+        // Redis validates the index only if the key holds a list.
         return ask(call, { op: 'size', key: word(call, 1), type: 'list' }, (result, plain) => {
           if (result.kind !== 'integer') return plain(result);
           return result.value === 0 ? nil(call.connection.protocol) : NOT_AN_INTEGER;

@@ -5,7 +5,7 @@ import { type Item, NO_HEAD, type Shape } from './shapes.ts';
 /** The shape of a nested result, whose items are the nodes of the reply in preorder. */
 export const NESTED: Shape = { head: NO_HEAD, item: encodeToken };
 
-/** The only element of a nested array, without the array. */
+/** The shape that replies with the single element of a nested array, and omits the enclosing array. */
 export const ONLY_ELEMENT: Shape = {
   head: NO_HEAD,
   item: (token, protocol, index) => (index === 0 ? '' : encodeToken(token, protocol)),

@@ -110,7 +110,7 @@ export function refuseWhileSubscribed({ connection }: Call, name: string): strin
 
 /**
  * Runs a command once the connection's earlier writes have settled, so that a subscriber who reads a key finds what the publisher wrote.
- * @param weight counts for the request while it waits. `ALL_BYTES` holds later requests back.
+ * @param weight the size in bytes that is charged to the request while it waits. `ALL_BYTES` holds later requests back.
  */
 function afterWrites(call: Call, weight: number | null, run: () => string | null): null {
   const { run: batch, weakReads } = call.connection;
@@ -123,7 +123,7 @@ function afterWrites(call: Call, weight: number | null, run: () => string | null
   return null;
 }
 
-/** Like {@link afterWrites}, and first waits until this node knows whether all members have publish and subscribe. */
+/** Like {@link afterWrites}, and first waits until this node knows whether all members support publish/subscribe. */
 function whenReady(call: Call, run: () => string | null, weight: number | null = ALL_BYTES): string | null {
   const { connection } = call;
   const { broker } = connection.server;
@@ -151,7 +151,8 @@ function subscribe(call: Call, kind: SubscriptionKind, command: string): string 
   }
   connection.server.broker.whenSubscribed((error) => {
     if (error === null) return call.reply(reply);
-    // Later confirmations already count these subscriptions, so the client must start again on a new connection.
+    // The confirmations of later subscribe commands already include these failed subscriptions in their counts, so the client must start
+    // again on a new connection.
     subscriptions.clear();
     call.hangUp();
     call.reply(errorReply(error));
@@ -190,7 +191,7 @@ function publish(call: Call, kind: ChannelKind): string | null {
     return typeof count === 'number' ? integer(count) : errorReply(count);
   };
   if (call.collect !== undefined) {
-    // The reply of a step is rendered once, on this node, after the transaction has been applied.
+    // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has been applied.
     call.collect(READ_BARRIER, send);
     return null;
   }

@@ -16,7 +16,7 @@ import { ARRAY, itemsOf, NO_HEAD, nameOrNil, type Shape } from './shapes.ts';
 /** The size of the pieces of a streamed reply. A longer value is cut into pieces of this size. */
 const PIECE_BYTES = 256 * 1024;
 
-/** Answers a query whose cost is bounded. `render` is called while the machine is at the position of the result. */
+/** Answers a query whose cost is bounded. `render` is called while the state machine is still at the log position of the result. */
 export function ask(call: Call, given: KvQuery, render?: Render): null | string {
   const query = inSelected(call, given);
   if (call.collect !== undefined && query.op !== 'scan') {
@@ -46,7 +46,7 @@ export function askList(
   return readMachine(call, (machine) => listReply(call, machine, query, shape, protocol));
 }
 
-/** Returns the reply to a query on the machine's current state. */
+/** Returns the reply to a query on the state machine's current state. */
 export function listReply(
   call: Call,
   machine: KvMachine,
@@ -61,7 +61,10 @@ export function listReply(
   });
 }
 
-/** Calls `look` while the machine is at the position of the read, with the database that was selected when the request started. It returns the reply, or null if it gives the reply later. */
+/**
+ * Calls `look` while the state machine is at the log position of the read, with the database that was selected when the request started.
+ * `look` returns the reply, or null if it gives the reply later.
+ */
 export function readMachine(
   call: Call,
   look: (machine: KvMachine, db: number) => Reply | null,
@@ -70,7 +73,10 @@ export function readMachine(
   return runQuery(call, READ_BARRIER, () => look(call.connection.service.machine, db));
 }
 
-/** Runs the query after all writes that were acknowledged anywhere; after `READONLY`, only after those of the connection. */
+/**
+ * Runs the query so that it sees all writes that were acknowledged anywhere. After `READONLY`, it is only certain to see the
+ * connection's own writes.
+ */
 function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Reply | null): null | string {
   const { connection } = call;
   if (call.script !== undefined) {
@@ -88,7 +94,8 @@ function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Repl
     return null;
   }
   connection.weakReads.read(() => {
-    // The handle answers too late to render the reply, after later writes of the pipeline. It only checks that this node may answer.
+    // Render the reply now, because the handle answers only after later writes in the pipeline have been applied. The handle's query
+    // only checks that this node may answer.
     const reply = render(connection.service.machine.query(query));
     handle.query(READ_BARRIER, 'weak').then(
       () => {
@@ -103,7 +110,7 @@ function runQuery(call: Call, query: KvQuery, render: (result: KvResult) => Repl
   return null;
 }
 
-/** Returns a reply that encodes the stream while the socket takes it. The reply owns the stream. */
+/** Returns a reply that encodes the stream as fast as the socket accepts data. The reply owns the stream. */
 export function streamedList(stream: KvStream, shape: Shape, protocol: Protocol): StreamedReply {
   return {
     pieces:
@@ -115,7 +122,7 @@ export function streamedList(stream: KvStream, shape: Shape, protocol: Protocol)
   };
 }
 
-/** The header needs the number of items. That takes a pass of its own, unless the list ends within the first piece. */
+/** The header needs the number of items. Counting them takes a separate pass, unless the list ends within the first piece. */
 function* listPieces(stream: KvStream, shape: Shape, protocol: Protocol): Generator<string, undefined> {
   const body = itemPieces(stream.pages(), shape, protocol);
   let first = '';

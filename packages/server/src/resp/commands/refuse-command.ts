@@ -5,7 +5,10 @@ import { type Call, fitsArity, type RespCommand, wrongArity } from './command.ts
 /** The reply to a client that has not authenticated. */
 export const NO_AUTH = failure('NOAUTH Authentication required.');
 
-/** Returns an error reply if the arity is wrong, the client has not authenticated, or the machine version is too old; otherwise null. */
+/**
+ * Returns an error reply if the arity is wrong, the client has not authenticated, or the active state machine version is too old;
+ * otherwise null.
+ */
 export function refusalOf(
   { words, connection }: Call,
   { name, arity, flags, since }: RespCommand,
@@ -15,7 +18,7 @@ export function refusalOf(
   return since === undefined ? null : refuseVersion({ connection }, name.toUpperCase(), since);
 }
 
-/** Returns an error reply if the active machine version is below `since`; otherwise null. */
+/** Returns an error reply if the active state machine version is below `since`; otherwise null. */
 export function refuseVersion(
   { connection }: Pick<Call, 'connection'>,
   what: string,

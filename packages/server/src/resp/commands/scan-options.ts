@@ -5,7 +5,7 @@ import { SYNTAX } from './set-options.ts';
 
 export const INVALID_CURSOR = failure('ERR invalid cursor');
 const DEFAULT_COUNT = 10;
-/** The cap on `COUNT`, because one call blocks the event loop. */
+/** The maximum for `COUNT`. It is limited because one call blocks the event loop. */
 const MAX_COUNT = 10_000;
 
 /** The parsed arguments of `SCAN`. */
@@ -59,7 +59,7 @@ export function pageHead(next: number | null, length: number): string {
   return `*2\r\n${bulk(cursorOf(next))}*${length}\r\n`;
 }
 
-/** Decodes a cursor. Returns null for one that this server cannot have issued, so that no keys are silently skipped. */
+/** Decodes a cursor. Returns null for a cursor that this server cannot have issued, so that no keys are silently skipped. */
 function hashIn(cursor: string): number | null {
   const hash = /^\d{1,20}$/.test(cursor) ? Math.max(0, Number(cursor) - 1) : MAX_HASH + 1;
   return hash > MAX_HASH ? null : hash;

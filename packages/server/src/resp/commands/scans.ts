@@ -49,7 +49,7 @@ export const scanCommands: readonly RespCommand[] = [
   },
 ];
 
-/** The scans in progress, for each machine and database. */
+/** The scans in progress, for each state machine and database. */
 const scansOf = new WeakMap<KvMachine, MemberScans[]>();
 
 function scan(call: Call, type: Type): string | null {
@@ -61,7 +61,7 @@ function scan(call: Call, type: Type): string | null {
   return readMachine(call, (machine, db) => {
     const size = machine.query({ op: 'size', key, type, db });
     if (size.kind !== 'integer') return rendererOf(call)(size);
-    // Redis looks at the options only if the key exists.
+    // Redis validates the options only if the key exists.
     if (size.value === 0) return page(null, []);
     if (typeof options === 'string') return options;
     if (options.type !== null) return SYNTAX;
@@ -88,7 +88,10 @@ function scan(call: Call, type: Type): string | null {
   });
 }
 
-/** Returns the members of a small collection, those of a sorted set by score as Redis does; null if they are too long for one result. */
+/**
+ * Returns the members of a small collection, or null if they are too long for one result. As in Redis, a sorted set's members are
+ * ordered by score.
+ */
 function allMembers(machine: KvMachine, key: string, type: Type, db: number): readonly string[] | null {
   const found = machine.query(
     type === 'zset'
@@ -126,7 +129,8 @@ function pageReply(
   if (found.kind === 'error') return failure(found.message);
   if (found.kind !== 'stream') return page(next, encodeEntries(found, type, members, 0));
   function* pieces(stream: KvStream): Generator<string, undefined> {
-    // The header counts the members that still exist. Until they are written, the pieces share their values with the state.
+    // The header must count only the members that still exist, so encode those first. The encoded pieces share their values with the
+    // state until they are written to the socket.
     const parts: string[] = [];
     let [from, length] = [0, 0];
     for (const each of stream.pages()) {

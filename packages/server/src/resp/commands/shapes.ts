@@ -12,7 +12,7 @@ export interface Shape {
   item?(item: Item, protocol: Protocol, index: number): string;
 }
 
-/** The `head` of a shape whose items make up the whole reply. They need not be counted. */
+/** The `head` of a shape whose items make up the whole reply. Such items need not be counted. */
 export const NO_HEAD: Shape['head'] = () => '';
 
 function arrayHead(length: number): string {
@@ -73,7 +73,7 @@ export const PAIRED_SCORES: Shape = {
     (protocol === 3 ? arrayHead(2) : '') + nameOrNil(item, protocol) + scoreOrNil(item, protocol),
 };
 
-/** The fields of a list of fields and values. */
+/** Only the field names from a list of alternating fields and values. */
 export const FIELDS: Shape = {
   head: (length) => arrayHead(length / 2),
   item: (item, protocol, index) => (index % 2 === 0 ? nameOrNil(item, protocol) : ''),

@@ -159,7 +159,7 @@ function consumerOf(args: Arguments): {
   return { key: args.next(), group: args.next(), consumer: args.next() };
 }
 
-/** In a transaction, the time of its log entry is current. */
+/** Returns the current group time, or 0 in a transaction, which uses the time of its log entry instead. */
 function nowOf(call: Call): number {
   return call.collect === undefined ? Math.floor(timeOf(call.connection.service)) : 0;
 }

@@ -23,14 +23,14 @@ export function toIdOrExtreme(text: string, missingSequence = 0n): StreamId {
   return text === '-' ? 0n : text === '+' ? MAX_STREAM_ID : toId(text, missingSequence);
 }
 
-/** Parses the start of a range, which a leading `(` excludes, to the first ID in the range. */
+/** Parses the start of a range, and returns the first ID in the range. A leading `(` makes the bound exclusive. */
 export function toStart(text: string): StreamId {
   if (!text.startsWith('(')) return toIdOrExtreme(text);
   const id = toId(text.slice(1));
   return id === MAX_STREAM_ID ? reject('ERR invalid start ID for the interval') : id + 1n;
 }
 
-/** Parses the end of a range to the last ID in the range. */
+/** Parses the end of a range, and returns the last ID in the range. */
 export function toEnd(text: string): StreamId {
   if (!text.startsWith('(')) return toIdOrExtreme(text, MAX_SEQUENCE);
   const id = toId(text.slice(1), MAX_SEQUENCE);

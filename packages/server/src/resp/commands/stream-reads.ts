@@ -110,7 +110,7 @@ interface Cursor {
   readonly deliveredId: StreamId | null;
 }
 
-/** Reads this node's state of a stream. Returns null if the key holds none. */
+/** Reads this node's state of a stream. Returns null if the key holds no stream. */
 function cursorAt(machine: KvMachine, db: number, key: string, group = ''): Cursor | null {
   const found = machine.query({ op: 'xcursor', db, key, group });
   if (found.kind !== 'values') return null;
@@ -119,8 +119,8 @@ function cursorAt(machine: KvMachine, db: number, key: string, group = ''): Curs
 }
 
 /**
- * Resolves `$` once, in a linearizable read. While the client waits, this node's state only moves forward from there, so it is read directly.
- * Nothing is written, and every reader of a key is woken.
+ * Runs a blocking `XREAD`. `$` is resolved once, in a linearizable read. After that, this node's state only moves forward, so it is read
+ * directly while the client waits. Nothing is written to the log, and a new entry wakes every reader of its key.
  */
 function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): string | null {
   const nothing = nullArray(call.connection.protocol);
@@ -132,7 +132,7 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
     for (const unsubscribe of unsubscribes?.splice(0) ?? []) unsubscribe();
     call.reply(reply);
   };
-  // The first read is always answered, because it may find entries.
+  // A stop does not interrupt the first read, because that read may find entries.
   const stop = (): void => {
     isOver = true;
     if (unsubscribes !== null) finish(nothing);
@@ -164,7 +164,10 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
   return refusal;
 }
 
-/** A blocked consumer sends another command only once this node's state has entries for its group, or has lost the group. */
+/**
+ * A blocked consumer retries its command only once this node's state has new entries for the consumer group, or no longer has that
+ * group.
+ */
 function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): Taking {
   const { db } = call.connection;
   const keys = streams.map(([key]) => key);
@@ -185,7 +188,7 @@ function delivery(call: Call, { streams, group, consumer, count, noAck }: Read):
     },
     render: inShape(call, NESTED),
     nothing: nullArray,
-    // An entry that was delivered to a client that has gone stays pending, as in Redis.
+    // An entry that was delivered to a disconnected client stays pending, as in Redis.
     putBack: () => null,
     queue: {
       name: group,

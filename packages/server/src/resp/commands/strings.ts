@@ -246,7 +246,7 @@ function getAndExpire(call: Call): string | null {
   const key = word(call, 1);
   if (typeof expiry === 'string') {
     if (call.number !== undefined) return expiry;
-    // Redis looks at the time only if the key holds a string.
+    // Redis validates the expiry time only if the key holds a string.
     return ask(call, { op: 'get', key }, (result, plain) => {
       return result.kind === 'value' && result.value !== null ? expiry : plain(result);
     });

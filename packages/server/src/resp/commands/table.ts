@@ -71,7 +71,7 @@ export function runCommand(call: ClientCall): string | null {
   if (command === undefined) {
     const http = refuseHttp(call, name);
     if (http !== null) return http;
-    // Redis also returns NOAUTH here for its own commands, and many unknown commands are among those.
+    // Redis returns NOAUTH here for the commands that it knows, and it knows many commands that are unknown to Smalti.
     if (!call.connection.authenticated) return NO_AUTH;
     return refused(call, name, failure(unsupportedCommand(word(call, 0)) ?? unknownCommand(call.words)));
   }

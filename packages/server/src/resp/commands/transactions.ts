@@ -11,7 +11,7 @@ import { readMachine } from './reads.ts';
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
 
-/** The machine version that has the `guard` command. */
+/** The first state machine version that has the `guard` command. */
 const GUARDS_SINCE = 4;
 
 const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
@@ -87,7 +87,7 @@ export function queue(call: Call, command: RespCommand): string {
     return failure(`ERR Command not allowed inside a transaction: '${command.name}'`);
   }
   if (endsWhenRefused(call.words, true)) {
-    // Run it now, because a refusal must stop later commands from being queued. If it succeeds, it changes nothing.
+    // Run the command now, because a refusal must stop later commands from being queued. If it succeeds, it changes nothing.
     const reply = command.run(call);
     if (reply !== null && isFailure(reply)) return reply;
   }
@@ -152,9 +152,10 @@ function execute(call: Call): string | null {
 }
 
 /**
- * Guards the watched strings and absent keys, and then sends the transaction unless this node has seen a write to one of them. Where the group
- * refuses guards (before machine version 4, or out of memory), a read barrier takes their place, and the transaction compares values. That
- * misses only a change that is made and undone between the barrier and the transaction.
+ * Sets guards (replicated change detectors) on the watched strings and absent keys. Then sends the transaction, unless this node has
+ * seen a write to one of those keys. If the group refuses guards (before state machine version 4, or out of memory), a read barrier is
+ * used instead, and the transaction compares values. This fallback misses only a change that is made and undone between the barrier and
+ * the transaction.
  */
 function sendUnlessChanged(
   call: Call,
@@ -197,7 +198,7 @@ function sendUnlessChanged(
   else withoutGuards();
 }
 
-/** Adds a queued command to `steps` if it needs the machine. Returns a function that renders its reply from all results. */
+/** Adds a queued command to `steps` if it needs the state machine. Returns a function that renders its reply from all results. */
 function prepare(
   { connection }: Call,
   { command, words }: QueuedCommand,
@@ -208,7 +209,8 @@ function prepare(
   const call: Call = {
     words,
     connection,
-    // `EXEC` sends this reply with the others, and commands that would close the connection were refused earlier.
+    // These methods can be no-ops: `EXEC` sends this reply with the others, and commands that would close the connection were refused
+    // earlier.
     weigh: () => {},
     hold: () => {},
     reply: () => {},

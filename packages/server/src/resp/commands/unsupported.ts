@@ -16,8 +16,8 @@ const BY_COMMAND: ReadonlyMap<string, string> = new Map(
 );
 
 /**
- * Returns the error message for a command of a feature that is left out, or null for any other name. It starts as the message for an
- * unknown command does, which clients look for when they probe a server.
+ * Returns the error message for a command of a feature that is left out, or null for any other name. The message starts like the one for
+ * an unknown command, because clients look for that prefix when they probe a server.
  */
 export function unsupportedCommand(name: string): string | null {
   const feature = BY_COMMAND.get(name.toLowerCase());

@@ -17,7 +17,7 @@ export interface Taking {
   putBack(taken: KvResult): KvCommand | null;
   /** Set if the existence of a key does not mean that there is something to take. */
   readonly queue?: {
-    /** Of the clients that wait at a key under one name, only the first sends its command. */
+    /** The name of the wait queue. Of the clients that wait for the same key under the same name, only the first sends its command. */
     readonly name: string;
     /** Returns true if the command would now return data or an error for this key. */
     isReady(key: string): boolean;
@@ -30,8 +30,8 @@ export interface Taking {
 export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
- * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. If `timeoutMs` is null, inside a transaction or with a session number,
- * the command does not block.
+ * Pops, blocking for up to `timeoutMs` (0 means no limit) while all keys are empty. The command does not block if `timeoutMs` is null,
+ * if it is inside a transaction, or if it has a sequence number in a client session.
  */
 export function take(call: Call, taking: Taking, timeoutMs: number | null): string | null {
   if (timeoutMs !== null && call.collect === undefined && call.number === undefined)
@@ -49,7 +49,7 @@ class Waiter {
   readonly #call: Call;
   readonly #taking: Taking;
   readonly #timeoutMs: number;
-  /** The call that submits the pops. An error reply to it ends the wait. */
+  /** The call that submits the pops. An error reply to this call ends the wait. */
   readonly #asked: Call;
   readonly #db: number;
   #timer: NodeJS.Timeout | undefined;
@@ -114,7 +114,10 @@ class Waiter {
     }
   }
 
-  /** Once queued, an error counts only if there is something to pop, because a key may hold another type in the meantime. */
+  /**
+   * Once the waiter is in the queue, an error ends the wait only if there is something to pop. While the client waits, a key may
+   * temporarily hold another type.
+   */
   #fail(text: string): void {
     if (this.#leave === null) this.#finish(text);
     else if (this.#filled.length > 0) this.#finish(this.#taking.queue?.explain(text) ?? text);
@@ -142,7 +145,10 @@ class Waiter {
     this.#call.reply(text);
   }
 
-  /** Uses its own handle, because the connection's is closed. It bypasses the memory check: a refusal would lose the element. */
+  /**
+   * Restores a popped element. This method uses its own group handle, because the connection's handle is closed. It bypasses the memory
+   * check, because a refusal would lose the element.
+   */
   #putBack(taken: KvResult): void {
     const command = this.#taking.putBack(taken);
     const handle = command === null ? undefined : this.#call.connection.service.group?.handle();
@@ -159,7 +165,7 @@ class Waiter {
     return nullArray(this.#call.connection.protocol);
   }
 
-  /** The keys that currently hold a collection of the right type, or that are ready for the queue. */
+  /** The keys that currently hold a collection of the right type, or for which `queue.isReady` returns true. */
   get #filled(): readonly string[] {
     const { keys, type, queue } = this.#taking;
     if (queue !== undefined) return keys.filter(queue.isReady);

@@ -39,7 +39,7 @@ const CORRUPTIONS: readonly ((program: StandaloneProgram) => void)[] = [
     program.node.disk.corrupt(path, program.random.below(endOf(program, path)), 0x80);
   },
   (program) => program.node.disk.remove(pathOf(program, program.random.pick(['pack', 'manifest']))),
-  // Well-formed text, but with an index that no log can reach.
+  // Writes a well-formed manifest whose log index is impossibly high.
   (program) => {
     const index = '9'.repeat(16);
     const lines = [

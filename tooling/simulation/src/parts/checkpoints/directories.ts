@@ -10,7 +10,7 @@ import { KeptCheckpoints, OWNER, opening, SMALL } from './kept-checkpoints.ts';
 
 const IDENTITY = 'identity';
 
-/** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
+/** Inspects the directory. Returns its owner, `nobody` if it has none, or the reason why the owner cannot be determined. */
 async function ownerOf(program: StandaloneProgram): Promise<string> {
   const { error, value } = await program.promised<ChunksOwner | null>(findChunksOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
@@ -70,7 +70,7 @@ const DENIED: readonly PlannedFault[] = [
   { kind: 'open', path: IDENTITY },
 ];
 
-/** Checkpoints that belong to this program, or that another process has open, are denied to others and left unchanged. */
+/** A checkpoint store refuses to open if it is in use, belongs to another group or cannot be read. Its files are left unchanged. */
 export const ownCheckpoints: ComponentScenario = {
   name: 'checkpoints that are not for everybody',
   run: async (program) => {

@@ -22,7 +22,7 @@ export interface Checkpoint {
   readonly parts: ReadonlyMap<PartName, Uint8Array>;
 }
 
-/** Builds the checkpoint at an index. Every fifth item is specific to that index, and the others never change. */
+/** Builds the checkpoint at an index. Every fifth item depends on the index, and the other items are the same in all checkpoints. */
 export function checkpointAt(index: number): Checkpoint {
   const items = Array.from({ length: ITEMS }, (_, i) => ({
     key: textCodec.encode(`key ${String(i).padStart(3, '0')}`),

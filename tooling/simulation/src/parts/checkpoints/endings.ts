@@ -49,7 +49,7 @@ export const failedCheckpoints: ComponentScenario = {
   },
 };
 
-/** The disk is full at one specific moment, and may even fail to truncate a partial write. */
+/** The disk is full at one specific moment, and even the truncation of the partial write may fail. */
 export const fullCheckpoints: ComponentScenario = {
   name: 'checkpoints on a disk without room',
   run: (program) => {

@@ -40,7 +40,10 @@ export class KeptCheckpoints {
   #store: SnapshotStore | null = null;
   /** The committed checkpoints, oldest first. */
   #kept: readonly Checkpoint[] = [];
-  /** The alternative contents that the next start may find, if a change is in flight. */
+  /**
+   * While a change is in flight, the checkpoints as they will be after that change. After a restart the store may hold these instead of
+   * `#kept`.
+   */
   #underWay: readonly Checkpoint[] | null = null;
   #last = 0;
 
@@ -70,7 +73,7 @@ export class KeptCheckpoints {
     this.look();
   }
 
-  /** Opens the store after corruption. Missing chunks can be stored again, and no chunk may have another's contents. */
+  /** Opens the store after corruption. Missing chunks can be stored again, and no read may return the contents of a different chunk. */
   openDamaged(): void {
     this.#store = this.#program.call(opening(this.#program)) as SnapshotStore;
     for (const checkpoint of this.#kept) {

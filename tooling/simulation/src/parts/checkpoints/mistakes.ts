@@ -26,7 +26,7 @@ export const checkpointMistakes: ComponentScenario = {
     const { store } = checkpoints;
     const { manifest, parts } = checkpointAt(500);
     const [[name, bytes]] = [...parts] as [[PartName, Uint8Array]];
-    // A name that shares a prefix with a real one, or is not a valid name.
+    // Try a name that shares a prefix with a real chunk name, and names that are invalid.
     const known = manifestRoot(checkpoints);
     const names = [`${known.slice(0, 12)}${'0'.repeat(52)}`, known.toUpperCase(), known.slice(1)];
     check(!names.some((each) => store.has(each as PartName)), 'a store has no parts under unknown names');

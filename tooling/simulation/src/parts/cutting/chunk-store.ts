@@ -70,7 +70,7 @@ export class ChunkStore {
   }
 
   /**
-   * Fetches a checkpoint's missing chunks from another shelf, over a link that loses, corrupts and duplicates them.
+   * Fetches a checkpoint's missing chunks from another chunk store, over a link that loses, corrupts and duplicates chunks.
    *
    * @param whole returns whether a chunk is present together with its whole subtree.
    * @throws DamagedPart if the checkpoint is invalid.

@@ -50,7 +50,7 @@ class ChunkWriter {
     return { ...this.part('leaf', ...entries), items: entries.length };
   }
 
-  /** Builds a leaf with one split item and the correct number of bytes below it. */
+  /** Builds a Merkle tree leaf for one item that is split across several chunks. The leaf states the correct byte count for those chunks. */
   leafOver(length: number, top: WrittenChunk): WrittenChunk {
     const leaf = this.leaf(split(length, top.name));
     const segments = Math.ceil(length / (SEGMENT_BOUNDS * this.maxBytes - 1));
@@ -90,7 +90,7 @@ function encoded(keyLength: number, length: number): Uint8Array {
     .finish();
 }
 
-/** Builds a counterfeit whose top chunk is the invalid one. */
+/** Builds an invalid Merkle tree whose top chunk is the invalid one. */
 function alone(top: WrittenChunk): Counterfeit {
   return { tree: treeOf(top), wrong: top.name };
 }
@@ -173,7 +173,7 @@ export const COUNTERFEITS: Readonly<Record<string, (press: ChunkWriter) => Count
   },
 };
 
-/** Stores a checkpoint with that tree on the shelf. @returns its root and its defect. */
+/** Stores a checkpoint with the given kind of invalid Merkle tree in the chunk store. @returns the checkpoint's root hash and its defect. */
 export function counterfeit(
   make: (press: ChunkWriter) => Counterfeit,
   header: CheckpointHeader,

@@ -6,7 +6,7 @@ import { changed } from '../changed-bytes.ts';
 const codec = snapshotSync().messages(1);
 const TIMES = 16;
 
-/** More than can be offered at once, under any run's limit. */
+/** More checkpoints than a node may offer in one message, whatever limits a run uses. */
 const TOO_MANY = 17;
 
 function messagesAbout(root: PartName, random: SimRandom): readonly SnapshotSyncMessage[] {

@@ -5,7 +5,7 @@ import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { KeptLogs } from './kept-logs.ts';
 
-/** Larger than a segment. */
+/** A size in bytes that is larger than a log segment. */
 const LONG = 12_000;
 
 /** After a disk failure nothing more is written, and all acknowledged writes are present at the next start. */

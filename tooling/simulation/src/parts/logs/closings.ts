@@ -4,7 +4,7 @@ import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { opensNothing, refusesAll } from './every-call.ts';
 import { groupOf, KeptLogs } from './kept-logs.ts';
 
-/** The size of the record that is stored beside the logs. */
+/** The size of the node record that is stored beside the logs. */
 const RECORD_BYTES = 20;
 
 /** Closes a store, possibly while it is busy. Earlier requests complete and later ones are rejected. */
@@ -59,7 +59,7 @@ export const closedProbe: ComponentScenario = {
     if (random.chance(0.5)) logs.grow(2);
     const [log] = logs.logs as readonly [GroupLog];
     let reported: string | null = null;
-    // Larger than a segment.
+    // Probe for more space than one log segment holds.
     log.probe(10_000 + random.below(10_000), (error) => {
       reported = error?.code ?? 'room';
     });

@@ -9,7 +9,7 @@ import { endOfLog, type LogEnd, SECTOR, segmentPath } from './log-bytes.ts';
 const PROMISES = 'hard-state';
 const RECORD = 'node-record';
 const IDENTITY = 'identity';
-/** The header size of a copy of the hard state. */
+/** The header size, in bytes, of each of the two copies of the hard state. */
 const COPY_HEAD = 12;
 
 /** The expected result of opening the store. `kept` means that all data survives. */
@@ -44,7 +44,8 @@ const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
   'the end of the last batch, and what was never written': (program, { segment, at, lastAt }) => {
     flip(program, segmentPath(segment), SECTOR * (at - 1), SECTOR);
     flip(program, segmentPath(segment), SECTOR * at + 8, SECTOR - 8);
-    // If the damage includes the start of the batch, its length is unknown.
+    // If the batch has only one sector, its start is damaged too. The store then cannot know the batch's length, so either outcome is
+    // acceptable.
     return at - lastAt > 1 ? 'refused' : 'either';
   },
   'one copy of the promises': (program) => {
@@ -91,7 +92,7 @@ export const damagedLogs: ComponentScenario = {
     const logs = new KeptLogs(program);
     logs.grow(random.below(6));
     program.call((done) => logs.store.record?.replace(random.bytes(20), done));
-    // A batch of several sectors.
+    // Write a batch that spans several sectors.
     logs.append(1_500, random.chance(0.3));
     logs.close();
     const [what, aim] = random.pick(Object.entries(CORRUPTIONS));
@@ -103,7 +104,7 @@ export const damagedLogs: ComponentScenario = {
   },
 };
 
-/** Corrupts entries while the store is open. Reading them detects it, and the store then fails all requests. */
+/** Corrupts entries while the store is open. A read of those entries detects the corruption, and the store then fails all requests. */
 export const rottenLogs: ComponentScenario = {
   name: 'logs that rot while they are open',
   run: (program) => {

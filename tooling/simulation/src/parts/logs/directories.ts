@@ -10,7 +10,7 @@ import { KeptLogs, OWNER, opening, SMALL } from './kept-logs.ts';
 
 const IDENTITY = 'identity';
 
-/** Inspects the directory and returns its owner, that it has none, or why the owner cannot be determined. */
+/** Inspects the directory. Returns its owner, `nobody` if it has none, or the reason why the owner cannot be determined. */
 async function ownerOf(program: StandaloneProgram): Promise<string> {
   const { error, value } = await program.promised<StoreIdentity | null>(findWalOwner(program.ports));
   return error?.code ?? (value === null ? 'nobody' : value.node);
@@ -70,7 +70,10 @@ const DENIED: readonly PlannedFault[] = [
   { kind: 'read', path: 'hard-state' },
 ];
 
-/** A log that belongs to this program, or that another process has open, is denied to others and left unchanged. */
+/**
+ * A log store refuses to open a directory that is in use, belongs to another node or is rejected by the caller. The files are left
+ * unchanged.
+ */
 export const ownDirectory: ComponentScenario = {
   name: 'a directory that is not for everybody',
   run: async (program) => {

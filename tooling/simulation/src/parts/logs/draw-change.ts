@@ -16,7 +16,7 @@ import { type Change, type Content, lastOf } from './log-model.ts';
 const framer = new Framer(toClusterId('c3'.repeat(16)), nodeHasher);
 const SIZES = [8, 40, 200, 1_500] as const;
 
-/** Members that may get votes. */
+/** The members that a generated hard state may vote for. */
 export const VOTES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
 
 /** Generates consecutive, distinct entries. */

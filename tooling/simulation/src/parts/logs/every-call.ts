@@ -27,7 +27,7 @@ export function refusesAll(program: StandaloneProgram, log: GroupLog, code: Erro
   check(isSame, 'a refused call leaves a log unchanged');
 }
 
-/** Does the same for the log's store. */
+/** Checks that the log store refuses to open another log, with this error code. */
 export function opensNothing(program: StandaloneProgram, store: LogStore, code: ErrorCode): void {
   program.refused<GroupLog>('a store of which nothing is to be had', code, (done) =>
     store.openGroup(groupOf(9), done),

@@ -55,7 +55,10 @@ export class KeptLogs {
   #before = this.#kept;
   /** The contents after each in-flight change. */
   #underWay: (readonly Content[])[] = [];
-  /** The contents after changes that the disk rejected. A restart may find them until a later change is durable. */
+  /**
+   * The contents after each change that the disk rejected. Until a later change is durable, a restart may find a rejected change on disk
+   * anyway.
+   */
   #doubtful: (readonly Content[])[] = [];
 
   /** Opens the store. */
@@ -92,8 +95,8 @@ export class KeptLogs {
   }
 
   /**
-   * Opens the store after corruption. It may be rejected as damaged. Otherwise it must have everything, or all but the last change
-   * and be in doubt. No vote may be lost in any case.
+   * Opens the store after corruption. Opening may fail because of the damage. Otherwise the store must either have all changes, or lack
+   * only the last change and report that entries may be lost (doubt). No vote may be lost in any case.
    *
    * @returns the error, or null.
    */

@@ -56,7 +56,7 @@ export function endOfLog(disk: SimDisk): LogEnd {
   return { segment: Number(path.slice(4, 14)), at, lastAt, sequence, digest };
 }
 
-/** Encodes a batch that follows this end, in this segment. */
+/** Encodes a write batch to be appended after the given log end, in the given segment. */
 export function batchBytes(
   owner: StoreIdentity,
   { sequence, digest }: LogEnd,

@@ -26,7 +26,7 @@ export type Change =
 
 export const NOTHING: Content = { base: ORIGIN, entries: [], hardState: NO_HARD_STATE };
 
-/** The last entry, or the base. */
+/** Returns the position of the last entry, or the log's base if the log is empty. */
 export function lastOf({ base, entries }: Content): Cursor {
   return entries.at(-1) ?? base;
 }
@@ -56,7 +56,7 @@ export function submit(log: GroupLog, change: Change, done: StoreCallback): void
   else log.resetTo(change.cursor, change.hardState, null, done);
 }
 
-/** Formats the base and entries as a string that is equal exactly when they are. */
+/** Formats the base and entries as a string. Two strings are equal exactly when the base and entries are equal. */
 export function entriesText({ base, entries }: Pick<Content, 'base' | 'entries'>): string {
   const names = entries.map(({ index, term, frame }) => `${index}:${term}#${nodeHasher.crc32(frame)}`);
   return `${base.index}:${base.term} [${names.join(' ')}]`;

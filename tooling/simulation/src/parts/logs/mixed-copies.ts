@@ -22,7 +22,7 @@ function vote(program: StandaloneProgram, disk: SimDisk, of: MemberKey): void {
   program.call((done) => store?.close(done));
 }
 
-/** A directory is copied, both copies are used, and then a file from one is put into the other. */
+/** A directory is copied, both copies are used, and then a file from one copy is put into the other. */
 export const mixedCopies: ComponentScenario = {
   name: 'a log with a file of its copy',
   run: (program) => {

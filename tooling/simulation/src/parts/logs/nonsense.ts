@@ -11,7 +11,7 @@ import { batchBytes, type Claims, endOfLog, SECTOR, segmentPath } from './log-by
 const PROMISES = 'hard-state';
 const KINDS = { segment: 1, group: 2, open: 3, write: 4, prune: 5, reset: 6, copy: 7 } as const;
 
-/** Starts a record for the log with this number. */
+/** Starts a record for the log with the number `group`. */
 function record(kind: keyof typeof KINDS, group = 1): ByteWriter {
   return new ByteWriter().u8(KINDS[kind]).raw(fromHex(groupOf(group)));
 }
@@ -28,7 +28,7 @@ function framesOf(random: SimRandom, first: number, count: number): Uint8Array {
   return writer.finish();
 }
 
-/** Far beyond the end of any log here. */
+/** An index far beyond the end of any log in these scenarios. */
 const FAR = 1_000_000;
 
 const INVALID_BATCHES: readonly ((random: SimRandom) => InvalidBatch)[] = [
@@ -38,10 +38,10 @@ const INVALID_BATCHES: readonly ((random: SimRandom) => InvalidBatch)[] = [
       .raw(fromHex(groupOf(1)))
       .finish(),
   }),
-  // More runs of terms than there are bytes.
+  // The record claims more term table rows than it has bytes.
   () => ({ table: record('group').raw(new Uint8Array(7)).varint(FAR).finish() }),
   () => ({ table: record('group').raw(new Uint8Array(9)).finish() }),
-  // Two entries where there is one configuration.
+  // The record has two entries where a single configuration entry belongs.
   (random) => ({
     table: record('reset')
       .raw(new Uint8Array(6))
@@ -126,7 +126,10 @@ const CLAIMS: readonly ((sequence: number) => Claims)[] = [
   (sequence) => ({ sequence: sequence + 9 }),
 ];
 
-/** The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the rest and are in doubt. */
+/**
+ * The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the earlier batches and report that entries
+ * may be lost (doubt).
+ */
 export const doubtfulEnd: ComponentScenario = {
   name: 'a log whose end is in doubt',
   run: (program) => {

@@ -15,7 +15,7 @@ import {
   type Term,
 } from '@smalti/core';
 
-/** The code of an error that is thrown or passed to a callback, or its name if it has no code. */
+/** The code of an error that is thrown or passed to a callback, or the error's name if it has no code. */
 export type Refusal = 'SYNC_REFUSED' | 'TypeError' | 'RangeError';
 type ErrorListener = (error: unknown) => void;
 
@@ -42,12 +42,12 @@ const keepsCheckpoints = ({ snapshots }: Any): boolean => snapshots !== null;
 const hasLog = ({ log }: Any): boolean => log.available !== null;
 const REFUSED = ['SYNC_REFUSED'] as const;
 const NO_PART = '0'.repeat(64) as PartName;
-/** Repeats an action, to exceed what any context grants at a time. */
+/** Repeats an action, to exceed any context's limit on concurrent requests. */
 const times = (count: number, act: () => unknown): void => {
   for (let i = 0; i < count; i++) act();
 };
 
-/** Waits for the abort of its caller's signal through every available API. */
+/** Adds and removes abort listeners on the signal in every possible way, including invalid listeners and ones that throw. */
 async function listen(signal: AbortSignal): Promise<void> {
   const cannot = (): void => {
     throw new Error('planted');
@@ -62,10 +62,10 @@ async function listen(signal: AbortSignal): Promise<void> {
   signal.removeEventListener('abort', never(null));
 }
 
-/** The tag of dummy work. */
+/** The tag that marks background work started by these attempts, so that its result is not passed to the real strategy. */
 export const OWN_WORK = 'unruly';
 
-/** A message that the codec of an unruly strategy fails to encode. */
+/** A message that the codec of a misbehaving sync strategy fails to encode. */
 export const UNENCODABLE = { type: 'unspeakable' };
 /** A message that the codec encodes to a given number of bytes. */
 export interface Endless {
@@ -73,7 +73,7 @@ export interface Endless {
   readonly bytes: number;
 }
 
-/** The attempts that apply to every kind of context. */
+/** The forbidden requests that can be tried on every kind of sync context. */
 export const OF_ALL: readonly Attempt<Any>[] = [
   {
     what: 'entries backwards',
@@ -189,7 +189,7 @@ function changed(
 ): Attempt<OfSession> {
   return {
     what,
-    // A forged entry would be kept if it were contiguous with the verified ones.
+    // Require a gap after the verified entries, because the host would accept a forged entry that directly follows them.
     when: ({ position, verified }) => position.index > verified.index + 2,
     refused: REFUSED,
     later: true,
@@ -204,7 +204,7 @@ function changed(
   };
 }
 
-/** Additional attempts for sessions. None may change the log, the state or the commit index. */
+/** Additional forbidden requests for sync sessions. None may change the log, the state or the commit index. */
 export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
   { what: 'frames that are no bytes', refused: REFUSED, make: (cx) => cx.verify(never('frames')) },
   { what: 'a piece of a frame', refused: REFUSED, make: (cx) => cx.verify(new Uint8Array(7)) },
@@ -384,7 +384,7 @@ export const OF_SESSIONS: readonly Attempt<OfSession>[] = [
 
 const leads = (cx: OfProvider): boolean => cx.isLeader();
 
-/** Additional attempts for providers. */
+/** Additional forbidden requests for sync providers. */
 export const OF_PROVIDERS: readonly Attempt<OfProvider>[] = [
   {
     what: 'to feed what are no bytes',
@@ -412,7 +412,7 @@ export const OF_PROVIDERS: readonly Attempt<OfProvider>[] = [
   },
 ];
 
-/** Returns the code or name of the error that refused an attempt. */
+/** Returns the code or name of the error with which the host refused a forbidden request. */
 export function refusalOf(error: unknown): string | null {
   if (error === null) return null;
   if (error instanceof SmaltiError) return error.code;

@@ -26,11 +26,11 @@ export interface Delivery {
 
 export type CourierRequest = EntriesRequest | PartsRequest;
 
-/** The messages between courier sessions and providers. */
+/** The messages between the sync sessions and sync providers of the `courier` strategy. */
 export type CourierMessage = CourierRequest | Delivery;
 
 const KINDS = ['entries', 'parts', 'delivery'] as const;
-/** The limit per request and per response. */
+/** The maximum number of entries or chunks per request and per response. */
 export const MAX_PIECES = 64;
 const NAME_LENGTH = 64;
 

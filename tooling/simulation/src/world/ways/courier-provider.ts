@@ -17,7 +17,7 @@ type Context = SyncProviderContext<AnyStateMachine, CourierMessage>;
 /** The maximum lease on a checkpoint while its chunks are read, in milliseconds. */
 const READ_MS = 5_000;
 
-/** Answers each request asynchronously. A response that cannot be sent is dropped, and the requester retries. */
+/** A sync provider that answers each request asynchronously. A response that cannot be sent is dropped, and the requester retries. */
 export class CourierProvider implements SyncProvider<AnyStateMachine, CourierMessage> {
   receive(message: CourierMessage, sender: PeerId, cx: Context): boolean {
     if (message.kind === 'delivery') return false;

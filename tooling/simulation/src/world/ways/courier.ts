@@ -19,7 +19,7 @@ type Question<Kind extends CourierRequest['kind']> = Omit<
   'nonce'
 >;
 
-/** The bytes of entries, and the number of chunks, per response. */
+/** How much one response carries: `RUN_BYTES` bytes of entries, or `PARTS` chunks. */
 const RUN_BYTES = 16 * 1024;
 const PARTS = 32;
 /** After this many consecutive requests without a useful response, another strategy is tried. */

@@ -3,7 +3,7 @@ import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
 
 type Context = AsyncSessionContext<AnyStateMachine, unknown>;
 
-/** A carelessly written async session: it does not await its promises, uses them after it has ended, and has a bug. */
+/** A carelessly written async sync session. It does not await its promises, it uses them after the session has ended, and it has a bug. */
 export function hasty(): SyncSession<AnyStateMachine, unknown> {
   return asyncSession(hurry, { maxQueued: 4 });
 }

@@ -3,7 +3,7 @@ import { alteredContext } from '@smalti/sync-kit';
 
 type Context = SyncSessionContext<AnyStateMachine, unknown>;
 
-/** The fraction of writes and commits that are lost, and the fraction of those for which the wrapper gives up. */
+/** The fraction of writes and commits that are lost, and the fraction of those losses at which the wrapper gives up. */
 const LOST = 0.4;
 const GIVEN_UP = 0.1;
 

@@ -12,13 +12,13 @@ import { type Release, type WitnessHooks, witness } from './witness.ts';
 /** Higher than any id that clients generate. */
 const FIRST_NOTE = 1_000_000_000;
 
-/** The releases of the witness strategy. */
+/** The releases of the `witness` sync strategy, which compares replicas. */
 const RELEASES: readonly Release[] = [
   { name: 'witness', min: 1, max: 1 },
   { name: 'witness', min: 1, max: 2 },
   { name: 'witness', min: 1, max: 2, isBlind: true },
 ];
-/** The first shares no protocol version with the first of `RELEASES`, and the second was renamed. */
+/** Incompatible releases. The first shares no protocol version with `RELEASES[0]`, and the second has a different name. */
 const LATER_RELEASES: readonly Release[] = [
   { name: 'witness', min: 2, max: 2 },
   { name: 'witness-2', min: 2, max: 2 },
@@ -29,7 +29,7 @@ export class Plugins {
   readonly #world: World;
   readonly #settings: PluginSettings;
   readonly #unruly = new Map<string, Unruly>();
-  /** The nodes whose state was wrong at some mark. */
+  /** The nodes whose state was wrong at one of the entries that the `witness` sync strategy writes to the log to compare replicas. */
   readonly #wrong = new Set<string>();
   readonly #random: SimRandom;
   #notes = 0;
@@ -42,7 +42,8 @@ export class Plugins {
 
   /** Returns all of a node's strategies, in the order in which they are tried. */
   with(own: readonly SyncStrategy[], member: Member | null): readonly SyncStrategy[] {
-    // In a composed strategy, one that is incompatible with a peer would block all the others from that peer.
+    // If the sync strategies are composed into one, a single strategy that is incompatible with a peer would keep all the others from
+    // using that peer.
     const isComposed = this.#world.settings.checkpoints?.auto === true;
     const releases = isComposed ? RELEASES : [...RELEASES, ...LATER_RELEASES];
     const others = [
@@ -53,7 +54,7 @@ export class Plugins {
     return member === null ? all : all.map((way) => this.of(member.id).of(way));
   }
 
-  /** Returns the controller of misbehaviour for a node's strategies. */
+  /** Returns the object that makes a node's sync strategies misbehave. */
   of(id: string): Unruly {
     const known = this.#unruly.get(id);
     if (known !== undefined) return known;
@@ -70,7 +71,7 @@ export class Plugins {
     return made;
   }
 
-  /** True if any node's providers are misbehaving. */
+  /** True if any node's sync providers are misbehaving. */
   get serveBadly(): boolean {
     return [...this.#unruly.values()].some(({ misbehavior }) => misbehavior === 'serves badly');
   }
@@ -82,7 +83,8 @@ export class Plugins {
         if (member !== null && truth.checkpoints.flipped.includes(member.id)) this.#wrong.add(member.id);
       },
       differs: (peer, index) => {
-        // With poison commands, some nodes have applied a command that the others skip, until they reach the skip.
+        // States may differ in runs with poison commands. A node that has applied a command which the others skip has a different state
+        // until it reaches the skip entry.
         const isExcused = settings.poison !== undefined || member === null;
         if (isExcused || this.#wrong.has(member.id) || this.#wrong.has(peer)) return;
         truth.violate('replicas are equal at every mark', `${member.id} and ${peer} differ at ${index}`);

@@ -38,7 +38,7 @@ type Session = SyncSession<AnyStateMachine, unknown>;
 const never = (value: unknown): never => value as never;
 const beyond = (at: Cursor, more: number): Cursor => ({ ...at, index: (at.index + more) as Index });
 
-/** Poll results that end a session, unless it happens to be complete. */
+/** Poll results that end a sync session with a failure, unless the session happens to be complete. */
 const ENDINGS = {
   'answers nonsense': () => never('maybe'),
   'answers nothing': () => never(undefined),
@@ -84,17 +84,20 @@ export const MISBEHAVIORS = [
 export type Misbehavior = (typeof MISBEHAVIORS)[number];
 
 const LEASE_MS = 10;
-/** The attempts per round, and the interval between rounds. The delay is needed because each response triggers another poll. */
+/**
+ * The number of forbidden requests per round, and the interval between rounds. The delay is needed because each response triggers
+ * another poll.
+ */
 const TRIES = 8;
 const TRIED_EVERY_MS = 20;
 
-/** The peers named in one progress report. A few reports together exceed what the host tracks. */
+/** The number of peers listed in one progress report. A few reports together list more peers than the host tracks. */
 const NAMED = 700;
 
-/** How many consecutive times the session asks for another poll. */
+/** How many consecutive times the sync session asks for another poll. */
 const AGAIN = 40;
 
-/** What a node's unruly strategies need, including the callback for the host's violations. */
+/** The dependencies of a node's misbehaving strategies, including the callback that reports contract violations by the host. */
 export interface UnrulyHooks {
   readonly random: SimRandom;
   /** Returns the cluster's framer, for forging entries; null if the cluster is not known yet. */
@@ -105,12 +108,12 @@ export interface UnrulyHooks {
 /** Wraps a node's sync strategies, which behave normally until `misbehavior` is set. */
 export class Unruly {
   misbehavior: Misbehavior | null = null;
-  /** The number of attempts made and of sessions ended. */
+  /** The number of forbidden requests made, and of sync sessions ended. */
   readonly counts = { attempts: 0, endings: 0 };
   readonly #hooks: UnrulyHooks;
-  /** Calls on the context of a session that has ended. */
+  /** Functions that call the context of a sync session that has already ended. */
   #dead: readonly (() => unknown)[] = [];
-  /** The lease of an ended session. Renewing it must have no effect. */
+  /** The checkpoint lease of a sync session that has ended. Renewing it must have no effect. */
   #lapsed: SnapshotLease | null = null;
 
   constructor(hooks: UnrulyHooks) {
@@ -137,7 +140,7 @@ export class Unruly {
     };
   }
 
-  /** Records that a session has ended. From now on, these calls must have no effect. */
+  /** Records that a sync session has ended. From now on, the calls in `uses` must have no effect. */
   ended(uses: readonly (() => unknown)[], lease: SnapshotLease | null): void {
     this.#dead = uses;
     this.#lapsed = lease;
@@ -177,7 +180,7 @@ export class Unruly {
       this.violated(`${what}: it was refused, but ${before} has become ${placeOf(cx)}`);
   }
 
-  /** Checks that the context of an ended session is unusable. */
+  /** Checks that the context of an ended sync session is unusable. */
   #useDead(): void {
     if (this.#dead.length === 0) return;
     try {
@@ -236,7 +239,7 @@ export class Unruly {
   }
 }
 
-/** A session that behaves normally unless its node has a `misbehavior`. */
+/** A sync session that behaves normally unless its node has a `misbehavior`. */
 class UnrulySession implements Session {
   readonly #unruly: Unruly;
   readonly #honest: Session;
@@ -261,7 +264,7 @@ class UnrulySession implements Session {
     this.#cx = cx;
     const { misbehavior } = this.#unruly;
     if (misbehavior === null) return this.#honest.poll(cx);
-    // The misbehavior may have ended by then.
+    // Ask for a later poll, because the misbehavior may have ended by then.
     cx.wakeAfter(cx.timing.heartbeatMs);
     if (misbehavior in ENDINGS) return this.#endBy(misbehavior as keyof typeof ENDINGS, cx);
     if (misbehavior === 'sleeps') return 'pending';

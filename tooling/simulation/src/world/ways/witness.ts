@@ -13,19 +13,19 @@ import {
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 
-/** The first items of a node's state at the mark with this index. */
+/** The first items of a node's state, read at a comparison entry that the `witness` strategy wrote at this log index. */
 export interface StateSample {
   readonly index: number;
   readonly sum: string;
 }
 
-/** The callbacks that receive a witness's observations. */
+/** The callbacks that receive the observations of the `witness` sync strategy. */
 export interface WitnessHooks {
-  /** Called when a mark is reached and the state is inspected. */
+  /** Called when a node reaches a comparison entry (mark) in the log and inspects its state. */
   marked(): void;
-  /** Called when a peer's state differed at the same mark. */
+  /** Called when a peer's state differed at the same comparison entry (mark). */
   differs(peer: PeerId, index: number): void;
-  /** Builds a command that records the number of marks in the state. */
+  /** Builds a command that records the number of comparison entries (marks) in the state. */
   noteOf(marks: number): unknown;
 }
 
@@ -34,15 +34,15 @@ export interface Release {
   readonly name: string;
   readonly min: number;
   readonly max: number;
-  /** True for an early release that does not inspect the state and ignores marks. */
+  /** True for an early release that does not inspect the state and ignores comparison entries (marks). */
   readonly isBlind?: boolean;
 }
 
 type Context = SyncProviderContext<AnyStateMachine, StateSample>;
 
-/** Entries between two marks. */
+/** The number of log entries between two comparison entries (marks). */
 const EVERY = 150;
-/** The number of marks remembered. */
+/** The number of comparison entries (marks) whose state samples are remembered. */
 const KEPT = 8;
 /** The number of state items compared. The first ones suffice, because they summarize all commands. */
 const ITEMS = 2;
@@ -58,8 +58,8 @@ const codec: Codec<StateSample> = {
 };
 
 /**
- * A strategy that compares replicas instead of catching up. Leaders periodically write a mark to the log, each node inspects
- * its state at exactly that mark, and the nodes exchange the results.
+ * A sync strategy that compares replicas instead of catching up. Leaders periodically write a comparison entry (mark) to the log, each
+ * node inspects its state at exactly that entry, and the nodes exchange the results.
  */
 export function witness(
   hooks: WitnessHooks,
