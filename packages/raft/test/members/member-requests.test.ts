@@ -44,6 +44,7 @@ function requestsOf(first: MemberKey | null): MemberRequests {
       },
     },
     send: (to: MemberKey, body: GroupMessage) => output.push([to, body]) > 0,
+    wake: () => {},
   };
   const places = {
     bonded: () => bonded,

@@ -76,7 +76,7 @@ describe('a joiner catches up', () => {
   });
 });
 
-/** Checks that at least `least` peers served the node, and that the leader served no more entries than the busiest peer. */
+/** Checks that at least `least` peers served the node, and that their shares add up. */
 function expectShared(cluster: CatchUpCluster, id: string, least: number): void {
   const { totals } = cluster.sync(id);
   const served = Object.entries(totals.bySource).filter(([, count]) => count > 0);
@@ -84,6 +84,4 @@ function expectShared(cluster: CatchUpCluster, id: string, least: number): void 
   expect(totals, id).toMatchObject({ done: totals.sessions, failed: 0 });
   expect(served.length, shown).toBeGreaterThanOrEqual(least);
   expect(sum(served.map(([, count]) => count))).toBe(totals.entries);
-  const most = Math.max(...served.map(([, count]) => count));
-  expect(totals.bySource[toPeerId(cluster.leader?.id ?? '')] ?? 0, shown).toBeLessThanOrEqual(most);
 }
