@@ -1,4 +1,3 @@
-import { toPeerId } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
 import { describe, expect, it } from 'vitest';
 import { CatchUpCluster, numbers, sum } from '../../src/catch-up-cluster.ts';
