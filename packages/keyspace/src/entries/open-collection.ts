@@ -174,15 +174,14 @@ export class OpenCollection implements Draft {
   /** Returns the record to store; null if the collection is empty. */
   close(revision: number, at: KvInteger | null): Collection | null {
     if (this.size === 0) return null;
-    const [entries, order, bytes] = [this.#entries, this.#order, this.#bytes];
-    const { size } = entries;
-    const common = { type: this.type, revision, at, size, bytes, nextExpiry: this.#expiryAt(0) };
+    const { size } = this.#entries;
+    const bytes = this.#bytes;
     // The choice between a packed string and a tree must depend only on the content, because replicas reach the same content by
     // different paths.
-    if (entries instanceof FewEntries) return { ...common, entries: entries.text, order: null };
-    if (isSmall(size, bytes))
-      return { ...common, entries: FewEntries.from(entries.walk()).text, order: null };
-    return { ...common, entries, order: order as Tree };
+    let entries = this.#entries instanceof FewEntries ? this.#entries.text : this.#entries;
+    if (typeof entries !== 'string' && isSmall(size, bytes)) entries = FewEntries.from(entries.walk()).text;
+    const order = typeof entries === 'string' ? null : (this.#order as Tree);
+    return { type: this.type, revision, at, size, bytes, nextExpiry: this.#expiryAt(0), entries, order };
   }
 
   /** The number of expired fields that are not removed yet. They come first in the `order` index. */

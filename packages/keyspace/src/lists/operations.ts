@@ -329,10 +329,9 @@ function* entries(found: Content, { from, end }: Span): Iterable<Entry> {
 }
 
 function removeRanks(found: Draft, ranks: Span): void {
-  removeMembers(
-    found,
-    Array.from(entries(found, ranks), ([member]) => member),
-  );
+  const members: string[] = [];
+  for (const [member] of entries(found, ranks)) members.push(member);
+  removeMembers(found, members);
 }
 
 /**

@@ -50,14 +50,15 @@ export function demandsOf(command: KvCommand): Demands {
 
 function addDemands(demands: Demands, step: KvStep): Demands {
   const operation = operationOf(step.op);
+  const grows = canGrow(operation, step);
   let [size, elements] = [0, 0];
   for (const name in step) {
     const value: unknown = step[name as keyof KvStep];
-    size += weigh(value);
+    if (grows) size += weigh(value);
     if (Array.isArray(value)) elements += value.length;
   }
   // Characters count twice, because a sorted set stores them twice.
-  if (canGrow(operation, step)) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
+  if (grows) demands.bytes += 2 * size + ELEMENT_BYTES * (1 + elements);
   // Replicas replay a script's `effects` command without limits, so only the leader may create that command. Counting it as infinitely
   // many elements makes every gateway reject it from clients.
   demands.elements += step.op === 'effects' ? Number.POSITIVE_INFINITY : elements;

@@ -175,8 +175,9 @@ export function flags<const Word extends string>(
       const bits = reader.u8();
       if (bits >= 1 << words.length)
         throw new DecodeError(`${bits} has flags other than ${words.join(', ')}`, 0);
-      const pairs = words.map((word, at) => [word, (bits & (1 << at)) !== 0]);
-      return Object.fromEntries(pairs) as Record<Word, boolean>;
+      const value = {} as Record<Word, boolean>;
+      for (const [at, word] of words.entries()) value[word] = (bits & (1 << at)) !== 0;
+      return value;
     },
   };
 }

@@ -66,6 +66,9 @@ export function fieldBytes(text: string): number {
   return varintBytes(text.length) + text.length;
 }
 
+/** Converts 64-bit integers, which the methods of `Buffer` do with slow BigInt arithmetic. */
+const int64 = new DataView(new ArrayBuffer(8));
+
 /** Writes numbers and latin1 strings into a buffer whose size is known in advance. */
 export class Latin1Writer {
   readonly #bytes: HostBuffer;
@@ -91,7 +94,9 @@ export class Latin1Writer {
   }
 
   i64(value: bigint): this {
-    this.#at = this.#bytes.writeBigInt64LE(value, this.#at);
+    if (BigInt.asIntN(64, value) !== value) throw new RangeError(`${value} does not fit in 64 bits`);
+    int64.setBigInt64(0, value, true);
+    for (let i = 0; i < 8; i++) this.#bytes[this.#at++] = int64.getUint8(i);
     return this;
   }
 
@@ -113,7 +118,11 @@ export class Latin1Writer {
 
   /** Writes length-prefixed bytes. */
   part(bytes: Uint8Array): this {
-    this.varint(bytes.length);
+    return this.varint(bytes.length).bytes(bytes);
+  }
+
+  /** Writes bytes without a length prefix. */
+  bytes(bytes: Uint8Array): this {
     this.#bytes.set(bytes, this.#at);
     this.#at += bytes.length;
     return this;
@@ -172,9 +181,8 @@ export class Latin1Reader {
 
   i64(): bigint {
     this.#need(8);
-    const value = this.#bytes.readBigInt64LE(this.#at);
-    this.#at += 8;
-    return value;
+    for (let i = 0; i < 8; i++) int64.setUint8(i, this.#bytes[this.#at++] ?? 0);
+    return int64.getBigInt64(0, true);
   }
 
   f64(): number {

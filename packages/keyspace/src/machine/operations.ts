@@ -35,7 +35,7 @@ const scriptStep: Field<{ readonly op: string }> = {
       throw new RangeError(`${step.op} cannot be an effect of a script`);
     return varintBytes(length) + length;
   },
-  write: (writer, step) => writer.part(encodeOperation(step)),
+  write: (writer, step) => writeOperation(writer.varint(operationBytes(step)), step),
   read: (reader) =>
     reader.within(reader.varint(), () =>
       decodeOperation(reader, (row) => {
@@ -115,10 +115,15 @@ const otherDatabase = atLeast(1, databaseNumber);
 
 interface Row {
   readonly operation: AnyOperation;
-  readonly fields: readonly (readonly [name: string, field: Field<unknown>])[];
+  readonly fields: readonly { readonly name: string; readonly field: Field<unknown> }[];
 }
 
-const rows = operations.map((operation): Row => ({ operation, fields: Object.entries(operation.fields) }));
+const rows = operations.map(
+  (operation): Row => ({
+    operation,
+    fields: Object.entries(operation.fields).map(([name, field]) => ({ name, field })),
+  }),
+);
 const byOp: ReadonlyMap<string, Row> = new Map(rows.map((row) => [row.operation.op, row]));
 const byNumber: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
 
@@ -147,7 +152,7 @@ export function operationBytes(sent: { readonly op: string } & InDatabase): numb
 
 function rowBytes({ fields }: Row, values: Readonly<Record<string, unknown>>): number {
   let length = 1;
-  for (const [name, field] of fields) length += field.bytes(values[name]);
+  for (const { name, field } of fields) length += field.bytes(values[name]);
   return length;
 }
 
@@ -163,12 +168,24 @@ export function encodeOperation(sent: { readonly op: string } & InDatabase): Uin
 
 function encodeFields(sent: { readonly op: string }): Uint8Array {
   const row = rowOf(sent.op);
-  const { operation, fields } = row;
+  const { operation } = row;
   const values = sent as Readonly<Record<string, unknown>>;
   if (operation.codec !== undefined) return operation.codec.encode(operation.number, values);
-  const writer = new Latin1Writer(rowBytes(row, values)).u8(operation.number);
-  for (const [name, field] of fields) field.write(writer, values[name]);
+  const writer = new Latin1Writer(rowBytes(row, values));
+  writeRow(writer, row, values);
   return writer.finish();
+}
+
+/** Writes the bytes of {@link encodeOperation} in place. The caller has measured the operation, which validates it. */
+function writeOperation(writer: Latin1Writer, sent: { readonly op: string } & InDatabase): void {
+  const row = rowOf(sent.op);
+  if (row.operation.codec !== undefined || sent.db) writer.bytes(encodeOperation(sent));
+  else writeRow(writer, row, sent as { readonly op: string });
+}
+
+function writeRow(writer: Latin1Writer, row: Row, values: Readonly<Record<string, unknown>>): void {
+  writer.u8(row.operation.number);
+  for (const { name, field } of row.fields) field.write(writer, values[name]);
 }
 
 /**
@@ -202,7 +219,7 @@ function decodeRow(
 
 function decodeFields({ operation, fields }: Row, reader: Latin1Reader): object {
   const sent: Record<string, unknown> = { op: operation.op };
-  for (const [name, field] of fields) sent[name] = field.read(reader);
+  for (const { name, field } of fields) sent[name] = field.read(reader);
   return sent;
 }
 

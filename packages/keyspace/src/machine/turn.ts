@@ -32,12 +32,18 @@ export class Turn {
 
   /** Runs `work` with a fresh budget, and leaves the entry's budget as it was. */
   apart<Result>(work: () => Result): Result {
-    const before = [this.#bytes, this.#floor, this.#looks, this.#looked] as const;
+    const bytes = this.#bytes;
+    const floor = this.#floor;
+    const looks = this.#looks;
+    const looked = this.#looked;
     this.begin(this.#index);
     try {
       return work();
     } finally {
-      [this.#bytes, this.#floor, this.#looks, this.#looked] = before;
+      this.#bytes = bytes;
+      this.#floor = floor;
+      this.#looks = looks;
+      this.#looked = looked;
     }
   }
 

@@ -28,16 +28,16 @@ export const idField: Field<StreamId> = {
 };
 
 const scratch = new DataView(new ArrayBuffer(8));
-const scratchBytes = new Uint8Array(scratch.buffer);
 
 /** Encodes the lower 64 bits as 8 big-endian characters, which sort as the numbers do. */
 export function u64Text(value: bigint): string {
   scratch.setBigUint64(0, value);
-  return Reflect.apply(String.fromCharCode, null, scratchBytes);
+  const at = (index: number): number => scratch.getUint8(index);
+  return String.fromCharCode(at(0), at(1), at(2), at(3), at(4), at(5), at(6), at(7));
 }
 
 export function u64In(text: string, at: number): bigint {
-  for (let i = 0; i < 8; i++) scratchBytes[i] = text.charCodeAt(at + i);
+  for (let i = 0; i < 8; i++) scratch.setUint8(i, text.charCodeAt(at + i));
   return scratch.getBigUint64(0);
 }
 

@@ -99,7 +99,7 @@ export class Stream {
 
   /** Locates the entries of an inclusive range of IDs. */
   entryRanks(from = 0n, to = MAX_STREAM_ID): Ranks {
-    return this.#between('e', from, to);
+    return from === 0n && to === MAX_STREAM_ID ? this.#prefixed('e') : this.#between('e', from, to);
   }
 
   *entries(ranks: Ranks, backwards = false): Generator<readonly [id: StreamId, fields: string]> {
@@ -250,6 +250,7 @@ export class StreamDraft extends Stream {
   /** Removes members. @param ranges are in order, and do not overlap. */
   remove(ranges: readonly Ranks[]): void {
     const count = ranges.reduce((sum, each) => sum + lengthOf(each), 0);
+    if (count === 0) return;
     if (!shouldRebuild(this.#draft, count)) {
       for (const [member] of ranges.flatMap((each) => [...this.walk(each)])) this.#draft.delete(member);
       return;
