@@ -4,7 +4,7 @@ import { ScriptAborted } from '@smalti/keyspace';
 import type { Protocol } from '../resp/reply.ts';
 import { LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';
-import { writeReply } from './reply-bytes.ts';
+import { HEAD_BYTES, replyBytes, Tag, writeReply, writeWord } from './reply-bytes.ts';
 
 /**
  * The interpreter calls its host each time a script has used this much fuel (a measure of executed instructions). Using this much fuel
@@ -18,10 +18,8 @@ export const FUEL_PER_SLICE = 100_000;
 const STACK_BYTES = 8 * 1024 * 1024;
 /** The argument of `exit` when the fuel has run out. */
 const OUT_OF_FUEL = -1;
-/** The tags of the module's replies: a string, and no value. */
-const [BULK, NULL] = [2, 0];
-/** The combined size of a reply's tag and length, in bytes. */
-const HEAD_BYTES = 5;
+/** V8 copies a substring up to this length. A longer one refers to its parent, and is slow to compare. */
+const MAX_COPIED_LENGTH = 12;
 
 const OUT_OF_MEMORY = 'ERR the script was stopped and has no effect: it needs more than 56 MiB of Lua memory';
 
@@ -126,7 +124,7 @@ export class Interpreter {
     const wordBytes = words.reduce((sum, word) => sum + 4 + word.length, 4);
     const start = this.#allocate(code.length + wordBytes);
     let at = memory.writeUInt32LE(words.length, start + memory.write(code, start, 'latin1'));
-    for (const word of words) at += 4 + memory.write(word, memory.writeUInt32LE(word.length, at), 'latin1');
+    for (const word of words) at = writeWord(memory, at, word);
     wasm.eval_with_args(this.#result, start, code.length, start + code.length, wordBytes, keys.length);
     const reply = memory.readUInt32LE(this.#result);
     const tag = memory[reply];
@@ -134,8 +132,8 @@ export class Interpreter {
     wasm.free_mem(start);
     wasm.free_mem(reply);
     this.#host = IDLE;
-    if (tag !== BULK && tag !== NULL) throw new Error(`the interpreter failed: ${text}`);
-    return tag === BULK ? text : null;
+    if (tag !== Tag.bulk && tag !== Tag.null) throw new Error(`the interpreter failed: ${text}`);
+    return tag === Tag.bulk ? text : null;
   }
 
   #allocate(bytes: number): number {
@@ -144,20 +142,23 @@ export class Interpreter {
     return pointer;
   }
 
-  /** Hands bytes over to the module, which frees them. */
-  #give(result: number, bytes: string): void {
-    const pointer = this.#allocate(bytes.length);
-    this.#memory.write(bytes, pointer, 'latin1');
-    this.#memory.writeUInt32LE(bytes.length, this.#memory.writeUInt32LE(pointer, result));
+  /** Allocates the bytes of a result, which the module frees, and returns their address. */
+  #allocateResult(result: number, bytes: number): number {
+    const pointer = this.#allocate(bytes);
+    this.#memory.writeUInt32LE(bytes, this.#memory.writeUInt32LE(pointer, result));
+    return pointer;
   }
 
-  #wordsAt(pointer: number): string[] {
+  /** Reads the words of a command. Short words are sliced from one string, which saves a native call for each. */
+  #wordsAt(pointer: number, bytes: number): string[] {
     const memory = this.#memory;
+    const all = memory.toString('latin1', pointer, pointer + bytes);
     const words: string[] = [];
-    for (let left = memory.readUInt32LE(pointer), at = pointer + 4; left > 0; left--) {
-      const end = at + 4 + memory.readUInt32LE(at);
-      words.push(memory.toString('latin1', at + 4, end));
-      at = end;
+    for (let left = memory.readUInt32LE(pointer), at = 4; left > 0; left--) {
+      const start = at + 4;
+      at = start + memory.readUInt32LE(pointer + at);
+      const isShort = at - start <= MAX_COPIED_LENGTH;
+      words.push(isShort ? all.slice(start, at) : memory.toString('latin1', pointer + start, pointer + at));
     }
     return words;
   }
@@ -170,12 +171,15 @@ export class Interpreter {
         this.#evaluate(code, [], [PRELUDE], IDLE);
         this.#memory.fill(0, result, result + 8);
       },
-      host_redis_pcall: (result: number, words: number) =>
-        this.#give(result, writeReply(this.#host.call(this.#wordsAt(words)))),
+      host_redis_pcall: (result: number, words: number, bytes: number) => {
+        const reply = this.#host.call(this.#wordsAt(words, bytes));
+        writeReply(reply, this.#memory, this.#allocateResult(result, replyBytes(reply)));
+      },
       host_sha1hex: (result: number, start: number, length: number) => {
         this.#wasm.fuel.value -= length;
         const hash = createHash('sha1').update(this.#memory.subarray(start, start + length));
-        this.#give(result, hash.digest('hex'));
+        const hex = hash.digest('hex');
+        this.#memory.write(hex, this.#allocateResult(result, hex.length), 'latin1');
       },
       host_redis_log: (level: number, start: number, length: number) =>
         this.#host.log(level, this.#memory.toString('utf8', start, start + length)),

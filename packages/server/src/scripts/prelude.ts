@@ -12,7 +12,7 @@ local format, gsub, match, find, sub, rep = string.format, string.gsub, string.m
 local concat, floor, ceil = table.concat, math.floor, math.ceil
 local hostcall, hostlog, hostsetresp, sha1hex = redis.pcall, redis.log, redis.setresp, redis.sha1hex
 
-local INT32, UINT32, INT64 = 2^31, 2^32, 2^63
+local INT32, UINT32, EXACT, INT64 = 2^31, 2^32, 2^53, 2^63
 local MAX_DEPTH = 1000
 local MAX_GARBAGE_KIB = 16 * 1024
 
@@ -29,7 +29,14 @@ local function truncate(n)
   return n >= 0 and floor(n) or ceil(n) + 0
 end
 
+-- printf is slow, and above all for doubles, which WebAssembly widens to 128 bits in software.
+local SMALL_DECIMALS = {}
+for n = 0, 1024 do SMALL_DECIMALS[n] = format('%d', n) end
+
 local function decimal(n)
+  local small = SMALL_DECIMALS[n]
+  if small then return small end
+  if n >= INT32 and n < EXACT and n % 1 == 0 then return format('%d%09d', (n - n % 1e9) / 1e9, n % 1e9) end
   if n > -INT32 and n < INT32 then return format('%d', n) end
   return format('%.0f', truncate(n))
 end
@@ -188,17 +195,20 @@ local function spread(args, first, last)
 end
 
 local function command(...)
-  local args, count = {...}, select('#', ...)
+  local args, count, converted = {...}, select('#', ...), false
   for i = 1, count do
     local arg = args[i]
     local kind = type(arg)
     if kind == 'number' then
-      args[i] = format(arg > 0 and arg < INT32 and arg % 1 == 0 and '%d' or '%.17g', arg)
+      -- The division excludes -0, which Redis sends with its sign.
+      args[i] = 1 / arg > 0 and arg < EXACT and arg % 1 == 0 and decimal(arg) or format('%.17g', arg)
+      converted = true
     elseif kind ~= 'string' then
       return {err = 'ERR Lua redis lib command arguments must be strings or integers'}
     end
   end
-  local reply = hostcall(spread(args, 1, count))
+  local reply
+  if converted then reply = hostcall(spread(args, 1, count)) else reply = hostcall(...) end
   if resp == 3 then return withNil(reply) end
   return reply
 end
@@ -310,12 +320,12 @@ local function oneLine(text) return (gsub(match(text, '^[^%z]*'), '[\r\n]', ' ')
 
 local function field(value, name, kind)
   local found = rawget(value, name)
-  return type(found) == kind and found
+  return found and type(found) == kind and found
 end
 
 local function encode(value, depth)
   local kind = type(value)
-  if kind == 'string' then return format('$%d\r\n', #value) .. value .. '\r\n' end
+  if kind == 'string' then return '$' .. decimal(#value) .. '\r\n' .. value .. '\r\n' end
   if kind == 'number' then return ':' .. decimal(value) .. '\r\n' end
   if kind == 'boolean' then
     if resp == 3 then return value and '#t\r\n' or '#f\r\n' end
@@ -343,7 +353,7 @@ local function encode(value, depth)
       parts[count] = encode(value[count], depth + 1)
     end
   end
-  return format(map and '%%%d\r\n' or set and '~%d\r\n' or '*%d\r\n', count) .. concat(parts)
+  return (map and '%' or set and '~' or '*') .. decimal(count) .. '\r\n' .. concat(parts)
 end
 
 -- Entry points

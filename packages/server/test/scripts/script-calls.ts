@@ -67,6 +67,10 @@ const commands = [
   ),
   ...scripts(`
     redis.call('rpush', 'numbers', 0, -1, 0.1, 1e15, 7000000000000001, 1e20, 2^31, 1/0) return redis.call('lrange', 'numbers', 0, -1)
+    local zero = 0 redis.call('rpush', 'wide', zero, -zero, 1024, 1025, 2^31 + 0.5, 3e9 + 7, 9007198999999999, 2^53 - 1, 2^53, -2^40) return redis.call('lrange', 'wide', 0, -1)
+    return {1024, 1025, 2^31 + 0.5, 3e9 + 7, 9007198999999999, 2^53, -2^40}
+    local sums = {} for i, by in ipairs({'-1', '-4294967297', '999999999999999', '-9007199254740993'}) do sums[i] = redis.call('incrby', 'sum' .. i, by) end return sums
+    local texts = {} for i, size in ipairs({0, 12, 13, 32, 33, 1025}) do texts[i] = redis.call('echo', string.rep('\\r\\n\\255', size):sub(1, size)) end return texts
     redis.call('set', ARGV[1], ARGV[1]) return redis.call('get', ARGV[1])
     redis.call('set', 'e', 1, 'px', 5000) return redis.call('pttl', 'e') > 4000
     return #redis.call('time')
