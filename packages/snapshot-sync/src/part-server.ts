@@ -22,7 +22,7 @@ const NOTHING = new Uint8Array(0);
 
 interface PeerState {
   nonce: number;
-  queue: Fetch[];
+  queue: { readonly fetch: Fetch; readonly since: number }[];
   reading: number;
   kept: { readonly message: SnapshotSyncMessage; readonly bytes: number; readonly since: number }[];
 }
@@ -62,10 +62,11 @@ export class PartServer {
     this.#peers.set(peer, { nonce, queue: [], reading: 0, kept: [] });
   }
 
-  take(message: Fetch, sender: PeerId): void {
+  take(fetch: Fetch, sender: PeerId, now: number): void {
     const state = this.#peers.get(sender);
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
-    if (state?.nonce === message.nonce && state.queue.length < MAX_QUEUED) state.queue.push(message);
+    if (state?.nonce === fetch.nonce && state.queue.length < MAX_QUEUED)
+      state.queue.push({ fetch, since: now });
   }
 
   poll(cx: Context): void {
@@ -109,7 +110,11 @@ export class PartServer {
     for (let began = true; began; ) {
       began = false;
       for (const [peer, state] of [...this.#peers]) {
-        const [fetch] = state.queue;
+        // A requester discards a response that comes after its timeout, and asks again. Serving old requests first could therefore use up
+        // the whole rate limit on discarded responses.
+        const oldest = cx.clock.now() - this.#settings.fetchTimeoutMs / 2;
+        state.queue = state.queue.filter(({ since }) => since >= oldest);
+        const fetch = state.queue[0]?.fetch;
         if (fetch === undefined || state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
         const bound = Math.min(fetch.maxBytes, this.#settings.batchBytes);
         const pauseMs = this.#pace.waitMs(cx.clock.now());

@@ -36,7 +36,7 @@ export class SnapshotSyncProvider implements SyncProvider<AnyStateMachine, Snaps
         this.#offer(sender, message.nonce, cx);
         return true;
       case 'fetch':
-        this.#parts.take(message, sender);
+        this.#parts.take(message, sender, cx.clock.now());
         return true;
       case 'lease':
         this.#leases.take(message, sender, cx);

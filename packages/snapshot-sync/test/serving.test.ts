@@ -42,6 +42,15 @@ describe('a provider', () => {
     expect(answers().map(({ type }) => type)).toEqual(['parts']);
   });
 
+  it('drops a request that has waited for half of the fetch timeout, and serves the newer one', () => {
+    const { bench, provider, fetch, ask, answers } = guest({ fetchTimeoutMs: 2_000 });
+    provider.pacedUntil = bench.sim.now + 1_500;
+    ask(fetch(1, NAMES.slice(0, 2)));
+    answers();
+    ask(fetch(2, NAMES.slice(0, 2)));
+    expect(answers()).toMatchObject([{ type: 'parts', id: 2 }]);
+  });
+
   it('offers its complete checkpoints, newest first', () => {
     const { answers } = guest();
     expect(answers()).toEqual([
