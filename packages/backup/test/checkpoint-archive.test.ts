@@ -110,7 +110,7 @@ describe('an upload', () => {
       bench.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
     const uploader = new ArchiveUploader(bench.clientOf({ put }));
     for (let attempt = 0; attempt < 3; attempt++)
-      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/corrupted a pack twice/);
+      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/corrupt object twice/);
     expect([...bench.archive.objects.keys()].map((key) => key.split('/')[3]).sort()).toEqual([
       'indexes',
       'indexes',

@@ -123,7 +123,7 @@ export class ArchiveUploader {
   #abandon({ generation }: Generation): void {
     const at = this.#client.ports.clock.now();
     if (this.#damaged !== null && at - this.#damaged.at < MIN_REPLACEMENT_INTERVAL_MS) {
-      const message = `${this.#client.location} has corrupted a pack twice within an hour, now in generation ${generation}; check its storage`;
+      const message = `${this.#client.location} has returned a corrupt object twice within an hour (the second in backup generation ${generation}); check its storage`;
       throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
     }
     this.#damaged = { generation, at };

@@ -58,7 +58,7 @@ export class CheckpointDownload {
     for await (const _ of this.#batches(progress));
   }
 
-  /** Stores all chunks except the root in the target, and commits the target's checkpoint last. */
+  /** Copies the chunks below the root into the target's store, and then commits the target's checkpoint. */
   restore(target: Target, progress: Progress = () => {}): Promise<void> {
     return fillTarget(target, this.#batches(progress));
   }

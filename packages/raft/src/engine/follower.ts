@@ -124,19 +124,23 @@ function faultOf(message: CatchUp, table: TermTable): string | null {
   const { since, position, leaderCommit, entries, term, anchor } = message;
   // A follower that installs the checkpoint at the leader's base may have nothing to fetch after that checkpoint.
   const least = anchor !== null && sameCursor(anchor.at, since) ? since.index : since.index + 1;
-  if (message.ticket === 0) return 'it has no ticket';
+  if (message.ticket === 0) return 'the catch-up message has no ticket';
   if (position.index < least || position.index > leaderCommit) {
-    return `it has led from ${since.index} to ${position.index}, but ${leaderCommit} is committed`;
+    return `the catch-up range from ${since.index} to ${position.index} is empty or exceeds the commit index ${leaderCommit}`;
   }
-  if (!isChained({ prev: position, entries, term })) return `its entries do not follow ${position.index}`;
+  if (!isChained({ prev: position, entries, term }))
+    return `the entries of the message are not contiguous with index ${position.index}`;
   const fault = table.fault(term);
   if (fault !== null) return fault;
-  if (table.termAt(position.index) !== position.term) return 'its term table contradicts its position';
+  if (table.termAt(position.index) !== position.term)
+    return "the leader's list of terms contradicts the term of the catch-up target";
   if (anchor === null) return null;
   if (anchor.at.index > leaderCommit)
-    return `its checkpoint at ${anchor.at.index} is beyond the commit index`;
+    return `the leader's checkpoint at ${anchor.at.index} is beyond the commit index`;
   const there = table.termAt(anchor.at.index);
-  return there === undefined || there === anchor.at.term ? null : 'its term table contradicts its checkpoint';
+  return there === undefined || there === anchor.at.term
+    ? null
+    : "the leader's list of terms contradicts the term of its checkpoint";
 }
 
 /** A heartbeat identifies the leader and carries the commit index. It never truncates the log. */

@@ -209,7 +209,7 @@ export class Birth {
       // If this node rejoined with the same incarnation and an empty log, the group would count it as holding entries that it lacks.
       const text =
         `the directory of ${memberId(self)} already has the log of cluster ${genesis.cluster}, as group ` +
-        `${genesis.group}, which none of the given keys matches: add the key that it was bootstrapped with, or ` +
+        `${genesis.group}. None of the given keys matches that group: add the group's original key, or ` +
         'set the group id';
       const details = { cluster: genesis.cluster, group: genesis.group };
       this.#context.fail(new SmaltiError('STORAGE_FOREIGN', text, { details }));

@@ -108,8 +108,8 @@ function entriesOf(
 }
 
 /**
- * Returns the entries whose terms a leader has announced. Returns a description instead if the response is invalid, and null if no term
- * is known. The leader's term table may end in the middle of a response. The next table arrives when this node's log reaches the end of
+ * Verifies fetched entries against the terms that the leader has announced. Returns the verified entries, an error message if the
+ * response is invalid, or null if none of their terms is known yet. The leader's term table may end in the middle of a response. The next table arrives when this node's log reaches the end of
  * the current table.
  */
 function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | string | null {

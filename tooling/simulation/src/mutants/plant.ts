@@ -34,7 +34,7 @@ export function plant(mutant: Planted): void {
 }
 
 /**
- * From now on, loads the packages that contain these files from source, and replaces the files with the given contents.
+ * Makes later imports use the given contents for these files. Their packages are loaded from source instead of from the build.
  *
  * @param sources the contents by path, relative to the repository root.
  */
