@@ -40,7 +40,8 @@ describe('each fault on its own', () => {
     async (name) => {
       const plan = draw(`only ${name}`, { lengthMs: 12_000 });
       const some = plansWith(name);
-      const outcome = await runPlan({ ...plan, faults: some });
+      // The quiet group does not replace members that lose their disks, so it cannot survive every fault.
+      const outcome = await runPlan({ ...plan, settings: { ...plan.settings, quiet: false }, faults: some });
       expect(reported(outcome)).toBe('');
       expect(outcome.counts.faults[name]).toBeGreaterThan(0);
     },

@@ -9,7 +9,7 @@ import type { Seen } from './form.ts';
  */
 const ASK = `
 const [program, url, ...commands] = process.argv.slice(1);
-// Disable `process.exit`, or the program would exit after printing the first help text.
+// Disable process.exit, or the program would exit after printing the first help text.
 process.exit = () => {};
 for (const command of ['', ...commands]) {
   process.argv = [process.execPath, program, ...(command === '' ? [] : [command]), '--help'];

@@ -132,14 +132,13 @@ export interface Weakness {
 /** Optional behaviours of a program that do not affect the state. */
 export interface MachineQuirks {
   /** If true, the state machine sets deadlines, so that it is notified when time passes. */
-  readonly alarms: boolean;
+  readonly alarms?: boolean;
   /** If true, the state machine applies commands in batches. */
-  readonly batches: boolean;
+  readonly batches?: boolean;
   /** If true, the state machine's checkpoints are incremental. */
   readonly incremental?: boolean;
 }
 
-const NO_QUIRKS: MachineQuirks = { alarms: false, batches: false };
 /** One command in `ALARMING` sets an alarm, at most `ALARM_MS` ahead. */
 const ALARMING = 16;
 const ALARM_MS = 500;
@@ -179,7 +178,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, string, KvResu
     applied: ApplyListener,
     restored: RestoreListener,
     weakness: Weakness | null = null,
-    habits = NO_QUIRKS,
+    habits: MachineQuirks = {},
   ) {
     this.#applied = applied;
     this.#restored = restored;
