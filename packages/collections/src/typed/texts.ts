@@ -8,6 +8,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 /** An ASCII string is its own stored form, which saves the encoder's costly allocation. */
 const NOT_ASCII = /[\u0080-\uffff]/;
+/** Longer text is always encoded. That moves a large value out of the heap, which a burst of waiting writes would otherwise fill. */
+const MAX_UNENCODED_LENGTH = 64 * 1024;
 
 /** Encodes strings as UTF-8. Invalid bytes decode as U+FFFD. */
 export const texts: Codec<string> = {
@@ -27,7 +29,10 @@ export const texts: Codec<string> = {
  * @throws SmaltiError `BAD_OPTION` if `name` is neither text nor bytes.
  */
 export function toStored(name: Name, what: string): string {
-  if (typeof name === 'string') return NOT_ASCII.test(name) ? latin1Of(encoder.encode(name), 0) : name;
+  if (typeof name === 'string')
+    return name.length > MAX_UNENCODED_LENGTH || NOT_ASCII.test(name)
+      ? latin1Of(encoder.encode(name), 0)
+      : name;
   if (isBytes(name)) return latin1Of(name, 0);
   const text = `${what} is ${kindOf(name)}, but must be a string or bytes`;
   throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied' });
