@@ -22,6 +22,7 @@ export interface Change {
 }
 
 type Position = Pick<Change, 'index' | 'ordinal'>;
+type KeyChange = Change & { readonly key: string };
 
 /** Bounds the changes that are retained for readers that lag behind. */
 export interface ChangeLimits {
@@ -71,9 +72,12 @@ export class Changes {
   /** The limits may be raised at any time. */
   limits: ChangeLimits;
   readonly #holds: (key: string, type: Type) => boolean;
+  /** All retained changes, in order. */
+  readonly #order = new Fifo<KeyChange>();
+  /** An index of `#order` by key. It is updated only when it is read, because most changes are evicted before any reader asks. */
   readonly #trails = new Map<string, Trail>();
-  /** The keys and positions of all retained changes, in order. */
-  readonly #order = new Fifo<Position & { readonly key: string }>();
+  /** The number of changes at the start of `#order` that are in `#trails`. */
+  #indexed = 0;
   readonly #followers = new Map<string, Set<Follower>>();
   readonly #touched = new Set<string>();
   #place = 0;
@@ -82,8 +86,8 @@ export class Changes {
   #begun = 0;
   /** The newest change that the feed no longer retains. Its ordinal is infinite if the number of changes in that entry is unknown. */
   #lost: Position;
-  /** The last change that was added. */
-  #last: Position = { index: -1, ordinal: 0 };
+  /** The position of the last change that was added. */
+  readonly #last = { index: -1, ordinal: 0 };
   /**
    * The index of the last log entry that was applied before the state was replaced by a snapshot. The field is reset to null when the
    * next entry is applied, because that entry's index reveals the index of the new state.
@@ -130,7 +134,7 @@ export class Changes {
   placeToResume(key: string, index: number): number | null {
     const after = this.placeAfter(index);
     if (after === null) return null;
-    const changes = this.#trails.get(key)?.changes;
+    const changes = this.#indexedTrail(key)?.changes;
     const upTo = (last: number): number => changes?.countWhile((each) => each.index <= last) ?? 0;
     // Any of the entry's changes that are no longer retained may have affected this key.
     const unknown = this.#lost.index === index ? this.#lost.ordinal + 1 : 0;
@@ -142,7 +146,7 @@ export class Changes {
    * such change, and `lost` if a change after the cursor has been evicted.
    */
   next(key: string, place: number, newest = false): Change | 'lost' | null {
-    const trail = this.#trails.get(key);
+    const trail = this.#indexedTrail(key);
     if (place < this.#begun || place < (trail?.lost ?? 0)) return 'lost';
     if (trail === undefined) return null;
     const { changes } = trail;
@@ -157,7 +161,7 @@ export class Changes {
 
   /** Returns an object whose identity stays the same until the followed key changes. Use it to cache data derived from the key. */
   stateOf(key: string): object {
-    const trail = this.#trailOf(key);
+    const trail = this.#indexedTrail(key) ?? this.#trailOf(key);
     trail.state ??= {};
     return trail.state;
   }
@@ -186,16 +190,13 @@ export class Changes {
     this.#lookForNext();
     const [place, index] = [++this.#place, this.#now()];
     const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
-    const trail = this.#trailOf(key);
-    const change = { place, index, ordinal, member, type, item };
-    trail.changes.add(change);
-    trail.state = null;
-    const position = { key, index, ordinal };
-    this.#last = position;
-    this.#order.add(position);
+    const change = { key, place, index, ordinal, member, type, item };
+    this.#last.index = index;
+    this.#last.ordinal = ordinal;
+    this.#order.add(change);
     this.#bytes += bytesOf(change);
     while (this.#order.size > this.limits.records || this.#bytes > this.limits.bytes) this.#drop();
-    if (this.#followers.has(key)) this.#touch(key);
+    if (this.#isFollowed(key)) this.#touch(key);
   }
 
   /**
@@ -242,15 +243,37 @@ export class Changes {
     return trail;
   }
 
+  /** Brings the index up to date, and returns the key's retained changes. */
+  #indexedTrail(key: string): Trail | undefined {
+    while (this.#indexed < this.#order.size) {
+      const change = this.#order.at(this.#indexed++) as KeyChange;
+      const trail = this.#trailOf(change.key);
+      trail.changes.add(change);
+      trail.state = null;
+    }
+    return this.#trails.get(key);
+  }
+
+  /** The size check saves hashing every written key on a node without subscribers. */
+  #isFollowed(key: string): boolean {
+    return this.#followers.size > 0 && this.#followers.has(key);
+  }
+
+  /** Evicts the oldest change. */
   #drop(): void {
-    const first = this.#order.shift();
-    const trail = first === undefined ? undefined : this.#trails.get(first.key);
-    const change = trail?.changes.shift();
-    if (first === undefined || trail === undefined || change === undefined) return;
+    const change = this.#order.shift() as KeyChange;
+    const { key, index, ordinal } = change;
     this.#bytes -= bytesOf(change);
-    this.#lost = first;
+    this.#lost = { index, ordinal };
+    const hasTrail = this.#trails.size > 0 && this.#trails.has(key);
+    if (!hasTrail && !this.#isFollowed(key)) return;
+    const trail = this.#trailOf(key);
+    if (this.#indexed > 0) {
+      this.#indexed -= 1;
+      trail.changes.shift();
+    } else trail.state = null;
     trail.lost = change.place;
-    this.#forget(first.key);
+    this.#forget(key);
   }
 
   /**

@@ -69,6 +69,18 @@ describe('changes', () => {
     quiet();
   });
 
+  it('give a key a new state token, even if its change was evicted before any reader asked', () => {
+    const changes = new Changes(
+      () => 1,
+      () => true,
+      { records: 2, bytes: 10_000 },
+    );
+    const [changed, unchanged] = [changes.stateOf('changed'), changes.stateOf('unchanged')];
+    for (const key of ['changed', 'other', 'other', 'other']) changes.add(key, 'm', 'v');
+    expect(changes.stateOf('changed')).not.toBe(changed);
+    expect(changes.stateOf('unchanged')).toBe(unchanged);
+  });
+
   it('are all lost when the state is replaced, whatever the previous index was', () => {
     const [machine, other] = [new KvMachine(), new KvMachine()];
     const { changes } = machine;

@@ -9,6 +9,8 @@ const OVERHEAD_BYTES = 256;
  */
 const FRESH_SHARE = 1 / 128;
 const MAX_FRESH_BYTES = 256 * 1024;
+/** Packing starts when the unpacked entries take this multiple of their limit. */
+const PACK_AT = 1.25;
 const MIN_SLAB_BYTES = 64;
 
 /** Returns an entry's size in memory, in bytes. */
@@ -51,8 +53,12 @@ export class EntryWindow {
     if (this.#bytes > this.#limit) this.#trim();
   }
 
-  /** Packs older entries up to `commit`. Committed entries can never be truncated. */
+  /**
+   * Packs older entries up to `commit`. Committed entries can never be truncated. Entries are packed in batches, because removing them
+   * moves all the others.
+   */
   pack(commit: Index): void {
+    if (this.#freshBytes < this.#freshLimit * PACK_AT) return;
     let count = 0;
     for (const entry of this.#fresh) {
       if (entry.index > commit || this.#freshBytes - bytesOf(entry) <= this.#freshLimit) break;
