@@ -30,6 +30,20 @@ describe('disks', () => {
     expect(cluster.node('a').engine.commit).toBe(cluster.leader?.engine.commit);
   });
 
+  it('H29: a leader whose disk stays slow transfers leadership to a faster follower', () => {
+    const cluster = new Cluster({ tune: { diskStallMs: 1_000 } });
+    cluster.elect('a');
+    while (cluster.leader?.name === 'a' && cluster.now < 6_000) {
+      cluster.node('a').disk.held = true;
+      cluster.propose('a', 'x');
+      cluster.run(400);
+      cluster.release('a');
+      cluster.run(20);
+    }
+    expect(cluster.leader?.name).toMatch(/^[bc]$/);
+    expect(cluster.now).toBeGreaterThan(5_000);
+  });
+
   it('H29: entries that a leader with a hung disk replicated to a majority are not lost', () => {
     const cluster = led();
     cluster.node('a').disk.held = true;
