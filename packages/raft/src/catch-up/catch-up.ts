@@ -168,6 +168,9 @@ export class CatchUp {
     if (position.index !== episode.position.index) episode.entries = [];
     const session: HostedSession = new HostedSession(way.codecs, engineSession, this.#host, {
       stallMs: this.#stallMs,
+      // The timeout grows with the backoff, so that a slow strategy gets its time if all the others fail.
+      fallbackMs: 2 * this.#pauseMs,
+      hasFallback: () => this.#hasFallback(way),
       counters: this.#counters,
       lastResort: this.#failure !== null,
       leader: () => {
@@ -189,6 +192,17 @@ export class CatchUp {
       position: position.index,
     });
     session.begin(way.strategy, position, Math.max(episode.leaderCommit, ceiling) as Index, episode.entries);
+  }
+
+  /**
+   * Only the leader is certain to have the missing data. The other peers that serve a strategy may lag as well, may have been removed
+   * from the group, or may restart without the strategy.
+   */
+  #hasFallback(current: Way): boolean {
+    const leader = this.#heardLeader();
+    const leaderServes = ({ codecs }: Way): boolean =>
+      this.#host.peers.serving(codecs.offer).some(({ id }) => id === leader);
+    return !leaderServes(current) && this.#order.slice(this.#next).some(leaderServes);
   }
 
   #ended({ engineSession }: Episode, strategy: string, ending: SessionEnding): void {

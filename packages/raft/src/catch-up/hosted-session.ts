@@ -34,10 +34,14 @@ export type SessionEnding = { readonly done: Cursor } | { readonly failed: Smalt
 /** A session's interface to the catch-up episode that started it. */
 export interface SessionSurroundings {
   readonly stallMs: number;
+  /** Replaces `stallMs` while `hasFallback` returns true. */
+  readonly fallbackMs: number;
   readonly counters: SyncCounters;
   /** True if all strategies have already failed in this episode. */
   readonly lastResort: boolean;
   leader(): PeerId;
+  /** Returns true if the leader does not serve this session's strategy, but serves one that has yet to be tried. */
+  hasFallback(): boolean;
   /** Called when missing data is being written to disk. */
   progressed(): void;
   /** Called once, unless the session is stopped first. */
@@ -59,6 +63,8 @@ export class HostedSession {
   readonly #stall: StallTimer;
   /** The timer that ends a sync session that reports progress but stores no missing data. */
   readonly #credit: StallTimer;
+  /** The timer that ends a stalled sync session early, in favour of a strategy that the leader serves. */
+  readonly #fallback: StallTimer;
   readonly #since: number;
   #session: SyncSession<never, unknown> | null = null;
   /** The checkpoint whose chunks are being fetched. */
@@ -76,7 +82,7 @@ export class HostedSession {
   ) {
     const { port } = host;
     const { clock } = port.platform;
-    const { stallMs, counters } = surroundings;
+    const { stallMs, fallbackMs, counters } = surroundings;
     this.#host = host;
     this.#codecs = codecs;
     this.#engineSession = engineSession;
@@ -95,7 +101,7 @@ export class HostedSession {
         counters.entries += entries;
       },
       installing: (isUnderWay) => {
-        for (const timer of [this.#stall, this.#credit]) {
+        for (const timer of [this.#stall, this.#credit, this.#fallback]) {
           if (isUnderWay) timer.suspend(creditMs);
           else timer.resume();
         }
@@ -106,6 +112,11 @@ export class HostedSession {
     this.#stall = new StallTimer(clock, stallMs, () => this.#fail(`no progress for ${stallMs} ms`));
     this.#credit = new StallTimer(clock, creditMs, () => {
       this.#fail(`reports progress, but has not appended any of the missing entries for ${creditMs} ms`);
+    });
+    this.#fallback = new StallTimer(clock, fallbackMs, () => {
+      if (surroundings.hasFallback())
+        this.#fail(`no progress for ${fallbackMs} ms, and the leader does not serve this strategy`);
+      else this.#fallback.restart();
     });
   }
 
@@ -155,6 +166,7 @@ export class HostedSession {
   #progressed(): void {
     this.#stall.renew();
     this.#credit.renew();
+    this.#fallback.renew();
     this.#surroundings.progressed();
   }
 
@@ -251,6 +263,7 @@ export class HostedSession {
     this.#over = true;
     this.#stall.stop();
     this.#credit.stop();
+    this.#fallback.stop();
     this.#instance.end();
     this.#expected?.stop();
     if (this.#session !== null) this.#close();
@@ -288,6 +301,7 @@ export class HostedSession {
     this.#surroundings.counters.bytes += report.bytesDone - this.#mostBytes;
     this.#mostBytes = report.bytesDone;
     this.#stall.renew();
+    this.#fallback.renew();
   }
 
   #threw(method: string, error: unknown): void {

@@ -22,6 +22,12 @@ export class StallTimer {
     this.#last = this.#clock.now();
   }
 
+  /** Starts another period after the timer has fired. */
+  restart(): void {
+    this.renew();
+    this.#arm();
+  }
+
   /** Pauses the countdown until `resume`, for at most `mostMs`. */
   suspend(mostMs: number): void {
     this.#still = { since: this.#clock.now(), mostMs };

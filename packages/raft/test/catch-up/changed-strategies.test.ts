@@ -1,5 +1,7 @@
-import { type Index, textCodec } from '@smalti/core';
+import { type Index, SmaltiError, textCodec } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
+import { entriesOf } from './support/engine-session.ts';
+import { report } from './support/report.ts';
 import { Scripted } from './support/strategy.ts';
 import { peer, World } from './support/world.ts';
 
@@ -71,6 +73,62 @@ describe('a strategy that not every node has', () => {
     await world.run();
     expect(added.count('provider receive')).toBe(1);
     expect(world.texts('warn')).toEqual([expect.stringMatching(/from n2: .*signature differs/)]);
+  });
+});
+
+describe('a session of a strategy that the leader does not serve', () => {
+  /** Opens a session of `added`, which only the follower n3 serves. The election timeout is 100 ms. */
+  async function opened(base = new Scripted('base')) {
+    const added = new Scripted('added');
+    const world = new World([added, base], { namedBy: [base.signature] });
+    world.bond('n2', [offer('base')]);
+    world.bond('n3', [offer('added'), offer('base')]);
+    world.open();
+    await world.run();
+    /** Returns the strategy of the session after `ms`. */
+    const strategyAfter = async (ms: number) => {
+      await world.run(ms);
+      return world.host.status().session?.strategy;
+    };
+    return { world, added, strategyAfter };
+  }
+
+  it('falls back to a strategy of the leader after two election timeouts without progress', async () => {
+    const { world, strategyAfter } = await opened();
+    expect([await strategyAfter(199), await strategyAfter(1)]).toEqual(['added', 'base']);
+    expect(world.texts('warn')).toEqual([
+      'added: no progress for 200 ms, and the leader does not serve this strategy: trying the next strategy',
+    ]);
+  });
+
+  it('continues while it receives bytes or appends entries', async () => {
+    const { added, strategyAfter } = await opened();
+    await strategyAfter(150);
+    added.cx.report(report(10));
+    await strategyAfter(150);
+    added.cx.append(entriesOf(3, [1]), () => {});
+    expect([await strategyAfter(199), await strategyAfter(1)]).toEqual(['added', 'base']);
+  });
+
+  it('falls back if the leader restarts without the strategy during the session', async () => {
+    const { world, strategyAfter } = await opened();
+    world.bond('n2', [offer('added'), offer('base')]);
+    expect(await strategyAfter(5_000)).toBe('added');
+    world.bond('n2', [offer('base')]);
+    expect(await strategyAfter(200)).toBe('base');
+  });
+
+  it('continues if the leader serves no later strategy either', async () => {
+    const { world, strategyAfter } = await opened();
+    world.unbond('n2');
+    expect(await strategyAfter(5_000)).toBe('added');
+  });
+
+  it('gets twice the time after every strategy has failed', async () => {
+    const poll = () => ({ failed: new SmaltiError('CANNOT_SYNC', 'no peer has it') });
+    const { strategyAfter } = await opened(new Scripted('base', { session: { poll } }));
+    expect(await strategyAfter(299)).toBeUndefined();
+    expect([await strategyAfter(400), await strategyAfter(1)]).toEqual(['added', undefined]);
   });
 });
 
