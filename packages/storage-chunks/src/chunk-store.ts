@@ -1,31 +1,27 @@
 import {
   type Cursor,
-  DamagedPart,
   type DiskLock,
   type Index,
   type Manifest,
   type PartName,
   type PluginDescriptor,
-  reach,
   type SmaltiError,
   type SnapshotLease,
   type SnapshotStore,
   type StoreCallback,
   sameCursor,
 } from '@smalti/core';
-import { release, run, type Steps, Stint, syncDirectory } from '@smalti/core/steps';
+import { release, run, type Steps, syncDirectory } from '@smalti/core/steps';
 import { Collector } from './collector.ts';
 import { closed, notWhole } from './errors.ts';
-import { type Environment, TURN_MS } from './files/environment.ts';
+import type { Environment } from './files/environment.ts';
 import type { PackFiles } from './files/pack-files.ts';
 import { putFile, removeFile } from './files/small-files.ts';
 import { encodeManifest, manifestPath, UNFINISHED_MANIFEST } from './format/manifest-file.ts';
 import { Journal } from './journal.ts';
 import { Leases } from './leases.ts';
-import type { PartIndex, Row } from './part-index.ts';
-
-/** The maximum number of chunks checked in one turn of the event loop. */
-const SLICE = 5000;
+import type { PartIndex } from './part-index.ts';
+import { markTree } from './tree-marker.ts';
 
 const DESCRIPTOR: PluginDescriptor = Object.freeze({
   name: '@smalti/storage-chunks',
@@ -69,9 +65,7 @@ export class ChunkStore implements SnapshotStore {
     this.#unreadable = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#journal = new Journal(env, index, files);
-    this.#leases = new Leases(env.clock, index, (taken) =>
-      taken ? this.#collector.interrupt() : this.#collector.wake(),
-    );
+    this.#leases = new Leases(env.clock, index, () => this.#collector.wake());
     const roots = (): PartName[] | null =>
       this.#unreadable.length > 0 || this.#unsettled !== null
         ? null
@@ -118,6 +112,7 @@ export class ChunkStore implements SnapshotStore {
   }
 
   lease(root: PartName | null, untilMs: number): SnapshotLease {
+    if (root !== null) this.#collector.protect(root);
     return this.#leases.take(root, untilMs);
   }
 
@@ -138,17 +133,14 @@ export class ChunkStore implements SnapshotStore {
 
   *#commit(manifest: Manifest): Steps<void> {
     const { disk, hasher } = this.#deps.env;
-    // Interrupt any garbage collection round in progress, because it has not marked this checkpoint's chunks as live.
-    this.#collector.interrupt();
     yield* this.#settle();
-    yield* this.#checkWhole(manifest);
+    // This also marks the checkpoint's chunks as live for a garbage collection round that is in progress.
+    const incomplete = yield* markTree(this.#deps, manifest.root);
+    if (incomplete !== null) throw notWhole(manifest.anchor, incomplete.part, incomplete.why);
     const path = manifestPath(manifest.anchor.index);
     yield* putFile(disk, path, UNFINISHED_MANIFEST, encodeManifest(manifest, hasher));
     this.#unsettled = manifest;
     yield* this.#settle();
-    // Interrupt garbage collection again: a round that started during this commit has not marked the checkpoint's chunks as live. The
-    // caller may release its lease as soon as the commit completes.
-    this.#collector.interrupt();
   }
 
   /** Makes the last written manifest durable and visible. If the disk is full, this is retried before the next change. */
@@ -160,6 +152,7 @@ export class ChunkStore implements SnapshotStore {
     const others = this.#manifests.filter(({ anchor }) => anchor.index !== manifest.anchor.index);
     this.#manifests = [...others, manifest].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#unreadable = this.#unreadable.filter((index) => index !== manifest.anchor.index);
+    this.#collector.wake();
   }
 
   *#drop(anchor: Cursor): Steps<void> {
@@ -177,47 +170,6 @@ export class ChunkStore implements SnapshotStore {
     this.#manifests = kept;
     this.#unreadable = this.#unreadable.filter((index) => !outlived.includes(index));
     this.#collector.wake();
-  }
-
-  /** Checks that every chunk reachable from the root is stored. Skips subtrees that an earlier commit has checked. */
-  *#checkWhole({ anchor, root }: Manifest): Steps<void> {
-    const { env, index, files } = this.#deps;
-    const { generation } = index;
-    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
-    // Keep index rows rather than names, because there can be hundreds of thousands of chunks. No row is reused meanwhile, because no
-    // put can run.
-    const named: Row[] = [];
-    try {
-      const search = reach(root, env.hasher, (name) => index.isWhole(name, generation));
-      for (let step = search.next(); step.done !== true; ) {
-        if ('names' in step.value) {
-          for (const name of step.value.names) {
-            const row = index.find(name);
-            if (row === null) throw notWhole(anchor, name, 'is missing');
-            named.push(row);
-          }
-          if (timeSlice.did(step.value.names.length)) yield* timeSlice.rest();
-          step = search.next();
-        } else {
-          const { get } = step.value;
-          const answers: readonly (Uint8Array | null)[] = yield* files.read(get);
-          const missing = get[answers.indexOf(null)];
-          if (missing !== undefined) throw notWhole(anchor, missing, 'is damaged');
-          // Verifying the chunks just read has already used up this time slice.
-          yield* timeSlice.rest();
-          step = search.next(answers);
-        }
-      }
-    } catch (error) {
-      if (error instanceof DamagedPart)
-        throw notWhole(anchor, error.part, `does not belong to this checkpoint: ${error.message}`);
-      throw error;
-    }
-    for (const row of named) {
-      if (timeSlice.did(1)) yield* timeSlice.rest();
-      if (index.packOf(row) === null) throw notWhole(anchor, index.nameOf(row), 'is damaged');
-      index.setWhole(row, generation);
-    }
   }
 
   *#releaseResources(): Steps<void> {

@@ -1,5 +1,6 @@
-import { DamagedPart, type PartName, reach } from '@smalti/core';
+import type { PartName } from '@smalti/core';
 import { call, run, type Steps, Stint, yieldToForeground } from '@smalti/core/steps';
+import { closed } from './errors.ts';
 import { type Environment, TURN_MS } from './files/environment.ts';
 import type { Pack } from './files/pack.ts';
 import type { NamedPart, PackFiles } from './files/pack-files.ts';
@@ -7,6 +8,7 @@ import { bytesInBatch, HEAD_BYTES, roundUp } from './format/batch.ts';
 import type { Journal } from './journal.ts';
 import type { Leases } from './leases.ts';
 import type { PartIndex, Row } from './part-index.ts';
+import { markTree, type Pause } from './tree-marker.ts';
 
 /** The maximum number of index rows examined in one turn of the event loop. */
 const SLICE = 5000;
@@ -29,6 +31,12 @@ export interface CollectorDeps {
   readonly roots: () => readonly PartName[] | null;
 }
 
+/** The index's logical time and generation when a collection round started. */
+interface Round {
+  readonly clock: number;
+  readonly generation: number;
+}
+
 /** The live and dead chunks of a pack. */
 interface Content {
   readonly unneeded: Row[];
@@ -39,14 +47,16 @@ interface Content {
 
 /**
  * A mark-and-sweep garbage collector for chunks. It removes packs that are less than half live, after copying their live chunks. It is
- * background work, which the scheduler's pacer limits. If more chunks may have become live during a round, it abandons the round and
- * starts another later.
+ * background work, which the scheduler's pacer limits.
+ *
+ * Commits and leases do not interrupt a round, so it finishes however frequent they are. The invariant is that every chunk of a manifest
+ * or a leased tree is marked or touched in this round before any chunk is removed from the index. Chunks are removed only in journal
+ * jobs, which exclude commits. A commit marks its own tree, and each such job first marks the trees of new leases.
  */
 export class Collector {
   readonly #deps: CollectorDeps;
-  #round = 0;
-  /** Incremented whenever chunks may have become live without being marked by the current collection round. */
-  #changes = 0;
+  /** The leased roots that the current round has not marked yet. */
+  #unmarked = new Set<PartName>();
   /** No collection round starts before this time. */
   readonly #notBefore: number;
   #wanted = false;
@@ -68,10 +78,9 @@ export class Collector {
     this.#schedule(this.#deps.env.options.collectAfterMs);
   }
 
-  /** Abandons the current round and schedules another, because more chunks may have become live. */
-  interrupt(): void {
-    this.#changes += 1;
-    this.wake();
+  /** Keeps the current round from collecting the tree of a new lease. */
+  protect(root: PartName): void {
+    if (this.#running) this.#unmarked.add(root);
   }
 
   stop(): void {
@@ -111,13 +120,10 @@ export class Collector {
   }
 
   *#collect(): Steps<void> {
-    const { index, files } = this.#deps;
-    this.#round += 1;
-    index.clock += 1;
-    const began = { changes: this.#changes, clock: index.clock };
-    const isStale = (): boolean => this.#stopped || this.#changes !== began.changes;
-    if (!(yield* this.#mark(isStale))) return;
-    const contents = yield* this.#weigh(began.clock);
+    const { files } = this.#deps;
+    const round = yield* this.#mark();
+    if (round === null) return;
+    const contents = yield* this.#weigh(round);
     const isHalfEmpty = ({ end }: Pack, { neededBytes }: Content): boolean =>
       2 * (neededBytes === 0 ? 0 : roundUp(HEAD_BYTES + neededBytes)) < end;
     const emptied = new Set(
@@ -126,89 +132,79 @@ export class Collector {
     // Seal all the packs to be emptied before copying, or chunks could be copied into a pack that is about to be emptied.
     for (const pack of emptied) files.seal(pack);
     for (const [pack, content] of contents) {
-      if (isStale()) return;
-      if (emptied.has(pack)) yield* this.#empty(pack, content, began.clock, isStale);
-      else yield* this.#forget(pack, content.unneeded, began.clock, isStale);
+      if (this.#stopped) return;
+      if (emptied.has(pack)) yield* this.#empty(pack, content, round);
+      else yield* this.#forget(pack, content.unneeded, round);
     }
   }
 
-  /** Marks the live chunks. Returns false if they could not all be determined. */
-  *#mark(isStale: () => boolean): Steps<boolean> {
-    const { roots, leases } = this.#deps;
-    const kept = roots();
-    if (kept === null) return false;
+  /** Starts a round and marks the live chunks. Returns null if they could not all be determined. */
+  *#mark(): Steps<Round | null> {
+    const { env, index, journal, roots, leases } = this.#deps;
+    index.clock += 1;
+    const { clock } = index;
+    // Start in a journal job, because a commit that is half done would mark its tree with the previous generation.
+    let generation = 0;
+    const kept = yield* call<readonly PartName[] | null>((done) => {
+      let found: readonly PartName[] | null = null;
+      // biome-ignore lint/correctness/useYield: a journal job that does not wait
+      function* start(): Steps<void> {
+        found = roots();
+        if (found !== null) generation = ++index.generation;
+      }
+      journal.submit(start, () => done(null, found));
+    });
+    this.#unmarked = new Set(leases.roots);
+    if (kept === null) return null;
+    const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
     for (const root of kept) {
-      if (!(yield* this.#markTree(root, isStale))) {
+      if ((yield* markTree(this.#deps, root, pause)) !== null) {
         // The children of a missing chunk are unknown, and may still be needed.
-        this.#deps.env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', {
-          root,
-        });
-        return false;
+        env.logger.warn('garbage collection is paused while a checkpoint has a missing chunk', { root });
+        return null;
       }
     }
-    for (const root of leases.roots) yield* this.#markTree(root, isStale);
-    return !isStale();
+    for (const root of [...this.#unmarked]) yield* this.#markLeased(root, pause);
+    return { clock, generation };
   }
 
-  /** Marks the tree below `root`. Returns false if a chunk is missing. */
-  *#markTree(root: PartName, isStale: () => boolean): Steps<boolean> {
-    const { env, index, files } = this.#deps;
-    const search = reach(root, env.hasher, (name) => index.isMarked(name, this.#round));
-    const timeSlice = this.#timeSlice();
-    let all = true;
-    try {
-      for (let step = search.next(); step.done !== true; ) {
-        if (isStale()) return true;
-        if ('names' in step.value) {
-          for (const name of step.value.names) if (!index.mark(name, this.#round)) all = false;
-          if (timeSlice.did(step.value.names.length)) yield* this.#pause(timeSlice);
-          step = search.next();
-        } else {
-          env.scheduler.pacer?.worked(timeSlice.elapsedMs);
-          const answers = yield* files.read(step.value.get);
-          all &&= !answers.includes(null);
-          yield* this.#pauseAfterIo(answers.reduce((sum, bytes) => sum + (bytes?.length ?? 0), 0));
-          timeSlice.begin();
-          step = search.next(answers);
-        }
-      }
-    } catch (error) {
-      if (!(error instanceof DamagedPart)) throw error;
-      return false;
-    }
-    return all;
+  /** Marks a leased tree. If it is incomplete, as during a download, its chunks are only touched, so that a commit still checks them. */
+  *#markLeased(root: PartName, pause?: Pause): Steps<void> {
+    this.#unmarked.delete(root);
+    const incomplete = yield* markTree(this.#deps, root, pause);
+    for (const row of incomplete?.rows ?? []) this.#deps.index.touchRow(row);
   }
 
-  #isNeeded(row: Row, since: number): boolean {
+  #isNeeded(row: Row, round: Round): boolean {
     const { index, leases } = this.#deps;
-    if (index.markOf(row) === this.#round) return true;
+    if (index.wholeOf(row) >= round.generation) return true;
     const touched = index.touchedOf(row);
-    return touched >= since || touched >= leases.since;
+    return touched >= round.clock || touched >= leases.since;
   }
 
-  *#weigh(since: number): Steps<ReadonlyMap<Pack, Content>> {
-    const { index, files } = this.#deps;
+  *#weigh(round: Round): Steps<ReadonlyMap<Pack, Content>> {
+    const { env, index, files } = this.#deps;
     const contents = new Map<Pack, Content>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
-    const timeSlice = this.#timeSlice();
+    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
     for (const row of index.rows()) {
       const pack = index.packOf(row);
       const content = pack === null ? undefined : contents.get(pack);
-      if (content !== undefined && this.#isNeeded(row, since)) {
+      if (content !== undefined && this.#isNeeded(row, round)) {
         content.needed.push(row);
         content.neededBytes += bytesInBatch(index.lengthOf(row));
       } else {
         content?.unneeded.push(row);
-        // A commit during this round must not assume that this chunk's subtree is complete.
-        index.setWhole(row, 0);
       }
-      if (timeSlice.did(1)) yield* this.#pause(timeSlice);
+      if (!timeSlice.did(1)) continue;
+      yield* this.#pause(timeSlice.elapsedMs, 0);
+      timeSlice.begin();
     }
     return contents;
   }
 
   /** Copies the live chunks of a pack, then removes the pack. */
-  *#empty(pack: Pack, content: Content, since: number, isStale: () => boolean): Steps<void> {
+  *#empty(pack: Pack, content: Content, round: Round): Steps<void> {
     const { index, env } = this.#deps;
     const { needed } = content;
     const bytes = pack.end;
@@ -219,31 +215,32 @@ export class Collector {
         some.push(row);
         size += index.lengthOf(row);
       }
-      if (!(yield* this.#inJournal(() => this.#copy(pack, some), isStale))) return;
-      yield* this.#pauseAfterIo(COPY_BYTES);
+      if (!(yield* this.#inJournal(() => this.#copy(pack, some)))) return;
+      yield* this.#pause(0, COPY_BYTES);
     }
-    // The live chunks have been copied, unless they were damaged. A chunk that was put again meanwhile is live, and prevents the pack's
-    // removal.
-    yield* this.#forget(pack, [...needed, ...content.unneeded], since, isStale);
-    yield* this.#inJournal(() => this.#remove(pack), isStale);
+    // The live chunks have been copied, unless they were damaged. A chunk that was put, committed or leased meanwhile is live, and
+    // prevents the pack's removal.
+    yield* this.#forget(pack, [...needed, ...content.unneeded], round);
+    yield* this.#inJournal(() => this.#remove(pack));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
     else this.wake();
   }
 
-  // biome-ignore lint/correctness/useYield: a job of the journal, and it need not wait
-  *#forgetNow(pack: Pack, rows: readonly Row[], since: number): Steps<void> {
+  *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     const { index } = this.#deps;
+    // The iteration includes roots that are leased while it runs.
+    for (const root of this.#unmarked) yield* this.#markLeased(root);
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
-      if (index.packOf(row) === pack && !this.#isNeeded(row, since)) index.forget(row);
+      if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);
     }
   }
 
   /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
-  *#forget(pack: Pack, rows: readonly Row[], since: number, isStale: () => boolean): Steps<void> {
+  *#forget(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     for (let at = 0; at < rows.length; at += FORGOTTEN) {
       const some = rows.slice(at, at + FORGOTTEN);
-      if (!(yield* this.#inJournal(() => this.#forgetNow(pack, some, since), isStale))) return;
+      if (!(yield* this.#inJournal(() => this.#forgetNow(pack, some, round)))) return;
     }
   }
 
@@ -263,44 +260,28 @@ export class Collector {
     if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }
 
-  #timeSlice(): Stint {
-    const { clock, scheduler } = this.#deps.env;
-    return new Stint(clock, scheduler, { ms: TURN_MS, most: SLICE });
-  }
-
-  /** Runs `work` as an exclusive journal job. Returns false if the work was skipped or failed. */
-  #inJournal(work: () => Steps<void>, isStale: () => boolean): Steps<boolean> {
+  /** Runs `work` as an exclusive journal job. Returns false if the work failed. */
+  #inJournal(work: () => Steps<void>): Steps<boolean> {
     const { journal } = this.#deps;
-    let done = false;
-    function* checked(): Steps<void> {
-      if (isStale()) return;
-      yield* work();
-      done = true;
-    }
-    return call((told) => {
-      journal.submit(checked, (error) => {
+    return call((done) => {
+      journal.submit(work, (error) => {
         // Retry later: something outside this store may free space.
         if (error?.code === 'STORAGE_FULL') this.#lacksRoom = true;
-        told(null, done);
+        done(null, error === null);
       });
     });
   }
 
-  /** Ends a time slice, waits as long as the pacer requires, and starts the next slice. */
-  *#pause(timeSlice: Stint): Steps<void> {
-    const { clock, scheduler } = this.#deps.env;
-    yield* yieldToForeground(clock, scheduler, timeSlice.elapsedMs);
-    timeSlice.begin();
-  }
-
   /**
-   * After a read or a copy, waits as long as the pacer and `collectBytesPerSecond` require. The read or copy reports its own duration to
-   * the pacer.
+   * Waits as long as the pacer and `collectBytesPerSecond` require. Reads and copies report their own duration to the pacer.
+   *
+   * @throws SmaltiError `STORAGE_CLOSED` if the store was closed meanwhile, which ends the round.
    */
-  *#pauseAfterIo(bytes: number): Steps<void> {
-    const { clock, scheduler, options } = this.#deps.env;
-    yield* yieldToForeground(clock, scheduler, 0);
+  *#pause(workedMs: number, bytes: number): Steps<void> {
+    const { clock, scheduler, options, disk } = this.#deps.env;
+    yield* yieldToForeground(clock, scheduler, workedMs);
     const cappedMs = (bytes * 1000) / options.collectBytesPerSecond;
     if (cappedMs >= 1) yield (resume) => clock.setTimer(cappedMs, () => resume(null, undefined));
+    if (this.#stopped) throw closed(disk.location);
   }
 }

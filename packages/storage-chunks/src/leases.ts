@@ -12,11 +12,11 @@ interface Held {
 export class Leases {
   readonly #clock: Pick<Clock, 'now'>;
   readonly #index: PartIndex;
-  readonly #onChange: (taken: boolean) => void;
+  readonly #onChange: () => void;
   readonly #held = new Set<Held>();
 
-  /** `onChange` is called with true when a lease is taken, and with false when one is released. */
-  constructor(clock: Pick<Clock, 'now'>, index: PartIndex, onChange: (taken: boolean) => void) {
+  /** `onChange` is called when a lease is taken or released. */
+  constructor(clock: Pick<Clock, 'now'>, index: PartIndex, onChange: () => void) {
     this.#clock = clock;
     this.#index = index;
     this.#onChange = onChange;
@@ -26,7 +26,7 @@ export class Leases {
     this.#index.clock += 1;
     const held: Held = { root, since: this.#index.clock, until: untilMs };
     this.#held.add(held);
-    this.#onChange(true);
+    this.#onChange();
     return {
       root,
       renew: (until) => {
@@ -34,7 +34,7 @@ export class Leases {
         if (this.#held.has(held)) held.until = Math.max(held.until, until);
       },
       release: () => {
-        if (this.#held.delete(held)) this.#onChange(false);
+        if (this.#held.delete(held)) this.#onChange();
       },
     };
   }

@@ -17,11 +17,9 @@ const AT = 1;
 const LENGTH = 2;
 /** The logical time of the chunk's latest put: see {@link PartIndex.clock}. */
 const TOUCHED = 3;
-/** The last collection round that marked the chunk as live. */
-const MARK = 4;
-/** The index generation in which the chunk's subtree was found complete. */
-const WHOLE = 5;
-const COLUMNS = 6;
+/** The last index generation in which the chunk's subtree was found complete. */
+const WHOLE = 4;
+const COLUMNS = 5;
 
 /** The pack number of unused rows. */
 const NO_PACK = 0xffff_ffff;
@@ -33,7 +31,7 @@ export class PartIndex {
   readonly #packs = new Map<number, Pack>();
   /** A logical clock that orders puts. It must stay below 2^32, which allows for a petabyte of puts. */
   clock = 1;
-  /** Incremented when a chunk is lost, which invalidates all earlier findings that a subtree is complete. */
+  /** Incremented when a chunk is lost or a collection round starts, which invalidates all findings that a subtree is complete. */
   generation = 1;
 
   has(name: PartName): boolean {
@@ -67,11 +65,13 @@ export class PartIndex {
   /** Records that a chunk was put again. Returns false if it is not stored. */
   touch(name: PartName): boolean {
     const row = this.find(name);
-    if (row === null) return false;
+    if (row !== null) this.touchRow(row);
+    return row !== null;
+  }
+
+  /** Protects a chunk from garbage collection as if it had just been put. */
+  touchRow(row: Row): void {
     this.#table.set(row, TOUCHED, this.clock);
-    // Clear the flag that the subtree is complete: the chunk's children may have been collected while the chunk was unreferenced.
-    this.#table.set(row, WHOLE, 0);
-    return true;
   }
 
   /** Removes a damaged chunk. Does nothing if the chunk has moved meanwhile. */
@@ -86,19 +86,6 @@ export class PartIndex {
   isWhole(name: PartName, generation: number): boolean {
     const row = this.find(name);
     return row !== null && this.#table.get(row, WHOLE) === generation;
-  }
-
-  /** Returns true if collection round `round` has marked the chunk as live. */
-  isMarked(name: PartName, round: number): boolean {
-    const row = this.find(name);
-    return row !== null && this.markOf(row) === round;
-  }
-
-  /** Marks a chunk as live in collection round `round`. Returns false if it is not stored. */
-  mark(name: PartName, round: number): boolean {
-    const row = this.find(name);
-    if (row !== null) this.#table.set(row, MARK, round);
-    return row !== null;
   }
 
   /** Iterates over the rows in use. Rows added or removed during the iteration may or may not be included. */
@@ -123,11 +110,12 @@ export class PartIndex {
     return this.#table.get(row, TOUCHED);
   }
 
-  markOf(row: Row): number {
-    return this.#table.get(row, MARK);
+  /** Returns the last generation in which the chunk's subtree was found complete, or 0. */
+  wholeOf(row: Row): number {
+    return this.#table.get(row, WHOLE);
   }
 
-  /** Records that the chunk's subtree is complete in `generation`. Pass 0 to make the next commit check it again. */
+  /** Records that the chunk's subtree is complete in `generation`. */
   setWhole(row: Row, generation: number): void {
     this.#table.set(row, WHOLE, generation);
   }

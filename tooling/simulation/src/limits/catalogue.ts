@@ -170,7 +170,7 @@ export const LIMITS: Limits = {
     { name: 'COPY_BYTES', values: [1_000, 16_000] },
   ],
   'storage-chunks/environment': [{ name: 'TURN_MS', values: [AT_ONCE] }],
-  'storage-chunks/chunk-store': [{ name: 'SLICE', values: [1, 32] }],
+  'storage-chunks/tree-marker': [{ name: 'SLICE', values: [1, 32] }],
   'storage-chunks/journal': [{ name: 'TURN_BYTES', values: [1_000, 16_000] }],
   'storage-chunks/part-reads': [
     { name: 'MAX_GAP', values: [0, 1_024] },
