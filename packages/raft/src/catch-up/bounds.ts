@@ -41,6 +41,6 @@ export const MAX_REPORTED_PEERS = 1024;
 export const MAX_PAUSE_MS = 30_000;
 /**
  * A sync session that reports progress without storing any missing data may run for this multiple of the stall timeout. A checkpoint
- * install has the same time limit.
+ * install may go as long without reading a chunk.
  */
 export const CREDIT_FACTOR = 20;

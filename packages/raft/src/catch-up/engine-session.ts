@@ -49,9 +49,9 @@ export class DrivenSession implements EngineSession {
     return this.#installer?.expect(anchor) ?? null;
   }
 
-  install(anchor: Anchor, done: (error: SmaltiError | null) => void): string | null {
+  install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
     if (this.#installer === null) return 'this node keeps no checkpoints';
-    return this.#installer.install(this.epoch, anchor, done);
+    return this.#installer.install(this.epoch, anchor, done, progressed);
   }
 
   finish(at: Cursor): string | null {

@@ -42,9 +42,9 @@ export interface EngineSession {
   /**
    * Replaces the state with a checkpoint whose chunks are all in the store. Returns the reason for a refusal, or null. If it returns null,
    * `done` is called once when the install is durable or has failed, unless the session ends first. A missing or damaged chunk gives
-   * `SYNC_REFUSED` with `details.part`.
+   * `SYNC_REFUSED` with `details.part`. `progressed` is called for each chunk that the install reads.
    */
-  install(anchor: Anchor, done: (error: SmaltiError | null) => void): string | null;
+  install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null;
   /**
    * Finishes the session if the durable log ends at `at`. That position must be at or beyond the session's target position. Returns the
    * reason for a refusal, or null.

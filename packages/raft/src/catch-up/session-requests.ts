@@ -16,7 +16,7 @@ import type { StrategyInstance } from './strategy-instance.ts';
 export interface RequestHooks {
   /** Called with the number of entries that have become durable. */
   durable(entries: number): void;
-  /** Called when an install starts or ends. An install may take a long time without visible progress. */
+  /** Called with true when an install starts and whenever it makes progress, and with false when it ends. */
   installing(isUnderWay: boolean): void;
   /** Called after the strategy has received a full-disk error, to end the session. */
   full(error: SmaltiError): void;
@@ -131,14 +131,15 @@ export class SessionRequests {
     } catch (error) {
       return error instanceof RangeError ? error.message : (error as SmaltiError);
     }
-    const why = this.#engineSession.install(anchor, (error) => {
+    const done: Answer = (error) => {
       this.#instance.post(() => {
         this.#isInstalling = false;
         this.#hooks.installing(false);
         tell(error);
         if (error?.code === 'STORAGE_FULL') this.#hooks.full(error);
       });
-    });
+    };
+    const why = this.#engineSession.install(anchor, done, () => this.#hooks.installing(true));
     if (why !== null) return why;
     this.#isInstalling = true;
     this.#hooks.installing(true);

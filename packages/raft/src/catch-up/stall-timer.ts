@@ -28,9 +28,11 @@ export class StallTimer {
     this.#arm();
   }
 
-  /** Pauses the countdown until `resume`, for at most `mostMs`. */
+  /** Pauses the countdown until `resume`, for at most `mostMs`. Another call during the pause extends it. */
   suspend(mostMs: number): void {
-    this.#still = { since: this.#clock.now(), mostMs };
+    const now = this.#clock.now();
+    if (this.#still !== null) this.#last += Math.min(this.#still.mostMs, now - this.#still.since);
+    this.#still = { since: now, mostMs };
   }
 
   resume(): void {

@@ -21,11 +21,16 @@ export class EarlyLoad {
   #loaded: Loaded | null | undefined;
   #isOver = false;
   #ended: () => void = () => {};
+  #onRead: () => void = () => {};
 
   constructor(anchor: Anchor, parts: EarlyLoadDeps) {
     this.anchor = anchor;
     this.#parts = new IncomingParts(parts.store, parts.clock, parts.scheduler);
-    const reader = new CheckpointReader({ ...parts, store: this.#parts }, anchor, () => this.#isOver);
+    const get: SnapshotStore['get'] = (name, done) => {
+      this.#onRead();
+      this.#parts.get(name, done);
+    };
+    const reader = new CheckpointReader({ ...parts, store: { get } }, anchor, () => this.#isOver);
     run(loadSteps(reader, anchor, parts.machine), (_, loaded) => {
       this.#loaded = loaded ?? null;
       if (this.#isOver) this.#release();
@@ -45,9 +50,10 @@ export class EarlyLoad {
 
   /**
    * Returns the result after all chunks have arrived, or null if the checkpoint must be loaded from the store. This must be the last
-   * call.
+   * call. `onRead` is called for each chunk that remains to be read.
    */
-  *take(): Steps<Loaded | null> {
+  *take(onRead: () => void): Steps<Loaded | null> {
+    this.#onRead = onRead;
     this.#parts.end();
     if (this.#loaded === undefined) {
       yield (resume) => {

@@ -1,11 +1,4 @@
-import {
-  type Anchor,
-  type Clock,
-  type Manifest,
-  SmaltiError,
-  type SnapshotLease,
-  type SnapshotStore,
-} from '@smalti/core';
+import { type Anchor, type Clock, type Manifest, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
 import type { Born } from '../founding/birth.ts';
 import type { Driver } from '../group/driver.ts';
@@ -61,15 +54,28 @@ export class Installer {
    * Starts an install for the sync session with this epoch. That session's leader announced the checkpoint. Returns the reason for a
    * refusal, or null.
    * If it returns null, `done` is called once unless the session ends first. A missing or damaged chunk gives `SYNC_REFUSED` with
-   * `details.part`; other errors are passed on. A refused install leaves the state unchanged.
+   * `details.part`; other errors are passed on. A refused install leaves the state unchanged. `progressed` is called for each chunk that
+   * is read.
    */
-  install(epoch: number, anchor: Anchor, done: (error: SmaltiError | null) => void): string | null {
+  install(
+    epoch: number,
+    anchor: Anchor,
+    done: (error: SmaltiError | null) => void,
+    progressed?: () => void,
+  ): string | null {
     const refusal = this.#refusal(epoch, anchor);
     if (refusal !== null) return refusal;
     this.#busy = true;
     const { store, clock } = this.#parts;
     const lease = store.lease(anchor.root, clock.now() + LEASE_MS);
-    run(this.#steps(epoch, anchor, lease), (error) => {
+    let renewAt = clock.now() + LEASE_MS / 4;
+    const onRead = (): void => {
+      progressed?.();
+      if (clock.now() < renewAt) return;
+      renewAt = clock.now() + LEASE_MS / 4;
+      lease.renew(clock.now() + LEASE_MS);
+    };
+    run(this.#steps(epoch, anchor, onRead), (error) => {
       lease.release();
       this.#busy = false;
       if (error?.code === 'STORAGE_FAILED') this.#parts.fault(error as SmaltiError);
@@ -83,12 +89,14 @@ export class Installer {
     this.#early?.stop();
   }
 
-  *#steps(epoch: number, anchor: Anchor, lease: SnapshotLease): Steps<void> {
+  *#steps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
     const parts = this.#parts;
-    const reader = new CheckpointReader({ ...parts, store: this.#renewing(lease) }, anchor, () =>
-      this.#isOver(epoch),
-    );
-    const early = this.#early?.anchor.root === anchor.root ? yield* this.#early.take() : null;
+    const get: SnapshotStore['get'] = (name, done) => {
+      onRead();
+      parts.store.get(name, done);
+    };
+    const reader = new CheckpointReader({ ...parts, store: { get } }, anchor, () => this.#isOver(epoch));
+    const early = this.#early?.anchor.root === anchor.root ? yield* this.#early.take(onRead) : null;
     this.#early = null;
     const loaded = early ?? (yield* loadSteps(reader, anchor, parts.machine));
     let isTaken = false;
@@ -143,21 +151,6 @@ export class Installer {
 
   #isOver(epoch: number): boolean {
     return this.#closed || this.#parts.driver.syncSession?.epoch !== epoch;
-  }
-
-  /** Wraps the store so that reads renew the lease. */
-  #renewing(lease: SnapshotLease): LoadDeps['store'] {
-    const { store, clock } = this.#parts;
-    let renewAt = clock.now() + LEASE_MS / 4;
-    return {
-      get: (name, done) => {
-        if (clock.now() >= renewAt) {
-          renewAt = clock.now() + LEASE_MS / 4;
-          lease.renew(clock.now() + LEASE_MS);
-        }
-        store.get(name, done);
-      },
-    };
   }
 }
 

@@ -291,7 +291,20 @@ describe('an install', () => {
     expect(answers).toEqual([]);
   });
 
-  it('may take up to twenty stall timeouts', async () => {
+  it('may take any time while it reads chunks, and times out once it stops', async () => {
+    const { world, cx, engineSession } = await setup();
+    cx.install(ANCHOR, () => {});
+    for (let i = 0; i < 10; i++) {
+      await world.run(15_000);
+      engineSession.installs[0]?.progressed();
+    }
+    await world.run(15_000);
+    expect(codeOf(() => cx.snapshots)).not.toBe('CONTEXT_REVOKED');
+    await world.run(7_000);
+    expect(codeOf(() => cx.snapshots)).toBe('CONTEXT_REVOKED');
+  });
+
+  it('may go twenty stall timeouts without progress', async () => {
     for (const ms of [19_000, 22_000]) {
       const all = await setup();
       const { answers, done } = reported();

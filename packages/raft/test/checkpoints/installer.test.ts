@@ -50,6 +50,7 @@ class World {
   readonly told: (SmaltiError | null)[] = [];
   readonly installed: number[] = [];
   readonly faults: string[] = [];
+  readonly progressedAt: number[] = [];
   readonly installer = new Installer({
     ...this.behind.node.ports,
     store: this.store,
@@ -82,7 +83,12 @@ class World {
   }
 
   install(anchor = this.anchor): string | null {
-    return this.installer.install(EPOCH, anchor, (error) => this.told.push(error));
+    return this.installer.install(
+      EPOCH,
+      anchor,
+      (error) => this.told.push(error),
+      () => this.progressedAt.push(this.sim.now),
+    );
   }
 
   /** Lets the engine's write complete. */
@@ -172,12 +178,15 @@ describe('an install', () => {
     expect(behind.machine.said).toEqual(world.ahead.machine.said);
   });
 
-  it('keeps its parts for as long as they are being read, however slowly', async () => {
+  it.each([
+    ['from the store', false],
+    ['by a load that began during the fetch', true],
+  ])('keeps its lease and reports progress while its parts are read slowly %s', async (_, isEarly) => {
     const world = await World.make();
     const { store, sim } = world;
     const { clock } = world.behind.node.ports;
     const [get, lease] = [store.get.bind(store), store.lease.bind(store)];
-    let until = 0;
+    let until = Number.POSITIVE_INFINITY;
     store.get = (name, done) => {
       expect(clock.now()).toBeLessThan(until);
       clock.setTimer(20_000, () => get(name, done));
@@ -189,9 +198,11 @@ describe('an install', () => {
       };
       return { ...lease(root), renew };
     };
+    if (isEarly) world.installer.expect(world.anchor);
     world.install();
     await sim.runUntil(() => world.driver.done !== null, sim.now + 3_600_000);
     expect(sim.now).toBeGreaterThan(60_000);
+    expect(world.progressedAt.at(-1)).toBeGreaterThan(sim.now - 21_000);
     await world.durable();
     expect(world.told).toEqual([null]);
   });

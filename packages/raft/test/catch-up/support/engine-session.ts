@@ -78,7 +78,11 @@ export class FakeEngineSession implements EngineSession {
   mustInstall = false;
   keptBytes = 0;
   /** The installs in flight. */
-  readonly installs: { readonly anchor: Anchor; readonly done: (error: SmaltiError | null) => void }[] = [];
+  readonly installs: {
+    readonly anchor: Anchor;
+    readonly done: (error: SmaltiError | null) => void;
+    readonly progressed: () => void;
+  }[] = [];
   readonly commits: Cursor[] = [];
   readonly appended: Entry[] = [];
   /** The end cursor of each write in flight. */
@@ -129,10 +133,10 @@ export class FakeEngineSession implements EngineSession {
     return null;
   }
 
-  install(anchor: Anchor, done: (error: SmaltiError | null) => void): string | null {
+  install(anchor: Anchor, done: (error: SmaltiError | null) => void, progressed: () => void): string | null {
     if (this.over) return `session ${this.epoch} is over`;
     if (anchor.root !== this.anchor?.root) return `no leader has announced ${anchor.root}`;
-    this.installs.push({ anchor, done });
+    this.installs.push({ anchor, done, progressed });
     return null;
   }
 
