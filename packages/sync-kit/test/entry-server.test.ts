@@ -27,6 +27,11 @@ class Serving {
   isRefused = false;
   /** The pending reads of a slow disk; null for a fast disk. */
   slow: (() => void)[] | null = null;
+  /** The ids of the requests that were answered with entries. */
+  readonly answered: number[] = [];
+  now = 0;
+  /** The pause that the pacer requires before each response. */
+  pauseMs = 0;
   readonly #server: EntryServer;
 
   constructor(servedBytes = 1.5 * ENTRY_BYTES) {
@@ -41,7 +46,11 @@ class Serving {
   /** Starts a sync session of `peer`, and requests one entry. */
   ask(peer: PeerId): void {
     this.greet(peer, 1);
-    const fetch = { type: 'fetch', nonce: 1, id: 1, first: 1, last: 1, maxBytes: ENTRY_BYTES } as const;
+    this.fetch(peer, 1);
+  }
+
+  fetch(peer: PeerId, id: number): void {
+    const fetch = { type: 'fetch', nonce: 1, id, first: 1, last: 1, maxBytes: ENTRY_BYTES } as const;
     this.#server.receive(fetch, peer, this.#cx);
   }
 
@@ -67,12 +76,15 @@ class Serving {
       log,
       committed: cursor(1, 1),
       bonds: this.bonds,
-      clock: { now: () => 0 },
+      clock: { now: () => this.now },
+      pauseMs: () => this.pauseMs,
       timing: { heartbeatMs: 50, electionMs: 500 },
       maxMessageBytes: 10_000,
       wakeAfter: () => {},
-      sendTo: (peer: PeerId, { type }: EntryMessage) => {
+      sendTo: (peer: PeerId, message: EntryMessage) => {
+        const { type } = message;
         if (peer === a) return false;
+        if (type === 'run') this.answered.push(message.id);
         if (type === 'run') this.served.push(peer);
         if (type === 'unavailable') this.refused.push(peer);
         return true;
@@ -81,6 +93,26 @@ class Serving {
     return parts as unknown as SyncProviderContext<AnyStateMachine, EntryMessage>;
   }
 }
+
+it('keeps answering in time when it is slower than a peer that times out and asks again', () => {
+  const { fetchTimeoutMs, requestsPerPeer } = SETTINGS;
+  const serving = new Serving();
+  serving.pauseMs = 0.4 * fetchTimeoutMs;
+  serving.greet(b, 1);
+  /** When each request that the peer still waits for was sent. */
+  const sentAt = new Map<number, number>();
+  let [lastId, lastAnsweredAt] = [0, 0];
+  for (; serving.now < 50 * fetchTimeoutMs; serving.now += 500) {
+    for (const [id, at] of sentAt) if (serving.now - at >= fetchTimeoutMs) sentAt.delete(id);
+    while (sentAt.size < requestsPerPeer) {
+      sentAt.set(++lastId, serving.now);
+      serving.fetch(b, lastId);
+    }
+    serving.poll();
+    for (const id of serving.answered.splice(0)) if (sentAt.delete(id)) lastAnsweredAt = serving.now;
+  }
+  expect(serving.now - lastAnsweredAt).toBeLessThan(2 * fetchTimeoutMs);
+});
 
 describe('entries that were read for a peer but cannot be sent', () => {
   it.each([

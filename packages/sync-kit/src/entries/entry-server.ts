@@ -36,7 +36,7 @@ interface PeerState {
   nonce: number;
   /** The peer's `ask`, if the response could not be sent yet. */
   owed: EntryAsk | null;
-  queue: EntryFetch[];
+  queue: { readonly fetch: EntryFetch; readonly since: number }[];
   reading: number;
   /** The responses that are waiting for space in the send buffer. */
   kept: Reply[];
@@ -70,7 +70,7 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
     const state = this.#peers.get(sender);
     // Every session sends `ask` before `fetch`, so a different nonce belongs to a session that has ended.
     if (state?.nonce !== message.nonce) return true;
-    if (state.queue.length < MAX_QUEUED) state.queue.push(message);
+    if (state.queue.length < MAX_QUEUED) state.queue.push({ fetch: message, since: cx.clock.now() });
     else cx.sendTo(sender, refusal(message, cx));
     return true;
   }
@@ -131,7 +131,11 @@ export class EntryServer implements SyncProvider<AnyStateMachine, EntryMessage> 
       started = false;
       for (const [peer, state] of [...this.#peers]) {
         if (state.kept.length > 0 || state.reading >= MAX_OPEN) continue;
-        const fetch = state.queue[0];
+        // A requester discards a response that comes after its timeout, and asks again. A slow server that served old requests first
+        // would therefore send only responses that are discarded.
+        const oldest = cx.clock.now() - this.#settings.fetchTimeoutMs / 2;
+        state.queue = state.queue.filter(({ since }) => since >= oldest);
+        const fetch = state.queue[0]?.fetch;
         if (fetch === undefined) continue;
         const bytes = this.#boundOf(fetch, cx);
         if (this.#reads >= MAX_READS) return;
