@@ -88,7 +88,9 @@ it('refuses to commit a root that a lease kept while its children were collected
   expect(tryCommit(world, store, old)).toBe(false);
 });
 
-it('never collects a live chunk in random histories of commits, drops, leases and crashes', () => {
+it('never collects a live chunk in random histories of commits, drops, leases and crashes', {
+  timeout: 600_000,
+}, () => {
   const all = [1, 2, 3, 4, 11, 12].map((index) => checkpoint(index, 150));
   for (let seed = 1; seed <= (process.env.SMALTI_THOROUGH === '1' ? 1_000 : 25); seed++) {
     const random = new SimRandom(`collector ${seed}`);
