@@ -46,6 +46,8 @@ export class Replica implements ReplicaComponents {
   readonly #clockWatch: ClockWatch;
   /** Retries failed sends and proposals. */
   readonly #again: Retry;
+  /** A commit index that the applier has not been given yet, or null. */
+  #deferredCommit: Index | null = null;
 
   constructor(group: GroupComponents, born: Born, restored: Restored, lastStamp: number) {
     const { machine, timing } = group.options;
@@ -237,7 +239,22 @@ export class Replica implements ReplicaComponents {
   #committed(index: Index): void {
     this.#reportCommitted(index);
     this.skips.committed(index);
-    this.applier.advance(index);
+    const { driver } = this;
+    if (driver.leads || driver.last.index <= driver.durable) {
+      this.applier.advance(index);
+      return;
+    }
+    // An append carries new entries together with the commit index of earlier ones. The leader waits for the new entries to reach this
+    // node's disk, so start that write first, and apply while it is in flight.
+    this.#deferredCommit = index;
+    this.#group.wake();
+  }
+
+  /** Applies the committed entries that waited for this event loop turn's disk write to start. */
+  applyDeferred(): void {
+    const index = this.#deferredCommit;
+    this.#deferredCommit = null;
+    if (index !== null) this.applier.advance(index);
   }
 
   #reportCommitted(index: Index): void {

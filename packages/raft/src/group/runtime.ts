@@ -327,6 +327,8 @@ export class GroupRuntime implements GroupComponents, GroupNow {
 
   #look(replica: Replica): void {
     const { health, sync, nodeState } = this;
+    if (!health.over) replica.applyDeferred();
+    // Check again, because applying can fail.
     if (health.over) return;
     const { driver } = replica;
     this.ended.tell();

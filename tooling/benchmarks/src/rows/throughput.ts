@@ -53,8 +53,11 @@ export async function measureLoads(
     });
   await load(WARM_UP, { warmMs: 0, ms: warmMs });
   const measured = new Map<string, Measured>();
-  for (const [line, shape] of lines)
-    measured.set(line, rateOf(await load(shape, { warmMs: settleMs, ms }), true));
+  for (const [line, shape] of lines) {
+    // Many connections share few log entries, so the first warm-up leaves the code that runs once per entry uncompiled.
+    const time = { warmMs: shape.connections === 1 ? warmMs : settleMs, ms };
+    measured.set(line, rateOf(await load(shape, time), true));
+  }
   return measured;
 }
 
