@@ -142,7 +142,8 @@ export class Collector {
   *#mark(): Steps<Round | null> {
     const { env, index, journal, roots, leases } = this.#deps;
     index.clock += 1;
-    const { clock } = index;
+    // A lease without a root protects its chunks for the whole round, because a leased root may come to reference them meanwhile.
+    const clock = Math.min(index.clock, leases.since);
     // Start in a journal job, because a commit that is half done would mark its tree with the previous generation.
     let generation = 0;
     const kept = yield* call<readonly PartName[] | null>((done) => {
@@ -155,7 +156,7 @@ export class Collector {
       journal.submit(start, () => done(null, found));
     });
     this.#unmarked = new Set(leases.roots);
-    if (kept === null) return null;
+    if (kept === null || this.#stopped) return null;
     const pause: Pause = (workedMs, readBytes) => this.#pause(workedMs, readBytes);
     for (const root of kept) {
       if ((yield* markTree(this.#deps, root, pause)) !== null) {
@@ -228,8 +229,13 @@ export class Collector {
 
   *#forgetNow(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
     const { index } = this.#deps;
-    // The iteration includes roots that are leased while it runs.
-    for (const root of this.#unmarked) yield* this.#markLeased(root);
+    // The iteration includes roots that are leased while it runs. No chunk can be put during this job, so one walk per root is enough.
+    const walked = new Set<PartName>();
+    for (const root of this.#unmarked) {
+      if (walked.has(root)) this.#unmarked.delete(root);
+      else yield* this.#markLeased(root);
+      walked.add(root);
+    }
     // An index row may have been reused for another chunk meanwhile. The check then applies to that new chunk.
     for (const row of rows) {
       if (index.packOf(row) === pack && !this.#isNeeded(row, round)) index.forget(row);

@@ -61,6 +61,26 @@ describe('a collection round that is slower than checkpoints', () => {
     expect(world.missing(store, garbage)).toEqual([]);
   });
 
+  it('keeps chunks that pass from a lease without a root to a leased root', () => {
+    const world = new World();
+    const store = world.open(SLOW);
+    world.keep(store, kept);
+    world.collect();
+    const { root } = garbage.manifest;
+    const rootless = store.lease(null, FOREVER);
+    store.lease(root, FOREVER);
+    // The collector marks the leased trees in order, so this one delays the sweep.
+    const other = checkpoint(11, 200);
+    store.lease(other.manifest.root, FOREVER);
+    world.call((done) => store.put(other.parts, done));
+    world.call((done) => store.put(new Map([...garbage.parts].filter(([name]) => name !== root)), done));
+    world.collect(600);
+    world.call((done) => store.put(new Map([[root, garbage.parts.get(root) as Uint8Array]]), done));
+    rootless.release();
+    world.collect();
+    expect(absent(store, garbage)).toEqual([]);
+  });
+
   it('keeps a download that was leased while incomplete, and then completed and committed', () => {
     for (const [name, bytes] of [...garbage.parts].filter(([name]) => !kept.parts.has(name)).slice(-8)) {
       const { world, store } = duringRound(name);
