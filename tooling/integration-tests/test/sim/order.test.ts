@@ -1,6 +1,6 @@
 import { jsonCodec } from '@smalti/core';
 import type { GroupHandle } from '@smalti/raft';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { CounterCluster, outcomeOf } from '../../src/counter-cluster.ts';
 import { RegisterMachine } from '../../src/register.ts';
 import { SimCluster } from '../../src/sim-cluster.ts';
@@ -207,5 +207,27 @@ describe('a command whose sequence number another caller has used', () => {
     cluster.heal();
     expect((await sim.complete(read)).result).toBe(2);
     expect((await sim.complete(again)).result).toBe(1);
+  });
+});
+
+describe('a follower', () => {
+  it('starts writing the entries of an append before it applies the commit index in it', async () => {
+    const machine = () => new RegisterMachine();
+    const cluster = await new SimCluster({ size: 3, machine, storage: 'wal' }).ready();
+    const leader = await cluster.untilLeader();
+    const [follower] = cluster.others(leader);
+    if (follower === undefined) throw new Error('no follower');
+    await cluster.sim.runUntil(() => false, 1_000);
+    const writesInFlight: number[] = [];
+    vi.spyOn(follower.machine, 'apply').mockImplementation((command) => {
+      writesInFlight.push(follower.sim.disk.underWay);
+      return command;
+    });
+    // Without the other follower, the first entry commits only after this follower has finished writing it.
+    cluster.isolate(cluster.others(leader).find((other) => other !== follower)?.id ?? '');
+    const handle = leader.group.handle();
+    await cluster.sim.complete(handle.execute(1).then(() => handle.execute(2)));
+    await cluster.until('both are applied', () => writesInFlight.length === 2);
+    expect(writesInFlight).toEqual([1, 0]);
   });
 });
