@@ -1,10 +1,13 @@
 import {
   type Anchor,
   type Entry,
+  EntryKind,
+  encodeMachineVersion,
   type Index,
   isNameOf,
   nameOfPart,
   SmaltiError,
+  type Snapshot,
   type StoreCallback,
   sessionIdOf,
   type Term,
@@ -15,9 +18,20 @@ import { HandleCalls } from '../../src/calls/handle-calls.ts';
 import type { Request, RequestKind } from '../../src/calls/request.ts';
 import { Installer } from '../../src/checkpoints/installer.ts';
 import { Applying, keyNumber, Script } from '../group/support/applying.ts';
+import { ListMachine } from '../group/support/list-machine.ts';
 import { PartStore } from '../group/support/part-store.ts';
 
 const EPOCH = 3;
+
+/** Supports a second machine version, whose snapshots have the same format. */
+class UpgradedMachine extends ListMachine {
+  readonly version = 2;
+  readonly oldestVersion = 1;
+
+  override emptySnapshot(): Snapshot {
+    return super.emptySnapshot(1);
+  }
+}
 
 /** Plays the engine's role in installs. The test controls whether this fake refuses an install, and when its write completes. */
 class Shell {
@@ -43,8 +57,12 @@ class Shell {
 class World {
   readonly sim = new Simulation();
   readonly script = new Script(simHasher);
-  readonly ahead = new Applying(this.script, { sim: this.sim });
-  readonly behind = new Applying(this.script, { sim: this.sim, window: true });
+  readonly ahead = new Applying(this.script, { sim: this.sim, machine: new UpgradedMachine() });
+  readonly behind = new Applying(this.script, {
+    sim: this.sim,
+    machine: new UpgradedMachine(),
+    window: true,
+  });
   readonly store = new PartStore(this.behind.node.ports.scheduler);
   readonly driver = new Shell();
   readonly told: (SmaltiError | null)[] = [];
@@ -74,6 +92,7 @@ class World {
     for (let i = 0; i < 10; i++) script.say(`early ${i}`);
     await world.behind.run(sim);
     for (let i = 0; i < 200; i++) script.say(`word ${i}`, 1 + (i % 5));
+    script.add(EntryKind.version, encodeMachineVersion(2));
     script.mark();
     await world.ahead.run(sim);
     world.anchor = world.store.keep(world.ahead.captured, null);
@@ -130,6 +149,15 @@ describe('an install', () => {
     expect(behind.machine.said).toEqual(ahead.machine.said);
     const [one, other] = [behind, ahead].map(({ applier }) => applier.sessions.capture());
     expect(one?.items(0, one.length)).toEqual(other?.items(0, other.length));
+  });
+
+  it("H43: puts the checkpoint's machine version in force", async () => {
+    const world = await World.make();
+    const { version } = world.behind.applier;
+    expect(version.now).toBe(1);
+    world.install();
+    await world.durable();
+    expect(version.now).toBe(2);
   });
 
   it('H39: changes nothing before the checkpoint is marked as agreed, and replaces the machine after the log', async () => {

@@ -78,6 +78,19 @@ describe('a skip in the log', () => {
     expect(world.skipsInLog.committed).toMatchObject([{ at: cursorOf(added) }]);
   });
 
+  it('H47: stops a node that has applied the command, but not one that skipped it or started after it', () => {
+    const world = new World();
+    const { skipsInLog } = world;
+    const entry = world.script.say('one');
+    const added = world.skip(nameOfEntry(entry));
+    const check = (): void => skipsInLog.checkPassedOver(added);
+    expect(check).toThrow(expect.objectContaining({ code: 'DIVERGED', details: { index: entry.index } }));
+    skipsInLog.passOver(entry.index);
+    expect(check).not.toThrow();
+    skipsInLog.appliesFrom(entry.index);
+    expect(check).not.toThrow();
+  });
+
   it('spans the entries between the command and itself, while it is in the log', () => {
     const world = new World();
     world.script.say('before');
