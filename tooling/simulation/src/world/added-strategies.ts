@@ -1,5 +1,5 @@
 import { behind } from '@smalti/core';
-import { logReplay } from '@smalti/log-replay';
+import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import type { AnyStateSync } from '@smalti/raft';
 
 /**
@@ -13,8 +13,12 @@ export type AddedStrategy = (typeof ADDED_STRATEGIES)[number];
  * Returns log replay under another name and signature. Each message starts with a byte that identifies the signature.
  * @param onForeign is called with the signature of a message that belongs to another strategy.
  */
-export function addedStrategy(signature: AddedStrategy, onForeign: (other: string) => void): AnyStateSync {
-  const replay: AnyStateSync = logReplay();
+export function addedStrategy(
+  signature: AddedStrategy,
+  options: LogReplayOptions,
+  onForeign: (other: string) => void,
+): AnyStateSync {
+  const replay: AnyStateSync = logReplay(options);
   const tag = ADDED_STRATEGIES.indexOf(signature);
   return {
     ...replay,

@@ -322,7 +322,7 @@ export class World {
     }
     const { windowBytes, maxAppendBytes, leases = false } = this.settings;
     const added = member.addedStrategies.map((signature) =>
-      addedStrategy(signature, (other) =>
+      addedStrategy(signature, this.#sessionOptions, (other) =>
         this.truth.violate(
           'a strategy receives only its own messages',
           `${id}: ${signature} received one of ${other}`,
@@ -393,8 +393,8 @@ export class World {
    * @param member null for a process that is not one of the members.
    */
   #waysOf(liar: Liar, member: Member | null): readonly SyncStrategy[] {
-    const { checkpoints, sessionBytes, plugins } = this.settings;
-    const options = sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
+    const { checkpoints, plugins } = this.settings;
+    const options = this.#sessionOptions;
     const { parts, entries } = this.truth.bounds;
     const replay = liar.of(logReplay({ ...options, ...entries })) as unknown as SyncStrategy;
     const own =
@@ -403,6 +403,12 @@ export class World {
         : [liar.of(snapshotSync({ ...options, ...parts })) as unknown as SyncStrategy, replay];
     const ways = this.plugins?.with(own, member) ?? own;
     return checkpoints?.auto === true ? [autoSync(ways, plugins) as unknown as SyncStrategy] : ways;
+  }
+
+  /** The run's memory limit for sync sessions, as an option of a strategy. `SessionWatch` checks it for all strategies. */
+  get #sessionOptions(): { readonly windowBytes?: number } {
+    const { sessionBytes } = this.settings;
+    return sessionBytes === undefined ? {} : { windowBytes: sessionBytes };
   }
 
   #checkpointsOf(member: Member): Omit<CheckpointOptions, 'store'> {
