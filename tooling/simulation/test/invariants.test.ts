@@ -69,6 +69,14 @@ describe('one group has one cluster', () => {
   });
 });
 
+it('an entry is superseded only if it contradicts the committed log', () => {
+  const scene = new Scene(oneCluster);
+  const end = scene.marker();
+  const terms = (index: number) => [1, 2, 3].filter((term) => scene.truth.isSuperseded({ index, term }));
+  expect(terms(end)).toEqual([1, 3]);
+  expect(terms(end + 1)).toEqual([1]);
+});
+
 describe('checkpoints at one index are equal', () => {
   it('rejects a different root', () => {
     expect(after(rootsAreEqual, (scene, at) => scene.keeps('n2', at, rootOf(2)))).toContain('n2 has 2222');

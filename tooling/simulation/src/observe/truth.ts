@@ -149,6 +149,11 @@ export class Truth {
     return [...found.values()];
   }
 
+  /** Returns true if the entry can never be committed, because the committed log has another entry at its index or ends in a later term. */
+  isSuperseded({ index, term }: Place): boolean {
+    return index <= this.end ? this.committed[index] !== term : (this.committed[this.end] ?? 0) > term;
+  }
+
   /** Returns true if the node believes that it is the leader. */
   isLeader(node: string): boolean {
     return this.leaders.get(this.mirror(node).hard.term) === node;

@@ -445,7 +445,8 @@ class Run {
    */
   #isAtRest(): boolean {
     const { truth } = this.#world;
-    const newest = truth.inForce;
+    // A node that never returns may keep an uncommitted configuration in its log.
+    const newest = truth.inForce.filter((at) => !truth.isSuperseded(at));
     const configuration = newest.length === 1 ? newest[0]?.configuration : undefined;
     if (configuration === undefined || configuration.outgoing.length > 0) return false;
     const named = new Map(membersOf(configuration).map((each) => [keyOf(each), each.address]));
