@@ -119,6 +119,7 @@ function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, pe
       await load.kill();
     }
   };
+  const during = perSecond === 0 ? '' : ', during writes';
   const ceiling: Contender = {
     ...BARE_TRANSFER,
     measure: async ({ share }) =>
@@ -126,7 +127,7 @@ function joinRow(builds: readonly Build[], { name, values, line, keys, bytes, pe
   };
   return {
     name,
-    title: `Catch-up of a new member by snapshot, ${values} values, timed from process start`,
+    title: `Catch-up of a new member by snapshot, ${values} values${during}, timed from process start`,
     unit: 'ms',
     each: 'key',
     lines: [line, TRANSFER],
