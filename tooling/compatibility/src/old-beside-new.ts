@@ -4,7 +4,7 @@
  * - A group on the release's data is upgraded node by node, rolled back as far as possible and upgraded again, while clients write. The
  *   leader is restarted each time. No write may be lost, and no client may wait longer than a change of leader takes.
  * - With today's core and host packages, the release's plugins pass today's conformance suites and most of the release's own.
- * - New plugins of every kind pass their suites with the release's packages, which are installed from a registry on this machine.
+ * - New plugins of every kind that the release knows pass their suites with its packages, installed from a registry on this machine.
  *
  * Usage: pnpm old-beside-new [--release 0.2.0] [--clients 8] [--rounds 2]
  */

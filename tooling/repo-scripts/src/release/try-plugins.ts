@@ -2,31 +2,27 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Machine } from '../machine.ts';
 
-const KINDS = [
-  'storage',
-  'transport',
-  'state-sync',
-  'state-machine',
-  'discovery',
-  'ticket-validator',
-] as const;
+/** The kinds of plugin that releases 0.1.0 and 0.2.0 have a conformance suite for. */
+const RELEASED_KINDS = ['storage', 'transport', 'state-sync', 'state-machine'];
+const KINDS = [...RELEASED_KINDS, 'discovery', 'ticket-validator'];
 
 /**
  * Creates a plugin of each kind in an empty folder, as its author would, installs its dependencies, and runs its suite and
  * build.
  *
- * @param version overrides the version of the Smalti packages that a new plugin depends on.
+ * @param version makes the new plugins depend on the packages of this earlier release.
  */
 export async function tryPlugins(machine: Machine, env: NodeJS.ProcessEnv, version?: string): Promise<void> {
   const withWhat = version === undefined ? '' : ` with Smalti ${version}`;
   const nameOf = (kind: string): string => `my-${kind}${version === undefined ? '' : `-${version}`}`;
+  const kinds = version === undefined ? KINDS : RELEASED_KINDS;
   // npm caches the initializer in one place, so create the plugins sequentially.
-  for (const kind of KINDS)
+  for (const kind of kinds)
     await machine.run('npm', ['create', '--yes', 'smalti-plugin', nameOf(kind), '--', `--${kind}`], env);
   await Promise.all(
-    KINDS.map(async (kind) => {
+    kinds.map(async (kind) => {
       const folder = join(machine.place, nameOf(kind));
-      if (version !== undefined) askFor(version, join(folder, 'package.json'));
+      if (version !== undefined) targetRelease(version, folder);
       console.log(`a new ${kind} passes ${await tryPlugin(machine, env, folder)} cases${withWhat}`);
     }),
   );
@@ -43,7 +39,12 @@ async function tryPlugin(machine: Machine, env: NodeJS.ProcessEnv, folder: strin
   return passed;
 }
 
-function askFor(version: string, path: string): void {
-  const text = readFileSync(path, 'utf8');
-  writeFileSync(path, text.replace(/("@smalti\/[\w-]+": )"[^"]+"/g, `$1"${version}"`));
+/** Makes a new plugin depend on an earlier release, whose storage suite does not know the ability `files`. */
+function targetRelease(version: string, folder: string): void {
+  replaceIn(join(folder, 'package.json'), /("@smalti\/[\w-]+": )"[^"]+"/g, `$1"${version}"`);
+  replaceIn(join(folder, 'test', 'compliance.test.ts'), /, 'files'/, '');
+}
+
+function replaceIn(path: string, pattern: RegExp, replacement: string): void {
+  writeFileSync(path, readFileSync(path, 'utf8').replace(pattern, replacement));
 }
