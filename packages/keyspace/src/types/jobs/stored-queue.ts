@@ -218,7 +218,8 @@ export class StoredQueue {
 
   /**
    * Ends an expired lease. The job returns to the place that it had when it was put, ahead of any backlog, because it may be blocking
-   * other jobs with the same concurrency key.
+   * other jobs with the same concurrency key. The place is exact only to the time in the id: random ids use one microsecond each, so a
+   * job of a large batch can return behind the rest of that batch. It keeps its concurrency slot, and with it its turn within its key.
    */
   recover(job: JobRecord): void {
     this.#record('failed', job, 'the lease expired');
