@@ -214,6 +214,12 @@ importers:
       '@opentelemetry/api':
         specifier: ^1.4.0
         version: 1.10.0
+      express-session:
+        specifier: ^1.17.0
+        version: 1.19.0
+      socket.io-adapter:
+        specifier: ^2.5.5
+        version: 2.5.9
     devDependencies:
       '@biomejs/biome':
         specifier: 2.6.8
@@ -327,9 +333,6 @@ importers:
 
   apps/web-service:
     dependencies:
-      '@smalti/adapters':
-        specifier: workspace:^
-        version: link:../../packages/adapters
       express:
         specifier: 'catalog:'
         version: 5.3.0
@@ -364,54 +367,21 @@ importers:
 
   packages/adapters:
     devDependencies:
-      '@fastify/cookie':
-        specifier: 'catalog:'
-        version: 11.1.6
-      '@fastify/session':
-        specifier: 'catalog:'
-        version: 11.2.2
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
-      '@types/express':
-        specifier: 'catalog:'
-        version: 5.0.6
       '@types/express-session':
         specifier: 'catalog:'
         version: 1.19.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
-      express:
-        specifier: 'catalog:'
-        version: 5.3.0
-      express-rate-limit:
-        specifier: 'catalog:'
-        version: 8.7.6(express@5.3.0)
       express-session:
         specifier: 'catalog:'
         version: 1.19.0
-      fastify:
-        specifier: 'catalog:'
-        version: 5.12.10
-      keyv:
-        specifier: 'catalog:'
-        version: 6.2.0
-      keyv-5:
-        specifier: 'catalog:'
-        version: keyv@5.6.0
-      smalti:
-        specifier: workspace:^
-        version: link:../smalti
-      socket.io:
-        specifier: 'catalog:'
-        version: 4.8.4
       socket.io-adapter:
         specifier: 'catalog:'
         version: 2.5.9
-      socket.io-client:
-        specifier: 'catalog:'
-        version: 4.8.4
       typescript:
         specifier: 'catalog:'
         version: 7.0.2
@@ -1034,6 +1004,9 @@ importers:
 
   packages/smalti:
     dependencies:
+      '@smalti/adapters':
+        specifier: workspace:^
+        version: link:../adapters
       '@smalti/client':
         specifier: workspace:^
         version: link:../client
@@ -1065,12 +1038,51 @@ importers:
         specifier: workspace:^
         version: link:../transport-memory
     devDependencies:
+      '@fastify/cookie':
+        specifier: 'catalog:'
+        version: 11.1.6
+      '@fastify/session':
+        specifier: 'catalog:'
+        version: 11.2.2
       '@smalti/config':
         specifier: workspace:^
         version: link:../../tooling/config
+      '@types/express':
+        specifier: 'catalog:'
+        version: 5.0.6
+      '@types/express-session':
+        specifier: 'catalog:'
+        version: 1.19.0
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0
+      express-rate-limit:
+        specifier: 'catalog:'
+        version: 8.7.6(express@5.3.0)
+      express-session:
+        specifier: 'catalog:'
+        version: 1.19.0
+      fastify:
+        specifier: 'catalog:'
+        version: 5.12.10
+      keyv:
+        specifier: 'catalog:'
+        version: 6.2.0
+      keyv-5:
+        specifier: 'catalog:'
+        version: keyv@5.6.0
+      socket.io:
+        specifier: 'catalog:'
+        version: 4.8.4
+      socket.io-adapter:
+        specifier: 'catalog:'
+        version: 2.5.9
+      socket.io-client:
+        specifier: 'catalog:'
+        version: 4.8.4
       typescript:
         specifier: 'catalog:'
         version: 7.0.2

@@ -2,12 +2,13 @@
  * The HTTP side of the service. Sessions, rate limit counters and the mail queue are stored in Smalti, so any replica can serve any
  * request.
  */
-import { SmaltiRateLimitStore } from '@smalti/adapters/express-rate-limit';
-import { SmaltiSessionStore } from '@smalti/adapters/express-session';
+
 import express, { type Express, type RequestHandler } from 'express';
 import { rateLimit } from 'express-rate-limit';
 import session from 'express-session';
 import type { Collections } from 'smalti';
+import { SmaltiRateLimitStore } from 'smalti/adapters/express-rate-limit';
+import { SmaltiSessionStore } from 'smalti/adapters/express-session';
 import { mailQueue } from './jobs.ts';
 
 declare module 'express-session' {

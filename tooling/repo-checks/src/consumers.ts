@@ -37,6 +37,8 @@ export function checkConsumer(root: string, published: readonly Package[], host:
     // Only this repository's packages import an `internal` entry point, and those packages have the Node.js types.
     const entries = published
       .flatMap(({ manifest }) => entriesOf(manifest))
+      // The adapters need their frameworks' types, with which the test of the `smalti` package compiles them.
+      .filter((entry) => !entry.startsWith('smalti/adapters/'))
       .filter((entry) => host === 'Node.js' || !entry.endsWith('/internal'));
     writeFileSync(join(scratch, 'package.json'), '{"type":"module"}');
     writeFileSync(join(scratch, 'main.ts'), entries.map((entry) => `import '${entry}';\n`).join(''));

@@ -123,7 +123,7 @@ export const zones: readonly Zone[] = [
   {
     folder: 'apps/web-service/src',
     portsOnly: false,
-    mayImport: ['smalti', '@smalti/adapters', anyLibrary, node],
+    mayImport: ['smalti', anyLibrary, node],
   },
   { folder: 'apps/*/src', portsOnly: false, mayImport: ['@smalti/*', anyLibrary, node] },
 ];

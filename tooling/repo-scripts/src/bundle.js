@@ -1,10 +1,11 @@
 /**
  * Bundles the compiled packages for one-package.js. Libraries in `devDependencies` of the root package.json are included, and those in
- * `dependencies` stay imports. The result must survive a second bundler, so it never calls `require` and reads no file beside itself.
+ * `dependencies` stay imports, as do the frameworks of the adapters. The result must survive a second bundler, so it never calls `require` and
+ * reads no file beside itself.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { basename, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { build } from 'rolldown';
 import { esmExternalRequirePlugin } from 'rolldown/plugins';
 
@@ -16,11 +17,19 @@ const withoutRequireImport = {
   renderChunk: (code) => code.replace(/^import "node:module";\n/m, ''),
 };
 
-/** Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules. */
+/**
+ * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules, and an
+ * entry keeps its path relative to the command's folder.
+ */
 export async function bundle({ root, entries, command, alias }) {
-  const { dependencies = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const isInstalled = (id) => Object.keys(dependencies).some((name) => `${id}/`.startsWith(`${name}/`));
-  const named = (paths) => Object.fromEntries(paths.map((path) => [basename(path, '.js'), path]));
+  const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  const installed = Object.keys({
+    ...manifestOf('.').dependencies,
+    ...manifestOf('packages/adapters').peerDependencies,
+  });
+  const isInstalled = (id) => installed.some((name) => `${id}/`.startsWith(`${name}/`));
+  const nameOf = (path) => relative(dirname(command), path).replaceAll('\\', '/').replace(/\.js$/, '');
+  const named = (paths) => Object.fromEntries(paths.map((path) => [nameOf(path), path]));
   const common = {
     cwd: root,
     platform: 'node',

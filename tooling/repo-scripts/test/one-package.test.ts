@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import {
-  cpSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
 
@@ -81,31 +81,76 @@ it('bundles smalti/client for browsers, with no imports left', () => {
   expect(run(root, '--input-type=module', '-e', program)).toBe('[]');
 });
 
-it('works with the packed adapters, whose types fit both it and their frameworks', () => {
-  const [source, modules] = [join(root, 'packages/adapters'), join(project, 'node_modules')];
-  const [tarball, installed] = [join(home, 'adapters.tgz'), join(modules, '@smalti/adapters')];
-  execFileSync('pnpm', ['pack', '--out', tarball], { cwd: source });
-  mkdirSync(installed, { recursive: true });
-  execFileSync('tar', ['-xzf', tarball, '-C', installed, '--strip-components=1']);
-  const { dependencies, devDependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
-    readFileSync(join(installed, 'package.json'), 'utf8'),
-  );
-  const required = Object.keys(peerDependencies).filter((name) => !peerDependenciesMeta[name]?.optional);
-  expect([dependencies, required]).toEqual([undefined, []]);
-  // Each adapter loads even if the frameworks of the other adapters are not installed.
-  const imports = ['keyv', 'fastify-session', 'express-rate-limit'].map(
-    (name) => `require('@smalti/adapters/${name}');`,
-  );
-  run(project, '-e', imports.join(''));
+describe('the adapters', () => {
+  const modules = join(project, 'node_modules');
+  const program = readFileSync(join(import.meta.dirname, '../programs/adapters.mts'), 'utf8');
+  const tsc = (module: string, file: string) =>
+    run(
+      project,
+      join(root, 'node_modules/typescript/bin/tsc'),
+      ...['--noEmit', '--strict', '--skipLibCheck', '--module', module, '--types', 'node', file],
+    );
 
-  for (const name of Object.keys(devDependencies).filter((each) => !each.includes('smalti'))) {
-    mkdirSync(dirname(join(modules, name)), { recursive: true });
-    symlinkSync(realpathSync(join(source, 'node_modules', name)), join(modules, name), 'junction');
+  function installFrameworks(): void {
+    const source = join(root, 'packages/smalti');
+    const { devDependencies } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8'));
+    for (const name of Object.keys(devDependencies).filter((each) => !each.includes('smalti'))) {
+      if (existsSync(join(modules, name))) continue;
+      mkdirSync(dirname(join(modules, name)), { recursive: true });
+      symlinkSync(realpathSync(join(source, 'node_modules', name)), join(modules, name), 'junction');
+    }
   }
-  cpSync(join(import.meta.dirname, '../programs/adapters.mts'), join(project, 'adapters.mts'));
-  const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', 'node'];
-  expect(run(project, join(root, 'node_modules/typescript/bin/tsc'), ...options, 'adapters.mts')).toBe('');
-  expect(run(project, 'adapters.mts')).toBe('works');
+
+  beforeAll(() => {
+    const [tarball, installed] = [join(home, 'adapters.tgz'), join(modules, '@smalti/adapters')];
+    execFileSync('pnpm', ['pack', '--out', tarball], { cwd: join(root, 'packages/adapters') });
+    mkdirSync(installed, { recursive: true });
+    execFileSync('tar', ['-xzf', tarball, '-C', installed, '--strip-components=1']);
+  });
+
+  it.each(['smalti', '@smalti/adapters'])('of %s need no framework of another adapter', (name) => {
+    const {
+      dependencies = {},
+      peerDependencies,
+      peerDependenciesMeta,
+    } = JSON.parse(readFileSync(join(modules, name, 'package.json'), 'utf8'));
+    const required = Object.keys(peerDependencies).filter((each) => !peerDependenciesMeta[each]?.optional);
+    expect([dependencies, required]).toEqual([{}, []]);
+    const prefix = name === 'smalti' ? 'smalti/adapters' : name;
+    const imports = ['keyv', 'fastify-session', 'express-rate-limit'].map(
+      (each) => `require('${prefix}/${each}');`,
+    );
+    run(project, '-e', imports.join(''));
+  });
+
+  it.each(['smalti/adapters', '@smalti/adapters'])(
+    'of %s work, with types that fit their frameworks',
+    (prefix) => {
+      installFrameworks();
+      writeFileSync(join(project, 'adapters.mts'), program.replaceAll('smalti/adapters', prefix));
+      expect(tsc('nodenext', 'adapters.mts')).toBe('');
+      expect(run(project, 'adapters.mts')).toBe('works');
+    },
+  );
+
+  it('work as CommonJS, on the copies of the frameworks that the program has', () => {
+    installFrameworks();
+    const names = ['express-rate-limit', 'express-session', 'fastify-session', 'keyv', 'socket.io'];
+    const typed = names.map(
+      (name, i) => `import a${i} = require('smalti/adapters/${name}');\n// @ts-expect-error\na${i}.missing;`,
+    );
+    writeFileSync(join(project, 'adapters.cts'), typed.join('\n'));
+    expect(tsc('node16', 'adapters.cts')).toBe('');
+    const script = `
+      const [, sessions, , , sockets] = ${JSON.stringify(names)}.map((name) => require('smalti/adapters/' + name));
+      require('smalti').openSmalti({ logger: { error: console.error } }).then(async (smalti) => {
+        const io = new (require('socket.io').Server)({ adapter: sockets.createAdapter(smalti, { onError() {} }) });
+        console.log(new sessions.SmaltiSessionStore(smalti) instanceof require('express-session').Store,
+          io.of('/').adapter instanceof require('socket.io-adapter').Adapter);
+        await smalti.close();
+      });`;
+    expect(run(project, '--no-experimental-require-module', '-e', script)).toBe('true true');
+  });
 });
 
 /** Each of these names is defined only in the HTTP, RESP, CLI or metrics code. */

@@ -2,8 +2,8 @@ import { randomUUID } from 'node:crypto';
 import Keyv, { type KeyvStorageAdapter } from 'keyv';
 import Keyv5, { type KeyvStoreAdapter } from 'keyv-5';
 import { describe, expect, it } from 'vitest';
-import { SmaltiKeyv5Store, SmaltiKeyvStore } from '../src/keyv.ts';
-import type { SmaltiMaps } from '../src/smalti.ts';
+import { SmaltiKeyv5Store, SmaltiKeyvStore } from '../../src/adapters/keyv.ts';
+import type { Collections } from '../../src/index.ts';
 import { closedSmalti, MINUTE, openMemberAndClient } from './support.ts';
 
 const { sides, ttlMinutes } = await openMemberAndClient();
@@ -23,9 +23,9 @@ interface Cache {
   on(event: 'error', listener: (error: unknown) => void): unknown;
 }
 
-const open6 = (smalti: SmaltiMaps, namespace: string): Cache =>
+const open6 = (smalti: Collections, namespace: string): Cache =>
   new Keyv(new SmaltiKeyvStore(smalti) satisfies KeyvStorageAdapter, { namespace });
-const open5 = (smalti: SmaltiMaps, namespace: string): Cache =>
+const open5 = (smalti: Collections, namespace: string): Cache =>
   new Keyv5(new SmaltiKeyv5Store(smalti) satisfies KeyvStoreAdapter, { namespace });
 
 async function entriesOf(cache: Cache): Promise<unknown[]> {

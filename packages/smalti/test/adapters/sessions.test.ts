@@ -6,9 +6,12 @@ import express from 'express';
 import expressSession from 'express-session';
 import Fastify from 'fastify';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { SmaltiSessionStore as ExpressStore, type SessionStoreOptions } from '../src/express-session.ts';
-import { SmaltiSessionStore as FastifyStore } from '../src/fastify-session.ts';
-import type { SmaltiMaps } from '../src/smalti.ts';
+import {
+  SmaltiSessionStore as ExpressStore,
+  type SessionStoreOptions,
+} from '../../src/adapters/express-session.ts';
+import { SmaltiSessionStore as FastifyStore } from '../../src/adapters/fastify-session.ts';
+import type { Collections } from '../../src/index.ts';
 import { closedSmalti, Gate, MINUTE, openMemberAndClient, serve } from './support.ts';
 
 declare module 'express-session' {
@@ -26,7 +29,7 @@ const { sides, ttlMinutes } = await openMemberAndClient();
 const secret = 'a secret of at least thirty-two characters';
 
 interface Setup {
-  readonly smalti: SmaltiMaps;
+  readonly smalti: Collections;
   readonly options: SessionStoreOptions;
   readonly maxAge?: number;
   readonly gate: Gate;

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { connectSmalti, openSmalti, type ReplicatedMap } from 'smalti';
 import { afterAll, type MockInstance, onTestFinished, vi } from 'vitest';
+import { connectSmalti, openSmalti, type ReplicatedMap } from '../../src/index.ts';
 
 const ignore = (): void => {};
 export const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };

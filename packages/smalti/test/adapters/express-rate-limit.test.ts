@@ -2,14 +2,14 @@ import { randomUUID } from 'node:crypto';
 import express from 'express';
 import { type Options, rateLimit } from 'express-rate-limit';
 import { describe, expect, it, vi } from 'vitest';
-import { SmaltiRateLimitStore } from '../src/express-rate-limit.ts';
-import type { SmaltiRateLimiters } from '../src/smalti.ts';
+import { SmaltiRateLimitStore } from '../../src/adapters/express-rate-limit.ts';
+import type { Collections } from '../../src/index.ts';
 import { closedSmalti, MINUTE, openMemberAndClient, serve } from './support.ts';
 
 const { sides } = await openMemberAndClient();
 
 /** Starts an application that limits each user to three requests a minute. */
-async function start(smalti: SmaltiRateLimiters, name: string, options: Partial<Options> = {}) {
+async function start(smalti: Collections, name: string, options: Partial<Options> = {}) {
   const limiter = rateLimit({
     store: new SmaltiRateLimitStore(smalti, { name }),
     windowMs: MINUTE,

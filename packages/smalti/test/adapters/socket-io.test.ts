@@ -4,13 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectSmalti, openSmalti, textCodec } from 'smalti';
 import { Server } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { SmaltiTopics } from '../src/smalti.ts';
-import { createAdapter, type SocketIoAdapterOptions } from '../src/socket-io.ts';
+import { createAdapter, type SocketIoAdapterOptions } from '../../src/adapters/socket-io.ts';
+import { connectSmalti, openSmalti, textCodec } from '../../src/index.ts';
 import { listen, logger } from './support.ts';
+
+type SmaltiTopics = Parameters<typeof createAdapter>[0];
 
 async function freeAddress(): Promise<string> {
   const server = createServer();

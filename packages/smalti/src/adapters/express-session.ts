@@ -1,0 +1,1 @@
+export * from '@smalti/adapters/express-session';

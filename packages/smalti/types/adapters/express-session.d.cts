@@ -1,0 +1,3 @@
+// The types of `require('smalti/adapters/express-session')`: see ../index.d.cts.
+// @ts-ignore
+export * from '../../dist/adapters/express-session.js';

@@ -1,0 +1,3 @@
+// The types of `require('smalti/adapters/fastify-session')`: see ../index.d.cts.
+// @ts-ignore
+export * from '../../dist/adapters/fastify-session.js';

@@ -1,0 +1,3 @@
+// The types of `require('smalti/adapters/keyv')`: see ../index.d.cts.
+// @ts-ignore
+export * from '../../dist/adapters/keyv.js';
