@@ -17,6 +17,7 @@ import {
   settingName,
   UsageError,
 } from '../settings/index.ts';
+import { requireTicketClaims } from '../settings/node-settings.ts';
 import { checked } from '../settings/take.ts';
 import { JwtValidator, RemoteKeySet } from '../tickets/index.ts';
 import { LiveFiles } from './live-files.ts';
@@ -103,6 +104,8 @@ export class NodeServers {
   ): Promise<void> {
     const access = await accessOf(settings, this.#files);
     if (settings.ticketJwksUrl !== undefined) {
+      // `KvNode.start` also takes settings that a program has built itself, which no parser has checked.
+      requireTicketClaims(settings, settingName(settings, 'ticketJwksUrl'));
       const clock = service.ports?.clock ?? nodeClock;
       this.#keySet = new RemoteKeySet(settings.ticketJwksUrl, { clock, fetch, logger });
     }

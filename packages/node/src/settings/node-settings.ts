@@ -11,6 +11,7 @@ import { SettingsSource } from './settings-source.ts';
 import type { Flags } from './take.ts';
 import { UsageError } from './usage-error.ts';
 
+const TICKET_CLAIMS = ['ticketIssuer', 'ticketAudience'] as const;
 const AUTOPILOT = ['maxVoters', 'promoteAfterMs', 'replaceAfterMs', 'forgetAfterMs'] as const;
 const ARCHIVE = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const;
 
@@ -126,7 +127,7 @@ function checkDiscovery(source: SettingsSource): void {
 
 function checkTickets(source: SettingsSource): void {
   const values = source.values();
-  const { ticketJwksUrl, requireJoinTicket, plugins } = values;
+  const { requireJoinTicket, plugins } = values;
   const keySources = ['ticketKeyFile', 'ticketKey', 'ticketJwksUrl'] as const;
   const keyed = keySources.find((name) => values[name] !== undefined) ?? null;
   const hasPlugin = plugins.ticketValidator !== undefined;
@@ -137,14 +138,27 @@ function checkTickets(source: SettingsSource): void {
       undefined,
       'cannot be given with plugins.ticketValidator; give only one of them',
     );
-  for (const name of ['ticketIssuer', 'ticketAudience'] as const) {
+  for (const name of TICKET_CLAIMS)
     if (keyed === null && values[name] !== undefined) throw source.error(name, undefined, needsKey);
-    if (ticketJwksUrl === undefined || values[name] !== undefined) continue;
-    const rule = `needs ${settingName(source, name)}, because an identity provider also signs tokens for other applications`;
-    throw source.error('ticketJwksUrl', undefined, rule);
-  }
+  if (values.ticketJwksUrl !== undefined)
+    requireTicketClaims({ ...values, origin: source.origin }, source.where('ticketJwksUrl'));
   if (keyed === null && !hasPlugin && requireJoinTicket)
     throw source.error('requireJoinTicket', undefined, `${needsKey} or plugins.ticketValidator`);
+}
+
+/**
+ * Checks that settings with a JWKS URL also have an issuer and an audience.
+ * @param where names the URL's setting in the error.
+ * @throws UsageError that names the missing setting.
+ */
+export function requireTicketClaims(
+  settings: Pick<AllSettings, 'origin' | (typeof TICKET_CLAIMS)[number]>,
+  where: string,
+): void {
+  const missing = TICKET_CLAIMS.find((name) => !settings[name]);
+  if (missing === undefined) return;
+  const rule = `needs ${settingName(settings, missing)}, because an identity provider also signs tokens for other applications`;
+  throw new UsageError(where, undefined, rule);
 }
 
 function checkArchive(source: SettingsSource): void {

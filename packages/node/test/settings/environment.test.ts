@@ -41,6 +41,13 @@ it('prefers flags to variables, and variables to the config file', () => {
   });
 });
 
+it('refuses a JWKS URL whose audience is an empty variable', () => {
+  const environment = { SMALTI_TICKET_JWKS_URL: 'https://127.0.0.1:1/', SMALTI_TICKET_AUDIENCE: '' };
+  expect(() => nodeSettings({ ...FLAGS, 'ticket-issuer': 'a' }, environment)).toThrow(
+    'SMALTI_TICKET_JWKS_URL: needs --ticket-audience',
+  );
+});
+
 it('names the variable that has an invalid value', () => {
   expect(() => nodeSettings(FLAGS, { SMALTI_LOG_LEVEL: 'loud' })).toThrow(
     /^SMALTI_LOG_LEVEL "loud": must be one of/,

@@ -85,6 +85,14 @@ async function get(node: KvNode, path: string): Promise<{ status: number; json: 
 }
 
 describe('KvNode, alone in its group', () => {
+  it.each([
+    [{ ticketAudience: 'a' }, '--ticket-issuer'],
+    [{ ticketIssuer: 'a' }, '--ticket-audience'],
+  ])('refuses a JWKS URL with only %j in settings that the program has built', async (given, missing) => {
+    const settings = { ...given, passwords: ['a password'], ticketJwksUrl: 'https://127.0.0.1:1/' };
+    await expect(start(settings)).rejects.toThrow(`--ticket-jwks-url: needs ${missing}`);
+  });
+
   it('serves Redis clients and HTTP from one state, and keeps it over a restart', async () => {
     const first = await start();
     await online(first);

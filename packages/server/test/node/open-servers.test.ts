@@ -26,6 +26,17 @@ it('refuses an unknown option', async () => {
   await expect(opening).rejects.toMatchObject({ code: 'BAD_OPTION', details: { option: 'resp' } });
 });
 
+it.each([
+  [{ ticketAudience: 'a' }, 'ticketIssuer'],
+  [{ ticketIssuer: 'a' }, 'ticketAudience'],
+])('refuses a JWKS URL with only %j', async (given, missing) => {
+  const group = new FakeGroup();
+  const options = { ...given, ticketJwksUrl: 'https://127.0.0.1:1/' };
+  await expect(openServers({ group, machine: group.machine }, options)).rejects.toThrow(
+    `ticketJwksUrl: needs ${missing}`,
+  );
+});
+
 it('opens only the requested servers', async () => {
   const group = new FakeGroup();
   const servers = await openServers({ group, machine: group.machine }, { http: '127.0.0.1:0' });
