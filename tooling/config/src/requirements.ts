@@ -36,6 +36,7 @@ const TABLE = {
     isMet: () => succeeds('/usr/bin/python3', '-c', 'import redis'),
   },
   dnsmasq: { what: 'dnsmasq', debian: 'dnsmasq-base', isMet: () => dnsmasqPath() !== undefined },
+  nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
   chromium: { what: 'Chromium', debian: 'chromium', isMet: () => chromiumPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },
   // Version 4.18 refuses writes for its first 15 seconds.
@@ -99,6 +100,10 @@ export function weedPath(): string | undefined {
 
 export function dnsmasqPath(): string | undefined {
   return findProgram('dnsmasq', ['/usr/sbin']);
+}
+
+export function nginxPath(): string | undefined {
+  return findProgram('nginx', ['/usr/sbin']);
 }
 
 /** `SMALTI_CHROMIUM` overrides the search. */
