@@ -16,6 +16,7 @@ function seedsWith(canReach: (plan: Plan) => boolean): Pick<Bug, 'run' | 'maxSee
 export const BUGS: readonly Bug[] = [
   {
     id: 'votes-drift',
+    seed: 3,
     ...seedsWith(({ shape }) => shape.durable > 0 && shape.ephemeral > 0),
     what: 'a restarting durable voter loses its vote to an ephemeral member, and never gets it back',
     marks: {
@@ -28,6 +29,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'voter-takes-its-vote-along',
+    seed: 30,
     ...seedsWith(({ shape, faults }) => shape.durable === 0 && faults.includes('scale')),
     what: 'an ephemeral voter without a replacement closes with its vote',
     marks: { 'shrinks-voters': 'false' },
@@ -35,6 +37,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'watch-resumes-in-dropped-entry',
+    seed: 3,
     ...seedsWith(({ workloads }) => workloads.includes('imports')),
     what: 'a watch resumes in the middle of an entry whose first changes the node has dropped',
     marks: { 'lost-moves-forward': 'true' },
@@ -42,6 +45,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'watch-resumes-in-other-history',
+    seed: 4,
     ...seedsWith(({ workloads, restores }) => workloads.includes('watches') && restores),
     what: 'a watch resumes after a restore at a position of the old cluster',
     marks: { 'position-is-foreign': 'false' },
@@ -49,6 +53,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'sole-voter-logs-no-jump',
+    seed: 74,
     ...seedsWith(({ shape, workloads }) => shape.durable === 1 && workloads.includes('locks')),
     what: 'a sole voter that restarts with a wrong clock ends the leases of its clients',
     marks: { 'leases-are-orphaned': 'true' },
@@ -56,6 +61,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'calendar-stays-ahead',
+    seed: 35,
     ...seedsWith(
       ({ workloads, faults }) => workloads.includes('schedules') && faults.includes('wrong-clock'),
     ),
