@@ -1,4 +1,5 @@
 import type { Bug } from '@smalti/simulation/plant';
+import { foundBy } from '../found-by.ts';
 import type { BackendName } from './app-cluster.ts';
 import type { WorkloadName } from './rounds.ts';
 
@@ -16,43 +17,34 @@ const CALLS = 'packages/client/src/calls.ts';
 const LINK = 'packages/client/src/link.ts';
 const SUBSCRIPTIONS = 'packages/client/src/subscriptions.ts';
 
-type Unassigned<B = Bug> = B extends unknown ? Omit<B, 'run'> : never;
-
-function foundBy(workload: WorkloadName, backend: BackendName, bugs: readonly Unassigned[]): Bug[] {
-  const run = async (seed: number): Promise<string[]> => {
-    const { violation } = await (await import('./rounds.ts')).runRounds(workload, seed, backend);
-    return violation === null ? [] : [violation.text];
-  };
-  return bugs.map((bug) => ({ ...bug, run }));
-}
+const rounds = (workload: WorkloadName, backend: BackendName) => async (seed: number) => {
+  const { violation } = await (await import('./rounds.ts')).runRounds(workload, seed, backend);
+  return violation === null ? [] : [violation.text];
+};
 
 /** Bugs in the typed API, in the client and in the endpoint that serves it. */
 export const BUGS: readonly Bug[] = [
-  ...foundBy('locks', 'members', [
-    {
-      id: 'counts-from-the-answer',
+  ...foundBy(rounds('locks', 'members'), /while its work was running/, {
+    'counts-from-the-answer': {
       what: 'A holder counts its lease from the answer instead of the request',
       file: CLAIM,
       find: 'this.terms.where), until };',
       replace: 'this.terms.where), until: this.client.clock.now() + this.terms.ttlMs };',
       symptom: /at once|token that is not valid/,
     },
-    {
-      id: 'time-jump-ends-leases',
+    'time-jump-ends-leases': {
       what: 'A leader does not log a jump of group time',
       file: 'packages/raft/src/engine/time-jumps.ts',
       find: 'if (stamp <= ceiling) return null;',
       replace: 'if (stamp <= ceiling + 3_600_000) return null;',
       symptom: /at once/,
     },
-    {
-      id: 'tokens-begin-anew',
+    'tokens-begin-anew': {
       what: 'Fencing tokens count the holders that a lock has had since it was free',
       marks: { 'new-token': 'holders.size + 1' },
       symptom: /fencing token \d+ came after/,
     },
-    {
-      id: 'one-too-many',
+    'one-too-many': {
       what: 'A lock grants one more permit than it has',
       file: LEASES,
       find: 'holders.size >= permits',
@@ -60,64 +52,53 @@ export const BUGS: readonly Bug[] = [
       also: [{ file: WAITERS, find: '?? 0) < permits', replace: '?? 0) <= permits' }],
       symptom: /the log has \d holders/,
     },
-    {
-      id: 'renews-what-was-lost',
+    'renews-what-was-lost': {
       what: 'A late renewal acquires the lock again, with a token that its holder does not know',
       marks: { 'renewal-of-lost-lease': "''" },
       symptom: /a renewal revived/,
     },
-    {
-      id: 'close-releases-at-once',
+    'close-releases-at-once': {
       what: 'close() releases locks while their work drains',
       marks: { 'stops-at-close': '() => void this.release()' },
-      symptom: /while its work was running/,
     },
-    {
-      id: 'close-stops-renewals',
+    'close-stops-renewals': {
       what: 'Locks are not renewed during close()',
       file: HELD,
       find: '    this.#checkLease();\n    if (signal.aborted) return;',
       replace: '    this.#checkLease();\n    if (signal.aborted || this.#shutdown.closing.aborted) return;',
       symptom: /(lost|expired) .*without a fault/,
     },
-    {
-      id: 'timeout-releases',
+    'timeout-releases': {
       what: 'The close timeout releases the locks of work that still runs',
       file: HELD,
       find: '      shutdown.begin(),',
       replace: '      shutdown.begin(),\n      onAbort([shutdown.timedOut], () => void claim.release()),',
-      symptom: /while its work was running/,
     },
-    {
-      id: 'drain-has-no-locks',
+    'drain-has-no-locks': {
       what: 'Draining work cannot take a lock',
       file: SHUTDOWN,
       find: '    this.#closing.abort(reason);',
       replace: '    this.#closing.abort(reason);\n    this.#drained.abort(reason);',
       symptom: /draining work could not use the API/,
     },
-    {
-      id: 'renewals-queue',
+    'renewals-queue': {
       what: 'Renewals wait behind a burst',
       marks: { 'renewal-lane': 'this.#ordered.execute(command, options, true)' },
       symptom: /(lost|expired) .*without a fault/,
     },
-    {
-      id: 'releases-overtake',
+    'releases-overtake': {
       what: 'A release overtakes the unawaited writes of its holder',
       file: TYPED_CALLS,
       find: "if (priority === 'renewal')",
       replace: "if (priority !== 'normal')",
       symptom: /an unawaited write/,
     },
-    {
-      id: 'fastest-wins',
+    'fastest-wins': {
       what: 'A free lock goes to the first request that reaches the log',
       marks: { 'waiter-ahead': 'null' },
       symptom: /overtook|starved/,
     },
-    {
-      id: 'next-loses-rank',
+    'next-loses-rank': {
       what: 'The second waiter of a process counts as arriving when it becomes the first',
       file: LOCAL_WAITERS,
       find: '    if (!place.isFirst()) await place.untilFirst(deadline);',
@@ -125,253 +106,206 @@ export const BUGS: readonly Bug[] = [
         '    if (!place.isFirst()) await place.untilFirst(deadline);\n    waiter.since = this.#client.time();',
       symptom: /overtook|starved/,
     },
-    {
-      id: 'dead-waiter-stays',
+    'dead-waiter-stays': {
       what: 'A dead waiter is not evicted when its turn comes',
       marks: { 'waiter-has-turn': 'false' },
       symptom: /stayed free/,
     },
-  ]),
-  ...foundBy('jobs', 'members', [
-    {
-      id: 'close-aborts-jobs',
+  }),
+  ...foundBy(rounds('jobs', 'members'), /was charged/, {
+    'close-aborts-jobs': {
       what: 'job.signal aborts when close() begins',
       marks: { 'aborts-job': 'shutdown.closing' },
       symptom: /signal of job \d+ aborted/,
     },
-    {
-      id: 'timeout-frees-jobs',
+    'timeout-frees-jobs': {
       what: 'The close timeout hands a job that still runs to the next worker at once',
       marks: { 'rest-of-lease': '0' },
       symptom: /ran again within its lease/,
     },
-    {
-      id: 'extensions-queue',
+    'extensions-queue': {
       what: 'Extensions of job leases wait behind a burst',
       file: 'packages/keyspace/src/machine/client-facts.ts',
       find: "  settle: { renews: { how: 'keep' } },\n",
       replace: '',
       symptom: /without a fault/,
     },
-    {
-      id: 'no-isolation',
+    'no-isolation': {
       what: 'A suspect job runs with its neighbours',
       marks: { 'job-is-trusted': 'true' },
       symptom: /(healthy|flaky) job \d+ is in the dead-letter queue/,
     },
-    {
-      id: 'lost-lease-is-failure',
+    'lost-lease-is-failure': {
       what: 'A lost lease is charged as a failure',
       marks: { 'lost-lease-count': '0' },
-      symptom: /was charged/,
     },
-    {
-      id: 'close-charges-attempt',
+    'close-charges-attempt': {
       what: 'A job that a shutdown interrupts is charged an attempt',
       marks: { 'hands-back': "'again'" },
-      symptom: /was charged/,
     },
-    {
-      id: 'close-acknowledges',
+    'close-acknowledges': {
       what: 'A job that the close timeout interrupts is acknowledged',
       marks: { 'interrupted-job': 'lease.done({})' },
       symptom: /unfinished job was acknowledged/,
     },
-    {
-      id: 'jump-ends-job-leases',
+    'jump-ends-job-leases': {
       what: 'A jump of group time ends the leases of jobs',
       file: 'packages/keyspace/src/types/jobs/take.ts',
       find: 'end + ms',
       replace: 'end',
       symptom: /without a fault|at once/,
     },
-  ]),
-  ...foundBy('transactions', 'members', [
-    {
-      id: 'conflicts-take-no-lock',
+  }),
+  ...foundBy(rounds('transactions', 'members'), /attempts|without a fault/, {
+    'conflicts-take-no-lock': {
       what: 'A process that keeps losing a conflict never takes the fair lock',
       marks: { 'conflict-count': '0' },
-      symptom: /attempts|without a fault/,
     },
-    {
-      id: 'conflicts-do-not-queue',
+    'conflicts-do-not-queue': {
       what: 'Transactions of one process that conflict do not take turns',
       file: TURN,
       find: '    await place.untilFirst(this.deadline);\n',
       replace: '',
-      symptom: /attempts|without a fault/,
     },
-  ]),
-  ...foundBy('watches', 'members', [
-    {
-      id: 'at-skips-the-rest',
+  }),
+  ...foundBy(rounds('watches', 'members'), /the next change in the log/, {
+    'at-skips-the-rest': {
       what: 'Resuming from at skips the rest of a write with several changes',
       marks: { 'resumed-write': 'changes.placeAfter(index)' },
-      symptom: /the next change in the log/,
     },
-    {
-      id: 'ordinals-restart',
+    'ordinals-restart': {
       what: 'All changes of one write have the same position',
       file: CHANGES,
       find: 'index === this.#last.index ? this.#last.ordinal + 1 : 0',
       replace: '0',
-      symptom: /the next change in the log/,
     },
-    {
-      id: 'snapshot-goes-unnoticed',
+    'snapshot-goes-unnoticed': {
       what: 'A running watch does not notice that a snapshot has replaced the state',
       marks: { 'first-kept-change': '-Infinity' },
-      symptom: /the next change in the log/,
     },
-    {
-      id: 'resumes-on-a-stale-node',
+    'resumes-on-a-stale-node': {
       what: 'A watch resumes before its process has applied the position',
       marks: { 'applied-at-resume': 'Infinity' },
       symptom: /the next change in the log|older state/,
     },
-    {
-      id: 'return-hangs',
+    'return-hangs': {
       what: 'return() waits for the next change',
       file: WATCH,
       find: '    left.abort(null);\n    feed.close();\n    return end.call',
       replace: '    return end.call',
       symptom: /return\(\) of a watch/,
     },
-  ]),
-  ...foundBy('jobLimits', 'members', [
-    {
-      id: 'resume-wakes-nobody',
+  }),
+  ...foundBy(rounds('jobLimits', 'members'), /after the queue was resumed/, {
+    'resume-wakes-nobody': {
       what: 'Workers do not observe the settings of their queue',
       marks: { 'wakes-workers': "'jobs'" },
-      symptom: /after the queue was resumed/,
     },
-    {
-      id: 'result-wakes-nobody',
+    'result-wakes-nobody': {
       what: 'Producers do not observe outcomes',
       marks: { 'wakes-producers': "'dead'" },
       symptom: /the awaited results/,
     },
-    {
-      id: 'admitted-job-keeps-its-place',
+    'admitted-job-keeps-its-place': {
       what: "A key's next job is as old as its put, and overtakes other keys",
       file: 'packages/keyspace/src/types/jobs/stored-queue.ts',
       find: 'as JobRecord, { hasSlot: true }), this.time)',
       replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
       symptom: /starves/,
     },
-    {
-      id: 'fires-without-comparing',
+    'fires-without-comparing': {
       what: 'Each process enqueues the occurrence',
       file: 'packages/keyspace/src/types/jobs/schedules.ts',
       find: ' && record.next?.[0] === at',
       replace: '',
       symptom: /has two jobs/,
     },
-    {
-      id: 'limiter-allows-one-more',
+    'limiter-allows-one-more': {
       what: 'The rate limiter ignores the cost of the request',
       marks: { 'cost-of-request': '0' },
       symptom: /rate limiter is wrong/,
     },
-    {
-      id: 'failover-loses-occurrences',
+    'failover-loses-occurrences': {
       what: 'The next occurrence is computed from the current time',
       marks: { 'schedule-grace': '0' },
       symptom: /occurrence was lost/,
     },
-    {
-      id: 'worker-ignores-its-limits',
+    'worker-ignores-its-limits': {
       what: 'A worker takes jobs without storing its rate',
       marks: { 'worker-rate': 'null' },
       symptom: /exceeded the rate/,
     },
-  ]),
-  ...foundBy('jobFeatures', 'members', [
-    {
-      id: 'ignores-priority',
+  }),
+  ...foundBy(rounds('jobFeatures', 'members'), /higher priority/, {
+    'ignores-priority': {
       what: 'Jobs are taken in the order in which they were put',
       marks: { 'job-priority': '0' },
-      symptom: /higher priority/,
     },
-    {
-      id: 'keeps-dedup-key',
+    'keeps-dedup-key': {
       what: 'A job that has ended keeps its deduplication key',
       marks: { 'frees-dedup-key': 'null' },
       symptom: /deduplication/,
     },
-    {
-      id: 'retries-unrecoverable',
+    'retries-unrecoverable': {
       what: 'An UnrecoverableError is retried',
       marks: { 'is-unrecoverable': 'false' },
       symptom: /is retried after/,
     },
-    {
-      id: 'late-result-counts',
+    'late-result-counts': {
       what: 'A handler that returns after its time limit completes the job',
       marks: { 'is-overdue': 'undefined' },
       symptom: /after its time limit/,
     },
-    {
-      id: 'events-resume-at-the-end',
+    'events-resume-at-the-end': {
       what: 'A reader that resumes skips the events that it has missed',
       marks: { 'first-event': 'last' },
       symptom: /the events/,
     },
-  ]),
-  ...foundBy('histories', 'clients', [
-    {
-      id: 'resent-in-a-new-session',
+  }),
+  ...foundBy(rounds('histories', 'clients'), /applied twice/, {
+    'resent-in-a-new-session': {
       what: 'The writes of an evicted session are sent again in a new one',
       file: CALLS,
       find: "      this.#fail(call, new SmaltiError('SESSION_UNKNOWN', message, { outcome: 'unknown' }));\n",
       replace: '      call.lane.waiting.add(call);\n',
-      symptom: /applied twice/,
     },
-    {
-      id: 'new-number-on-resend',
+    'new-number-on-resend': {
       what: 'A write that is resent is followed by a copy with a new number',
       file: CALLS,
       find: 'for (const call of this.#sent.values()) this.#transmit(call, false);',
       replace: `for (const call of this.#sent.values()) this.#transmit(call, false);
     for (const { spec, sequence } of [...this.#sent.values()]) if (sequence > 0) this.call(spec).catch(() => {});`,
-      symptom: /applied twice/,
     },
-    {
-      id: 'timeout-means-not-applied',
+    'timeout-means-not-applied': {
       what: 'A write that is given up after it was sent counts as not applied',
       marks: { 'call-state': "'waiting'" },
       symptom: /failed as not applied/,
     },
-    {
-      id: 'no-fill-after-giving-up',
+    'no-fill-after-giving-up': {
       what: 'A write that was given up is not resent as a fill, so its number stays unused',
       file: CALLS,
       find: "if (kind === 'write') later.push(call);",
       replace: "if (kind === 'write' && !call.isTold) later.push(call);",
       symptom: /timed out waiting for the cluster to recover|did not leave a node|without a fault/,
     },
-    {
-      id: 'refusal-is-final',
+    'refusal-is-final': {
       what: 'A node that refuses a resent write does not pass on that another node has applied it',
       marks: { 'applied-elsewhere': "outcome.applied && code === 'ABORTED'" },
       symptom: /failed as not applied/,
     },
-    {
-      id: 'write-passes-read',
+    'write-passes-read': {
       what: 'A node does not order a write after the earlier reads of its connection',
       marks: { 'write-is-first': 'false' },
       symptom: /called after it/,
     },
-    {
-      id: 'resent-read-sees-later-write',
+    'resent-read-sees-later-write': {
       what: 'A resent read is delivered although a later write has overtaken it',
       file: CALLS,
       find: 'const { id, spec, rivals } = call;',
       replace: 'const { id, spec } = call; const rivals = [];',
       symptom: /called after it/,
     },
-    {
-      id: 'accepts-a-node-that-is-behind',
+    'accepts-a-node-that-is-behind': {
       what: 'A client reads from a node that has applied less than the client has seen',
       file: LINK,
       find: 'seen: this.seen',
@@ -379,52 +313,43 @@ export const BUGS: readonly Bug[] = [
       also: [{ file: LINK, find: 'if (frame.applied < this.seen) throw', replace: 'if (false) throw' }],
       symptom: /went back in time/,
     },
-    {
-      id: 'conditions-always-hold',
+    'conditions-always-hold': {
       what: 'A read-only transaction does not check that its reads belong to one state',
       marks: { 'condition-holds': 'true' },
       symptom: /half of a write/,
     },
-    {
-      id: 'answer-before-the-mirror',
+    'answer-before-the-mirror': {
       what: 'A write resolves before the mirrors of its client include it',
       marks: { 'is-mirrored': 'true' },
       symptom: /behind its own write/,
     },
-    {
-      id: 'caught-up-without-credit',
+    'caught-up-without-credit': {
       what: 'A node reports a feed as caught up while changes wait for credit',
       marks: { 'done-without-credit': 'true' },
       symptom: /behind its own write/,
     },
-    {
-      id: 'stays-with-a-silent-node',
+    'stays-with-a-silent-node': {
       what: 'A client waits for the operating system to report a dead connection',
       marks: { 'drops-silent-node': 'null' },
       symptom: /did not leave a node that is silent/,
     },
-    {
-      id: 'stays-without-a-leader',
+    'stays-without-a-leader': {
       what: 'A client stays with a node that has no leader',
       marks: { 'drops-leaderless-node': 'null' },
       symptom: /did not leave a node that has no leader/,
     },
-    {
-      id: 'observation-starts-empty',
+    'observation-starts-empty': {
       what: 'A node sends the state of a queue only once it changes',
       marks: { 'first-state-is-due': 'false' },
       symptom: /did not wake for a job/,
     },
-  ]),
-  ...foundBy('watches', 'clients', [
-    {
-      id: 'watch-resumes-now',
+  }),
+  ...foundBy(rounds('watches', 'clients'), /the next change in the log is|the log implies/, {
+    'watch-resumes-now': {
       what: 'A watch continues from the present after a reconnect',
       marks: { 'watch-starts-now': 'subscriptions.link.isUp' },
-      symptom: /the next change in the log is|the log implies/,
     },
-    {
-      id: 'watch-resumes-at-its-start',
+    'watch-resumes-at-its-start': {
       what: 'A watch does not record the changes that it has received',
       file: SUBSCRIPTIONS,
       find: 'this.position = { index, ordinal };',
@@ -434,19 +359,16 @@ export const BUGS: readonly Bug[] = [
       ],
       symptom: /the next change in the log is/,
     },
-  ]),
-  ...foundBy('locks', 'clients', [
-    {
-      id: 'clock-stops-in-sleep',
+  }),
+  ...foundBy(rounds('locks', 'clients'), /at once|token that is not valid/, {
+    'clock-stops-in-sleep': {
       what: 'The time for which a client has slept does not count against its leases',
       marks: { 'slept-time': '0' },
-      symptom: /at once|token that is not valid/,
     },
-    {
-      id: 'renewals-wait-in-line',
+    'renewals-wait-in-line': {
       what: 'A client sends lease renewals behind its other calls',
       marks: { 'is-renewal': 'false' },
       symptom: /(lost|expired).* without a fault/,
     },
-  ]),
+  }),
 ];
