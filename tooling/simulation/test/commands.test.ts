@@ -2,10 +2,9 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseFlags } from '../src/command/flags.ts';
 import { mutants } from '../src/command/mutants.ts';
 import { outcomesOf } from '../src/command/outcomes.ts';
-import { sim } from '../src/command/sim.ts';
+import { parseFlags, sim } from '../src/command/sim.ts';
 import { draw } from '../src/run/plan.ts';
 
 async function run(command: typeof sim, ...args: string[]): Promise<{ code: number; text: string }> {
@@ -30,7 +29,7 @@ describe('sim', () => {
   });
 
   it('runs 300 seeds by default, or the given seed', () => {
-    expect(parseFlags([])).toMatchObject({ seeds: 300, first: 1, seed: null, hours: null });
+    expect([...parseFlags([]).seeds]).toEqual(Array.from({ length: 300 }, (_, i) => i + 1));
     expect(parseFlags(['--seed', '2', '--trace'])).toMatchObject({ seed: '2', trace: true });
   });
 

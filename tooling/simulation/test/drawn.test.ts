@@ -1,12 +1,12 @@
 import { stripTypeScriptTypes } from 'node:module';
 import { describe, expect, it } from 'vitest';
 import { drawn } from '../src/command/drawn.ts';
-import { takeEntered } from '../src/drawn/counters.ts';
 import { changesOf, shuffled } from '../src/drawn/drawn-change.ts';
 import { editsOf } from '../src/drawn/edits.ts';
 import { judge } from '../src/drawn/harmless.ts';
-import { counted, placeOf } from '../src/drawn/places.ts';
 import { TestRunner } from '../src/drawn/test-runner.ts';
+import { branchAt, branchesOf } from '../src/reach/branches.ts';
+import { marked, takeMarks } from '../src/reach/marks.ts';
 
 /** Returns the mutated source for each edit, with the kind of mutation. */
 function mistakes(source: string): readonly string[] {
@@ -91,28 +91,27 @@ describe('mutation sites', () => {
 `;
 
   it('are counted without changing behaviour', async () => {
-    const { places, source: counting } = counted('some.ts', source);
-    const text = encodeURIComponent(stripTypeScriptTypes(counting));
+    const branches = branchesOf('some.ts', source);
+    const text = encodeURIComponent(stripTypeScriptTypes(marked('some.ts', source, branches)));
     const { f } = (await import(/* @vite-ignore */ `data:text/javascript,${text}`)) as {
       f(a: number): string;
     };
-    takeEntered();
+    takeMarks();
     expect([0, 1, 5, 10].map(f)).toEqual(['none', 'one or many', 'some', 'one or many']);
-    const counts = takeEntered()['some.ts'] ?? [];
+    const counts = takeMarks()['some.ts'] ?? {};
     const timesAt = (text: string): number => {
       const start = source.indexOf(text);
-      const place = placeOf(places, { start, end: start + text.length });
-      return counts[counts.findIndex((each, i) => i % 2 === 0 && each === place) + 1] ?? 0;
+      return counts[branchAt(branches, { start, end: start + text.length }) ?? -1] ?? 0;
     };
     expect(['a === 0', "return 'none'", 'break', 'a > 1', 'a < 9', "'some'"].map(timesAt)).toEqual([
       4, 1, 2, 3, 2, 1,
     ]);
-    expect(takeEntered()).toEqual({});
+    expect(takeMarks()).toEqual({});
   });
 
   it('exclude code that runs when a file is loaded', () => {
     const constant = 'const A = 1 < 2;';
-    expect(placeOf(counted('a.ts', constant).places, { start: 10, end: 15 })).toBeNull();
+    expect(branchAt(branchesOf('a.ts', constant), { start: 10, end: 15 })).toBeNull();
   });
 });
 

@@ -36,7 +36,7 @@ describe('the simulation of the whole product', { timeout: often(240_000, 3_600_
   it('names an invalid flag', async () => {
     expect(await sim('--seeds', '1.5')).toEqual({
       code: 2,
-      output: expect.stringContaining('--seeds must be a whole number above 0, not "1.5"'),
+      output: expect.stringContaining('--seeds must be a whole number of at least 1, not "1.5"'),
     });
   });
 });

@@ -1,11 +1,9 @@
-import { parseArgs } from 'node:util';
 import { Seeds } from '../drawn/by-seeds.ts';
 import { AllTests, packageOf } from '../drawn/by-tests.ts';
 import { Cache } from '../drawn/cache.ts';
 import { changesIn, type DrawnChange, FOLDERS, nameOf, shuffled } from '../drawn/drawn-change.ts';
 import { HARMLESS, judge } from '../drawn/harmless.ts';
-import { Trial, type Tried } from '../drawn/try-change.ts';
-import { whole } from './flags.ts';
+import { commandOf, SWITCH, TEXT, valuesOf, whole } from './flags.ts';
 
 const COUNT = 20;
 const MAX_SEEDS = 300;
@@ -26,19 +24,18 @@ seeds against each. No file is changed. Results are cached in node_modules/.cach
 Exits with 0 if every mutation was caught or is known to be harmless, with 1 if not, and with 2 if a flag is invalid.
 `;
 
-type Print = (line: string) => void;
+/** The result of testing a mutation. */
+interface Tried {
+  readonly id: string;
+  /** The test or invariant that caught the mutation; null if it survived. */
+  readonly by: string | null;
+  /** The failure, or a summary of what was tried without success. */
+  readonly how: string;
+  readonly seconds: number;
+}
 
-/** Runs the `sim:drawn` command (mutation testing) and returns its exit code. */
-export async function drawn(args: readonly string[], print: Print): Promise<number> {
-  const flags = flagsOf(args);
-  if (typeof flags === 'string') {
-    print(`${flags}\n\n${USAGE}`);
-    return 2;
-  }
-  if (flags.help) {
-    print(USAGE);
-    return 0;
-  }
+/** The `sim:drawn` command (mutation testing). */
+export const drawn = commandOf(USAGE, flagsOf, async (flags, print) => {
   const { only, within } = flags;
   const isWanted = (file: string): boolean =>
     only === null ? file.startsWith(within) : only.some((id) => id.startsWith(`${nameOf(file)}-`));
@@ -62,7 +59,7 @@ export async function drawn(args: readonly string[], print: Print): Promise<numb
     return 0;
   }
   const tests = new AllTests(flags.testSeconds * 1_000);
-  const trial = new Trial(flags.seeds === 0 ? null : new Seeds(flags.seeds), tests);
+  const seeds = flags.seeds === 0 ? null : new Seeds(flags.seeds);
   const survivors: DrawnChange[] = [];
   let isHarmless = 0;
   for (const change of chosen) {
@@ -72,7 +69,7 @@ export async function drawn(args: readonly string[], print: Print): Promise<numb
       isHarmless += 1;
       continue;
     }
-    const tried = isKnown ? before : await trial.try(change);
+    const tried = isKnown ? before : await tryChange(change, tests, seeds);
     if (!isKnown) results.add(tried);
     if (!isKnown) print(lineOf(change, outcomeOf(tried)));
     if (tried.by === null) survivors.push(change);
@@ -86,9 +83,18 @@ export async function drawn(args: readonly string[], print: Print): Promise<numb
     `\n${caught} of ${chosen.length} caught, ${isHarmless} known to be harmless, ${survivors.length} left`,
   );
   return survivors.length === 0 ? 0 : 1;
+});
+
+/** Tries to catch a mutation, first with tests and then with seeds. */
+async function tryChange(change: DrawnChange, tests: AllTests, seeds: Seeds | null): Promise<Tried> {
+  const began = performance.now();
+  const caught = await tests.find(change);
+  const found = caught === null ? await seeds?.find(change) : { by: caught.test, how: caught.failure };
+  const seconds = Math.round((performance.now() - began) / 100) / 10;
+  return { id: change.id, by: null, how: 'no test found it', ...found, seconds };
 }
 
-type Flags = Exclude<ReturnType<typeof flagsOf>, string>;
+type Flags = ReturnType<typeof flagsOf>;
 
 function choose(
   all: readonly (readonly DrawnChange[])[],
@@ -127,33 +133,23 @@ function marked(mark: string, text: string): string {
 }
 
 function flagsOf(args: readonly string[]) {
-  try {
-    const { values } = parseArgs({
-      args: args.filter((arg) => arg !== '--'),
-      options: {
-        help: { type: 'boolean', short: 'h' },
-        list: { type: 'boolean' },
-        again: { type: 'boolean' },
-        only: { type: 'string' },
-        in: { type: 'string' },
-        seed: { type: 'string' },
-        count: { type: 'string' },
-        seeds: { type: 'string' },
-        'test-seconds': { type: 'string' },
-      },
-    });
-    return {
-      help: values.help === true,
-      list: values.list === true,
-      again: values.again === true,
-      only: values.only?.split(',') ?? null,
-      within: values.in?.replace(/^\.\//, '') ?? '',
-      seed: values.seed ?? '1',
-      count: whole('--count', values.count ?? COUNT, 1),
-      seeds: whole('--seeds', values.seeds ?? MAX_SEEDS, 0),
-      testSeconds: whole('--test-seconds', values['test-seconds'] ?? TEST_SECONDS, 0),
-    };
-  } catch (error) {
-    return (error as Error).message;
-  }
+  const values = valuesOf(args, {
+    list: SWITCH,
+    again: SWITCH,
+    only: TEXT,
+    in: TEXT,
+    seed: TEXT,
+    count: TEXT,
+    seeds: TEXT,
+    'test-seconds': TEXT,
+  });
+  return {
+    ...values,
+    only: values.only?.split(',') ?? null,
+    within: values.in?.replace(/^\.\//, '') ?? '',
+    seed: values.seed ?? '1',
+    count: whole('--count', values.count ?? COUNT, 1),
+    seeds: whole('--seeds', values.seeds ?? MAX_SEEDS, 0),
+    testSeconds: whole('--test-seconds', values['test-seconds'] ?? TEST_SECONDS, 0),
+  };
 }

@@ -1,98 +1,41 @@
-import { parseArgs } from 'node:util';
+import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 
-/** The parsed flags of `sim`. */
-export interface SimFlags {
-  readonly help: boolean;
-  /** The number of seeds to run, unless the run is limited by hours. */
-  readonly seeds: number;
-  readonly first: number;
-  /** Runs only this seed. */
-  readonly seed: string | null;
-  readonly trace: boolean;
-  readonly hours: number | null;
-  /** How many seeds run at once. */
-  readonly jobs: number;
-  /** A file with a plan, as a failure prints it. */
-  readonly plan: string | null;
-  readonly shrink: boolean;
-  /** Lists the product branches that no seed covered. */
-  readonly lists: boolean;
-  /** Saves the current coverage as the baseline for later runs. */
-  readonly keep: boolean;
-  /** The output file for the lines that each seed covers. */
-  readonly entered: string | null;
-}
+export type Print = (line: string) => void;
 
-export const USAGE = `sim: simulates a cluster of five nodes in one process on virtual time, with faults generated from a seed.
-Without flags other than --seeds, --first and --hours, the simulation of the whole product follows, with the same flags.
+/** A command takes its arguments, and resolves to its exit code. */
+export type Command = (args: readonly string[], print: Print) => Promise<number>;
 
-  --product      run only the whole product; it has its own --help
-  --core         run only the core
-  --seeds N      run N seeds, starting at --first (default 300)
-  --first N      the first seed (default 1)
-  --hours H      run seeds for H hours of real time
-  --jobs N       run N seeds at once, each on its own core (default 1)
-  --seed S       run one seed
-  --plan FILE    run a plan that a failure has printed
-  --trace        with --seed or --plan: print the events of the run
-  --no-shrink    do not shrink a failing plan
-  --coverage     list the branches of the product that no seed has covered
-  --entered FILE with --coverage: write the lines that each seed has covered, as JSON
-  --keep         with --coverage: save this coverage as the baseline
+export const TEXT = { type: 'string' } as const;
+export const SWITCH = { type: 'boolean' } as const;
 
-Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
-`;
+/** The flags that select seeds, in the simulations of both the core and the whole product. */
+export const SEED_FLAGS = { seeds: TEXT, first: TEXT, hours: TEXT, seed: TEXT };
 
-/** @throws RangeError that names the invalid flag and the expected value. */
-export function parseFlags(args: readonly string[]): SimFlags {
-  const { values } = parse(args);
-  const seed = values.seed ?? null;
-  const plan = values.plan ?? null;
-  if (values.trace === true && seed === null && plan === null)
-    throw new RangeError('--trace needs --seed or --plan: it prints one run');
-  if (values.coverage !== true && (values.entered !== undefined || values.keep === true))
-    throw new RangeError('--entered and --keep need --coverage');
-  if ([seed, plan, values.hours, values.seeds].filter((each) => each != null).length > 1)
-    throw new RangeError('--seed, --plan, --hours and --seeds exclude each other');
-  return {
-    help: values.help === true,
-    seeds: values.seeds === undefined ? 300 : whole('--seeds', values.seeds),
-    first: values.first === undefined ? 1 : whole('--first', values.first),
-    seed,
-    trace: values.trace === true,
-    hours: values.hours === undefined ? null : positive('--hours', values.hours),
-    jobs: values.jobs === undefined ? 1 : whole('--jobs', values.jobs),
-    plan,
-    shrink: values['no-shrink'] !== true,
-    lists: values.coverage === true,
-    keep: values.keep === true,
-    entered: values.entered ?? null,
+/** Builds a command that prints its usage for `--help`, and exits with 2 if `parse` throws. */
+export function commandOf<Flags>(
+  usage: string,
+  parse: (args: readonly string[]) => Flags,
+  run: (flags: Flags, print: Print) => Promise<number>,
+): Command {
+  return async (args, print) => {
+    if (args.includes('--help') || args.includes('-h')) {
+      print(usage);
+      return 0;
+    }
+    let flags: Flags;
+    try {
+      flags = parse(args);
+    } catch (error) {
+      print(`${(error as Error).message}\n\n${usage}`);
+      return 2;
+    }
+    return await run(flags, print);
   };
 }
 
-function parse(args: readonly string[]) {
-  try {
-    return parseArgs({
-      args: args.filter((arg) => arg !== '--'),
-      options: {
-        help: { type: 'boolean', short: 'h' },
-        core: { type: 'boolean' },
-        seeds: { type: 'string' },
-        first: { type: 'string' },
-        seed: { type: 'string' },
-        trace: { type: 'boolean' },
-        hours: { type: 'string' },
-        jobs: { type: 'string' },
-        plan: { type: 'string' },
-        'no-shrink': { type: 'boolean' },
-        coverage: { type: 'boolean' },
-        keep: { type: 'boolean' },
-        entered: { type: 'string' },
-      },
-    });
-  } catch (error) {
-    throw new RangeError((error as Error).message, { cause: error });
-  }
+/** Parses flags, ignoring the `--` that a package manager may pass on. @throws TypeError for an unknown flag. */
+export function valuesOf<Options extends ParseArgsOptionsConfig>(args: readonly string[], options: Options) {
+  return parseArgs({ args: args.filter((arg) => arg !== '--'), options }).values;
 }
 
 /** @throws RangeError unless the flag's text is a whole number of at least `min`. */
@@ -103,9 +46,23 @@ export function whole(flag: string, text: string | number, min = 1): number {
   return value;
 }
 
-function positive(flag: string, text: string): number {
-  const value = Number(text);
-  if (!Number.isFinite(value) || value <= 0)
-    throw new RangeError(`${flag} must be a number above 0, not "${text}"`);
-  return value;
+/**
+ * Returns the seeds that `--first`, `--seeds` and `--hours` select. The hours count from this call.
+ *
+ * @throws RangeError that names the invalid flag and the expected value.
+ */
+export function seedsOf(
+  { seeds, first = '1', hours, seed }: { readonly [Flag in keyof typeof SEED_FLAGS]?: string },
+  defaultSeeds: number,
+): Iterable<number> {
+  if ([seed, seeds, hours].filter((each) => each !== undefined).length > 1)
+    throw new RangeError('--seed, --hours and --seeds exclude each other');
+  if (hours !== undefined && !(Number(hours) > 0))
+    throw new RangeError(`--hours must be a number above 0, not "${hours}"`);
+  const start = whole('--first', first);
+  const count = hours === undefined ? whole('--seeds', seeds ?? defaultSeeds) : Number.POSITIVE_INFINITY;
+  const endAt = performance.now() + Number(hours ?? Number.POSITIVE_INFINITY) * 3_600_000;
+  return (function* () {
+    for (let next = start; next < start + count && performance.now() < endAt; next++) yield next;
+  })();
 }

@@ -1,9 +1,8 @@
-import { parseArgs } from 'node:util';
 import { AllTests, packageOf } from '../drawn/by-tests.ts';
 import { MUTANTS } from '../mutants/catalogue.ts';
 import { hunt } from '../mutants/hunt.ts';
 import type { Mutant } from '../mutants/mutant.ts';
-import { whole } from './flags.ts';
+import { commandOf, type Print, SWITCH, TEXT, valuesOf, whole } from './flags.ts';
 
 const MAX_SEEDS = 500;
 /** This many seeds find most planted bugs. The remaining bugs are tried against the tests first, and only then against more seeds. */
@@ -24,21 +23,9 @@ A bug that survives ${FIRST_SEEDS} seeds goes to the tests, and then to further 
 Exits with 0 if every bug was caught, with 1 if not, and with 2 for invalid flags.
 `;
 
-type Print = (line: string) => void;
-
-/** Runs the `sim:mutants` command and returns its exit code. */
-export async function mutants(args: readonly string[], print: Print): Promise<number> {
-  const flags = flagsOf(args);
-  if (typeof flags === 'string') {
-    print(`${flags}\n\n${USAGE}`);
-    return 2;
-  }
-  const { chosen, seeds, tests } = flags;
-  if (flags.help) {
-    print(USAGE);
-    return 0;
-  }
-  if (flags.list) {
+/** The `sim:mutants` command. */
+export const mutants = commandOf(USAGE, flagsOf, async ({ chosen, seeds, tests, list }, print) => {
+  if (list) {
     for (const { id, of, what } of chosen) print(`${id.padEnd(36)} ${of.padEnd(14)} ${what}`);
     return 0;
   }
@@ -49,7 +36,7 @@ export async function mutants(args: readonly string[], print: Print): Promise<nu
   for (const { id, what } of left) print(`NOT CAUGHT: ${id} (${what})`);
   print(`${chosen.length - left.length} of ${chosen.length} caught`);
   return left.length === 0 ? 0 : 1;
-}
+});
 
 /** @returns the mutants that no seed found. */
 async function bySeeds(
@@ -89,26 +76,12 @@ function lineOf({ id, of }: Mutant, caught: string): string {
 }
 
 function flagsOf(args: readonly string[]) {
-  try {
-    const { values } = parseArgs({
-      args: args.filter((arg) => arg !== '--'),
-      options: {
-        help: { type: 'boolean', short: 'h' },
-        list: { type: 'boolean' },
-        only: { type: 'string' },
-        seeds: { type: 'string' },
-        'no-tests': { type: 'boolean' },
-      },
-    });
-    const seeds = whole('--seeds', values.seeds ?? MAX_SEEDS);
-    const wanted = values.only?.split(',') ?? null;
-    const unknown = wanted?.filter((id) => !MUTANTS.some((each) => each.id === id)) ?? [];
-    if (unknown.length > 0)
-      return `--only: no mutant is called ${unknown.join(', ')}; --list prints their names`;
-    const chosen = MUTANTS.filter(({ id }) => wanted === null || wanted.includes(id));
-    const tests = values['no-tests'] !== true;
-    return { help: values.help === true, list: values.list === true, seeds, tests, chosen };
-  } catch (error) {
-    return (error as Error).message;
-  }
+  const values = valuesOf(args, { list: SWITCH, only: TEXT, seeds: TEXT, 'no-tests': SWITCH });
+  const seeds = whole('--seeds', values.seeds ?? MAX_SEEDS);
+  const wanted = values.only?.split(',') ?? null;
+  const unknown = wanted?.filter((id) => !MUTANTS.some((each) => each.id === id)) ?? [];
+  if (unknown.length > 0)
+    throw new RangeError(`--only: no mutant is called ${unknown.join(', ')}; --list prints their names`);
+  const chosen = MUTANTS.filter(({ id }) => wanted === null || wanted.includes(id));
+  return { list: values.list, seeds, tests: !values['no-tests'], chosen };
 }

@@ -6,110 +6,114 @@ import { draw, type Plan } from '../run/plan.ts';
 import type { Outcome } from '../run/run-plan.ts';
 import { shrinkPlan } from '../run/shrink-plan.ts';
 import { Totals } from '../run/totals.ts';
-import { parseFlags, type SimFlags, USAGE } from './flags.ts';
+import { commandOf, type Print, SEED_FLAGS, SWITCH, seedsOf, TEXT, valuesOf, whole } from './flags.ts';
 import { outcomesOf } from './outcomes.ts';
 
 /** After this many seeds, every counted event should have occurred at least once. */
 const ENOUGH_SEEDS = 300;
 
-type Print = (line: string) => void;
+const USAGE = `sim: simulates a cluster of five nodes in one process on virtual time, with faults generated from a seed.
+Without flags other than --seeds, --first and --hours, the simulation of the whole product follows, with the same flags.
+
+  --product      run only the whole product; it has its own --help
+  --core         run only the core
+  --seeds N      run N seeds, starting at --first (default 300)
+  --first N      the first seed (default 1)
+  --hours H      run seeds for H hours of real time
+  --jobs N       run N seeds at once, each on its own core (default 1)
+  --seed S       run one seed
+  --plan FILE    run a plan that a failure has printed
+  --trace        with --seed or --plan: print the events of the run
+  --no-shrink    do not shrink a failing plan
+  --coverage     list the branches of the product that no seed has covered
+  --entered FILE with --coverage: write the lines that each seed has covered, as JSON
+  --keep         with --coverage: save this coverage as the baseline
+
+Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
+`;
+
+type Flags = ReturnType<typeof parseFlags>;
 
 /**
- * Runs the `sim` command.
+ * Runs the `sim` command, and returns its exit code.
  *
  * @param coverage must have started before this module was loaded; null if coverage is not needed.
- * @returns the exit code.
  */
-export async function sim(
+export function sim(
   args: readonly string[],
   print: Print,
   coverage: Coverage | null = null,
 ): Promise<number> {
-  let flags: SimFlags;
-  try {
-    flags = parseFlags(args);
-  } catch (error) {
-    print(`${(error as Error).message}\n\n${USAGE}`);
-    return 2;
-  }
-  if (flags.help) {
-    print(USAGE);
-    return 0;
-  }
-  return await new Command(flags, print, coverage).run();
+  return commandOf(USAGE, parseFlags, (flags) => run(flags, print, coverage))(args, print);
 }
 
-class Command {
-  readonly #flags: SimFlags;
-  readonly #print: Print;
-  readonly #coverage: Coverage | null;
-  readonly #totals = new Totals();
+/** @throws RangeError that names the invalid flag and the expected value. */
+export function parseFlags(args: readonly string[]) {
+  const values = valuesOf(args, {
+    ...SEED_FLAGS,
+    core: SWITCH,
+    trace: SWITCH,
+    jobs: TEXT,
+    plan: TEXT,
+    'no-shrink': SWITCH,
+    coverage: SWITCH,
+    keep: SWITCH,
+    entered: TEXT,
+  });
+  const { seed, plan } = values;
+  if (values.trace && seed === undefined && plan === undefined)
+    throw new RangeError('--trace needs --seed or --plan: it prints one run');
+  if (!values.coverage && (values.entered !== undefined || values.keep))
+    throw new RangeError('--entered and --keep need --coverage');
+  if (plan !== undefined && (seed ?? values.hours ?? values.seeds) !== undefined)
+    throw new RangeError('--seed, --plan, --hours and --seeds exclude each other');
+  return { ...values, seeds: seedsOf(values, ENOUGH_SEEDS), jobs: whole('--jobs', values.jobs ?? 1) };
+}
 
-  constructor(flags: SimFlags, print: Print, coverage: Coverage | null) {
-    this.#flags = flags;
-    this.#print = print;
-    this.#coverage = coverage;
-  }
-
-  async run(): Promise<number> {
-    const began = process.cpuUsage();
-    const isMarked = this.#coverage !== null;
-    for await (const { outcome, marks } of outcomesOf(this.#plans(), this.#flags.jobs, isMarked)) {
-      this.#totals.add(outcome);
-      this.#coverage?.ran(outcome.plan.settings.seed, marks);
-      if (this.#flags.trace) {
-        for (const line of timelineOf(outcome, Number.POSITIVE_INFINITY)) this.#print(line);
-        this.#print(`digest ${outcome.digest}`);
-      }
-      if (outcome.violation !== null) {
-        await this.#explain(outcome);
-        return 1;
-      }
-      if (this.#totals.seeds % 50 === 0) this.#print(`${this.#totals.seeds} seeds, nothing violated`);
+async function run(flags: Flags, print: Print, coverage: Coverage | null): Promise<number> {
+  const totals = new Totals();
+  const began = process.cpuUsage();
+  for await (const { outcome, marks } of outcomesOf(plansOf(flags), flags.jobs, coverage !== null)) {
+    totals.add(outcome);
+    coverage?.ran(outcome.plan.settings.seed, marks);
+    if (flags.trace) {
+      for (const line of timelineOf(outcome, Number.POSITIVE_INFINITY)) print(line);
+      print(`digest ${outcome.digest}`);
     }
-    const { user, system } = process.cpuUsage(began);
-    for (const line of this.#totals.lines((user + system) / 1000)) this.#print(line);
-    if (this.#coverage !== null && this.#hasLess(this.#coverage)) return 1;
-    const { missing } = this.#totals;
-    if (this.#totals.seeds >= ENOUGH_SEEDS && missing.length > 0) {
-      this.#print(`never happened: ${missing.join(', ')}`);
+    if (outcome.violation !== null) {
+      await explain(outcome, !flags['no-shrink'], print);
       return 1;
     }
-    this.#print('nothing violated');
-    return 0;
+    if (totals.seeds % 50 === 0) print(`${totals.seeds} seeds, nothing violated`);
   }
+  const { user, system } = process.cpuUsage(began);
+  for (const line of totals.lines((user + system) / 1000)) print(line);
+  const { first = 1, coverage: lists = false, keep: keeps = false, entered } = flags;
+  if (entered !== undefined) coverage?.write(entered);
+  if (coverage?.tell(print, { first: Number(first), lists, keeps })) return 1;
+  if (totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
+    print(`never happened: ${totals.missing.join(', ')}`);
+    return 1;
+  }
+  print('nothing violated');
+  return 0;
+}
 
-  /** Prints the coverage. @returns whether it fell below the baseline. */
-  #hasLess(coverage: Coverage): boolean {
-    const { first, lists, keep, entered } = this.#flags;
-    if (entered !== null) coverage.write(entered);
-    return coverage.tell(this.#print, { first, lists, keeps: keep });
-  }
+function* plansOf({ seed, plan, seeds }: Flags): Generator<Plan> {
+  if (plan !== undefined) yield JSON.parse(readFileSync(plan, 'utf8')) as Plan;
+  else for (const next of seed === undefined ? seeds : [seed]) yield draw(next);
+}
 
-  *#plans(): Generator<Plan> {
-    const { seed, plan, hours, first, seeds } = this.#flags;
-    if (plan !== null) yield JSON.parse(readFileSync(plan, 'utf8')) as Plan;
-    else if (seed !== null) yield draw(seed);
-    else {
-      const end = hours === null ? Number.POSITIVE_INFINITY : performance.now() + hours * 3_600_000;
-      const last = hours === null ? first + seeds - 1 : Number.POSITIVE_INFINITY;
-      for (let next = first; next <= last && performance.now() < end; next++) yield draw(next);
-    }
-  }
-
-  async #explain(outcome: Outcome): Promise<void> {
-    const commit = commitOf();
-    for (const line of failureLines(outcome, commit)) this.#print(line);
-    if (!this.#flags.shrink) return;
-    this.#print('\nshrinking the plan to fewer faults ...');
-    const { outcome: smaller, shrunk } = await shrinkPlan(outcome);
-    const least = shrunk.minimal ? 'it passes without any one of them' : 'fewer may be enough';
-    this.#print(
-      `${shrunk.items.length} of ${outcome.plan.faults.length} faults after ${shrunk.runs} runs; ${least}`,
-    );
-    for (const line of failureLines(smaller, commit)) this.#print(line);
-    this.#print(`\nthe plan, for --plan FILE:\n${JSON.stringify(smaller.plan)}`);
-  }
+async function explain(outcome: Outcome, shrinks: boolean, print: Print): Promise<void> {
+  const commit = commitOf();
+  for (const line of failureLines(outcome, commit)) print(line);
+  if (!shrinks) return;
+  print('\nshrinking the plan to fewer faults ...');
+  const { outcome: smaller, shrunk } = await shrinkPlan(outcome);
+  const least = shrunk.minimal ? 'it passes without any one of them' : 'fewer may be enough';
+  print(`${shrunk.items.length} of ${outcome.plan.faults.length} faults after ${shrunk.runs} runs; ${least}`);
+  for (const line of failureLines(smaller, commit)) print(line);
+  print(`\nthe plan, for --plan FILE:\n${JSON.stringify(smaller.plan)}`);
 }
 
 function commitOf(): string {

@@ -1,13 +1,11 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { readSource } from '../files.ts';
 import type { Change, Planted } from '../mutants/mutant.ts';
 import { mutated } from '../mutants/plant.ts';
+import { branchAt, branchesOf, type Span } from '../reach/branches.ts';
+import type { Marks } from '../reach/marks.ts';
 import { Cache, hashOf, scratch } from './cache.ts';
-import { type Entered, timesAt } from './counters.ts';
-import { counted, type Place, placeOf } from './places.ts';
 import { type TestFailure, type TestFile, type TestRequest, TestRunner } from './test-runner.ts';
-
-const ROOT = join(import.meta.dirname, '../../../..');
 
 /** The record of an unmutated run of a test file. */
 interface TestRecord {
@@ -16,7 +14,7 @@ interface TestRecord {
   /** CPU time. */
   readonly ms: number;
   readonly failure: string | null;
-  readonly entered: Entered;
+  readonly entered: Marks;
   /** The hashes of the sources that the test file covered. */
   readonly sources: Readonly<Record<string, string>>;
 }
@@ -100,7 +98,7 @@ class Tests {
   constructor(folder: string) {
     this.#folder = folder;
     this.#runner = new TestRunner(folder);
-    this.#cache = new Cache(`tests-${folder.replaceAll('/', '-')}`);
+    this.#cache = new Cache(`branches-${folder.replaceAll('/', '-')}`);
   }
 
   async find(change: Planted, timeLimits: TimeLimits): Promise<CaughtByTest | null> {
@@ -145,13 +143,13 @@ class Tests {
   }
 
   #that(change: Change, { eachMs, allMs }: TimeLimits): readonly TestRecord[] {
-    const source = readFileSync(join(ROOT, change.file), 'utf8');
-    const place = placeOf(counted(change.file, source).places, changedIn(source, change));
+    const source = readSource(change.file);
+    const branch = branchAt(branchesOf(change.file, source), changedIn(source, change));
     const hash = hashOf(change.file);
     const timesOf = ({ entered, sources, failure }: TestRecord): number => {
       if (failure !== null || sources[change.file] === undefined) return 0;
-      if (place === null || sources[change.file] !== hash) return 1;
-      return timesAt(entered, change.file, place);
+      if (branch === null || sources[change.file] !== hash) return 1;
+      return entered[change.file]?.[branch] ?? 0;
     };
     let left = allMs;
     return (this.#known ?? [])
@@ -177,7 +175,7 @@ class Tests {
         rmSync(file, { force: true });
         const answer = await runner.run({ tests: [{ test, limitMs: LONGEST_MS }], sources: {} });
         const { workMs: ms, failure } = answer;
-        const entered = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Entered) : {};
+        const entered = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as Marks) : {};
         const sources = Object.fromEntries(Object.keys(entered).map((each) => [each, hashOf(each)]));
         record = { test, hash, ms, failure: failure?.how ?? null, entered, sources };
         this.#cache.add(record);
@@ -195,11 +193,11 @@ class Tests {
  * loaded.
  */
 function replacesModules({ test }: TestRecord): boolean {
-  return readFileSync(join(ROOT, test), 'utf8').includes('vi.mock(');
+  return readSource(test).includes('vi.mock(');
 }
 
 /** Returns the range that a mutation changes, without the context that only serves to locate it. */
-function changedIn(source: string, { find, replace }: Change): Place {
+function changedIn(source: string, { find, replace }: Change): Span {
   const at = source.indexOf(find);
   let before = 0;
   while (before < find.length && find[before] === replace[before]) before += 1;

@@ -1,10 +1,8 @@
 import { createHash } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
+import { ROOT, readSource } from '../files.ts';
 import type { Change } from '../mutants/mutant.ts';
 import { type Edit, editsOf, type Kind } from './edits.ts';
-
-const ROOT = join(import.meta.dirname, '../../../..');
 
 /** The folders to mutate, sampled evenly. */
 export const FOLDERS = [
@@ -51,7 +49,7 @@ export function changesIn(folder: string, isWanted: (file: string) => boolean): 
   return globSync(`${folder}/**/*.ts`, { cwd: ROOT })
     .filter(isWanted)
     .sort()
-    .flatMap((file) => changesOf(file, readFileSync(join(ROOT, file), 'utf8')));
+    .flatMap((file) => changesOf(file, readSource(file)));
 }
 
 /**

@@ -2,7 +2,10 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Change } from '../mutants/mutant.ts';
-import type { Entered } from './counters.ts';
+import type { Marks } from '../reach/marks.ts';
+
+/** A seed that runs this long is in an endless loop, even on a busy machine. */
+const STUCK_MS = 900_000;
 
 export interface SeedJob {
   /** The mutation to apply. If null, the job records the coverage of each seed instead. */
@@ -16,7 +19,7 @@ export interface SeedAnswer {
   /** The violated invariant. */
   readonly violation: string | null;
   readonly digest: string;
-  readonly entered: Entered;
+  readonly marks: Marks;
 }
 
 /** How the process of a job ended. */
@@ -26,9 +29,8 @@ export type End = 'over' | 'stuck' | { readonly error: string };
  * Runs seeds in a child process.
  *
  * @param hear receives each result; returning `false` stops the job.
- * @param limitMs the timeout per seed.
  */
-export function runSeeds(job: SeedJob, hear: (answer: SeedAnswer) => boolean, limitMs: number): Promise<End> {
+export function runSeeds(job: SeedJob, hear: (answer: SeedAnswer) => boolean): Promise<End> {
   return new Promise((resolve, reject) => {
     const script = join(import.meta.dirname, 'seeds-process.ts');
     const flags = ['--no-warnings', '--max-semi-space-size=64'];
@@ -47,7 +49,7 @@ export function runSeeds(job: SeedJob, hear: (answer: SeedAnswer) => boolean, li
         end = 'stuck';
         isOver = true;
         kill();
-      }, limitMs);
+      }, STUCK_MS);
     };
     watch();
     createInterface({ input: child.stdout }).on('line', (line) => {

@@ -2,14 +2,14 @@
  * Runs a package's test files one at a time, replacing some sources as they load. The process stays alive between runs
  * to save startup time: `node test-process.ts <folder> [<coverage output file>]`.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { stripTypeScriptTypes } from 'node:module';
 import { join, relative } from 'node:path';
 import { createVitest, type TestModule, type TestSpecification } from 'vitest/node';
-import { counted } from './places.ts';
+import { ROOT, readSource } from '../files.ts';
+import { branchesOf } from '../reach/branches.ts';
+import { marked } from '../reach/marks.ts';
 import type { TestAnswer, TestFailure, TestFile, TestRequest } from './test-runner.ts';
-
-const ROOT = join(import.meta.dirname, '../../../..');
 
 const [folder = '.', entered] = process.argv.slice(2);
 let replaced: TestRequest['sources'] = {};
@@ -59,9 +59,9 @@ function sourceOf(id: string): string | null {
 function countedOf(file: string): string | null {
   const isCounted = entered !== undefined && /^packages\/[^/]+\/src\//.test(file);
   // Generated code has no TypeScript source.
-  return isCounted && existsSync(join(ROOT, file))
-    ? counted(file, readFileSync(join(ROOT, file), 'utf8')).source
-    : null;
+  if (!isCounted || !existsSync(join(ROOT, file))) return null;
+  const source = readSource(file);
+  return marked(file, source, branchesOf(file, source));
 }
 
 /** Invalidates a source file and its built output. */

@@ -1,10 +1,10 @@
 /** A Vitest setup file used by `test-process.ts`. After each test file, it writes that file's coverage. */
 import { writeFileSync } from 'node:fs';
-import { takeEntered } from './counters.ts';
+import { takeMarks } from '../reach/marks.ts';
 
 const { afterAll } = globalThis as unknown as { afterAll(then: () => void): void };
 
 afterAll(() => {
   const { SMALTI_ENTERED: file } = process.env;
-  if (file !== undefined) writeFileSync(file, JSON.stringify(takeEntered()));
+  if (file !== undefined) writeFileSync(file, JSON.stringify(takeMarks()));
 });

@@ -9,9 +9,6 @@ export interface Hunted {
   readonly by: string | null;
 }
 
-/** A seed that runs this long is in an endless loop, even on a busy machine. */
-const STUCK_MS = 900_000;
-
 /** Runs seeds against a planted bug in a child process. */
 export async function hunt(mutant: Mutant, maxSeeds: number, first = 1): Promise<Hunted> {
   let hunted: Hunted = { seeds: 0, by: null };
@@ -20,7 +17,7 @@ export async function hunt(mutant: Mutant, maxSeeds: number, first = 1): Promise
     return violation === null;
   };
   const seeds = Array.from({ length: maxSeeds }, (_, at) => first + at);
-  const end = await runSeeds({ change: mutant, seeds }, record, STUCK_MS);
+  const end = await runSeeds({ change: mutant, seeds }, record);
   if (end === 'stuck') return { seeds: hunted.seeds + 1, by: 'a run that does not end' };
   if (end !== 'over') throw new Error(`mutant ${mutant.id} could not be tried: ${end.error}`);
   return hunted;

@@ -2,11 +2,10 @@
  * A comment of the form `mark: NAME` in the product's source names the operand that follows it, so that a planted bug can replace that
  * operand. A mark costs nothing at run time, and survives renaming and moving the code around it.
  */
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync } from 'node:fs';
 import { parseSync } from 'oxc-parser';
+import { ROOT, readSource } from '../files.ts';
 
-export const ROOT = join(import.meta.dirname, '../../../..');
 const MARK = /\/\* mark: ([a-z-]+) \*\/\s*/g;
 /** A mark covers one operand of these expressions, not the whole expression. */
 const COMPOUND = new Set(['LogicalExpression', 'BinaryExpression', 'ConditionalExpression']);
@@ -18,7 +17,7 @@ export function findMarks(): ReadonlyMap<string, string> {
   if (markedFiles !== undefined) return markedFiles;
   const files = new Map<string, string>();
   for (const file of globSync('packages/*/src/**/*.ts', { cwd: ROOT })) {
-    for (const [, name = ''] of readFileSync(join(ROOT, file), 'utf8').matchAll(MARK)) {
+    for (const [, name = ''] of readSource(file).matchAll(MARK)) {
       if (files.has(name)) throw new Error(`the mark ${name} is in ${files.get(name)} and in ${file}`);
       files.set(name, file.replaceAll('\\', '/'));
     }

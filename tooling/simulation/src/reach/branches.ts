@@ -19,7 +19,8 @@ export interface Branch {
   readonly parent: number | null;
 }
 
-interface Span {
+/** A range of offsets in a source. */
+export interface Span {
   readonly start: number;
   readonly end: number;
 }
@@ -106,6 +107,12 @@ export function branchesOf(path: string, source: string): readonly Branch[] {
     CatchClause: (node) => add(node.body, output(node)),
   }).visit(program);
   return inOrder(source, found, functions);
+}
+
+/** Returns the index of the innermost branch that contains the range, or null if the range may run when its module is loaded. */
+export function branchAt(branches: readonly Branch[], { start, end }: Span): number | null {
+  const index = branches.findLastIndex((branch) => branch.start <= start && end <= branch.end);
+  return index === -1 ? null : index;
 }
 
 function inOrder(

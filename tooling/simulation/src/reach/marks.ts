@@ -1,55 +1,55 @@
-import { type Insertion, withInsertions } from '../insertions.ts';
 import type { Branch } from './branches.ts';
 
-/**
- * The name of the global variable through which instrumented sources report newly covered branches by file. Each thread has its own copy
- * of the variable.
- */
+/** The global variable in which instrumented sources register their counters. Each thread has its own. */
 const MARKS = '__smaltiMarks';
 
-/** The covered branches by file, as indexes into the file's list of branches. */
-export type Marks = Readonly<Record<string, readonly number[]>>;
+/** How often each branch was entered, by file and by the index in the file's list of branches. Branches that were not entered are omitted. */
+export type Marks = Readonly<Record<string, Readonly<Record<number, number>>>>;
+
+/** A file and the function that returns and resets its counters. A test may load a file twice: from its source and from the build. */
+type Counters = readonly [path: string, take: () => readonly number[]];
+
+/** The text that is inserted before and after a branch of each kind. */
+const INSERTIONS: Readonly<Record<Branch['kind'], (count: string) => readonly [string, string]>> = {
+  block: (count) => [`${count};`, ''],
+  rest: (count) => [`${count};`, ''],
+  statement: (count) => [`{${count};`, '}'],
+  value: (count) => [`(${count},`, ')'],
+};
 
 /**
- * Instruments a source to record each branch that is executed, preserving line numbers. Each branch has its own variable, which is the
- * fastest thing to set; that matters because instrumented code runs for hours.
+ * Instruments a source to count how often each branch is executed, preserving line numbers. Each branch has its own variable, which is the
+ * fastest thing to increment; that matters because instrumented code runs for hours.
  */
 export function marked(path: string, source: string, branches: readonly Branch[]): string {
   if (branches.length === 0) return source;
-  const names = branches.map((_, i) => nameOf(i));
+  const names = branches.map((_, i) => `__m${i}`);
   const clear = names.map((name) => `${name} = 0`).join();
   const take = `() => { const entered = [${names}]; ${clear}; return entered; }`;
-  const reported = `(globalThis.${MARKS} ??= {})[${JSON.stringify(path)}] = ${take}`;
-  return `var ${clear}; ${reported};${withInsertions(source, branches.map(insertionOf))}`;
-}
-
-function nameOf(branch: number): string {
-  return `__m${branch}`;
-}
-
-function insertionOf({ start, end, kind }: Branch, i: number): Insertion {
-  const mark = `${nameOf(i)} = 1`;
-  switch (kind) {
-    case 'block':
-      return { start: start + 1, opening: `${mark};`, end, closing: '' };
-    case 'rest':
-      return { start, opening: `${mark};`, end, closing: '' };
-    case 'statement':
-      return { start, opening: `{${mark};`, end, closing: '}' };
-    case 'value':
-      return { start, opening: `(${mark},`, end, closing: ')' };
+  const openings: { at: number; text: string }[] = [];
+  const closings: typeof openings = [];
+  for (const [i, { start, end, kind }] of branches.entries()) {
+    const [opening, closing] = INSERTIONS[kind](`${names[i]}++`);
+    openings.push({ at: kind === 'block' ? start + 1 : start, text: opening });
+    closings.push({ at: end, text: closing });
   }
+  let result = `var ${clear}; (globalThis.${MARKS} ??= []).push([${JSON.stringify(path)}, ${take}]);`;
+  let from = 0;
+  // At the same offset, inner branches close before outer ones, and all closings precede any opening.
+  for (const { at, text } of [...closings.reverse(), ...openings].sort((a, b) => a.at - b.at)) {
+    result += source.slice(from, at) + text;
+    from = at;
+  }
+  return result + source.slice(from);
 }
 
-/** Returns the branches that this thread has covered since the previous call. */
+/** Returns the branches that this thread has entered since the previous call. */
 export function takeMarks(): Marks {
-  const files =
-    (globalThis as { readonly [MARKS]?: Readonly<Record<string, () => readonly number[]>> })[MARKS] ?? {};
-  const taken: Record<string, readonly number[]> = {};
-  for (const [path, take] of Object.entries(files)) {
-    const marks = take();
-    const entered = [...marks.keys()].filter((i) => marks[i] === 1);
-    if (entered.length > 0) taken[path] = entered;
+  const taken: Record<string, Record<number, number>> = {};
+  for (const [path, take] of (globalThis as { readonly [MARKS]?: readonly Counters[] })[MARKS] ?? []) {
+    const counts = taken[path] ?? {};
+    for (const [i, count] of take().entries()) if (count > 0) counts[i] = (counts[i] ?? 0) + count;
+    if (Object.keys(counts).length > 0) taken[path] = counts;
   }
   return taken;
 }

@@ -28,7 +28,7 @@ export class Reach {
     const lines: Record<string, readonly Lines[]> = {};
     let isNew = false;
     for (const [source, entered] of this.#entered) {
-      const now = new Set(marks[source.path]);
+      const now = new Set(Object.keys(marks[source.path] ?? {}).map(Number));
       for (const i of now) {
         if (entered[i] === true) continue;
         entered[i] = true;

@@ -1,11 +1,10 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { registerHooks } from 'node:module';
 import { join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { loadFromSource, ROOT, readSource } from '../files.ts';
 import { type Branch, branchesOf } from './branches.ts';
 import { marked } from './marks.ts';
-
-const ROOT = join(import.meta.dirname, '../../../..');
 
 /**
  * The code that seeds should cover: consensus, logs, checkpoints, client sessions and sync strategies. `*` means each
@@ -46,7 +45,7 @@ export function measuredSources(): readonly Source[] {
       .map((path) => path.split(sep).join('/'))
       .sort()
       .map((path) => {
-        const text = readFileSync(join(ROOT, path), 'utf8');
+        const text = readSource(path);
         const folder = path.split('/').slice(0, depth).join('/');
         const url = pathToFileURL(join(ROOT, path)).href;
         return { path, folder, url, text, branches: branchesOf(path, text) };
@@ -56,15 +55,9 @@ export function measuredSources(): readonly Source[] {
 
 /** From now on, loads the measured packages from instrumented sources: see `marks.ts`. None of their modules may be imported yet. */
 export function loadMarked(sources: readonly Source[]): void {
-  const packages = new Set(sources.map(({ url }) => url.slice(0, url.indexOf('/src/'))));
   const byUrl = new Map(sources.map((source) => [source.url, source]));
+  loadFromSource([...byUrl.keys()]);
   registerHooks({
-    resolve: (specifier, context, next) => {
-      const resolved = next(specifier, context);
-      const [folder = '', path] = resolved.url.split('/dist/');
-      if (path === undefined || !packages.has(folder)) return resolved;
-      return { ...resolved, url: `${folder}/src/${path.replace(/\.js$/, '.ts')}`, format: null };
-    },
     load: (url, context, next) => {
       const loaded = next(url, context);
       const source = byUrl.get(url);

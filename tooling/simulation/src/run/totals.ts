@@ -16,51 +16,23 @@ const EXPECTED = [
   'withoutRoom',
 ] as const;
 
+function addTo(totals: Record<string, number>, counts: Readonly<Record<string, number>>): void {
+  for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
+}
+
 /** The totals over all runs of a command. */
 export class Totals {
   seeds = 0;
-  readonly counts: Record<Exclude<keyof Counts, 'faults'>, number> = {
-    virtualMs: 0,
-    events: 0,
-    elections: 0,
-    sessions: 0,
-    sessionEntries: 0,
-    truncations: 0,
-    crashes: 0,
-    calls: 0,
-    acknowledged: 0,
-    refused: 0,
-    unknown: 0,
-    configurations: 0,
-    wishes: 0,
-    fulfilled: 0,
-    markers: 0,
-    agreed: 0,
-    disputed: 0,
-    abandoned: 0,
-    installs: 0,
-    restarts: 0,
-    pruned: 0,
-    collected: 0,
-    upgraded: 0,
-    raised: 0,
-    poisoned: 0,
-    failures: 0,
-    skipped: 0,
-    unskipped: 0,
-    lateCopies: 0,
-    withoutRoom: 0,
-  };
+  /** Empty until the first run is added. */
+  readonly counts = {} as Record<Exclude<keyof Counts, 'faults'>, number>;
   readonly faults: Record<string, number> = Object.fromEntries(
     [...FAULTS, ...STAGED].map(({ name }) => [name, 0]),
   );
 
-  add({ counts }: Outcome): void {
+  add({ counts: { faults, ...counts } }: Outcome): void {
     this.seeds += 1;
-    for (const [name, count] of Object.entries(counts.faults))
-      this.faults[name] = (this.faults[name] ?? 0) + count;
-    for (const name of Object.keys(this.counts) as (keyof Totals['counts'])[])
-      this.counts[name] += counts[name];
+    addTo(this.faults, faults);
+    addTo(this.counts, counts);
   }
 
   /** The events that never occurred, although enough seeds should produce them. */
@@ -71,6 +43,7 @@ export class Totals {
 
   /** @param cpuMs the CPU time of the runs. */
   lines(cpuMs: number): readonly string[] {
+    if (this.seeds === 0) return [];
     const { virtualMs, calls, acknowledged, refused, unknown, events } = this.counts;
     const { elections, sessions, sessionEntries, truncations, crashes } = this.counts;
     const { configurations, wishes, fulfilled } = this.counts;
