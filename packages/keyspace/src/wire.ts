@@ -63,6 +63,7 @@ export {
   leaseKey,
   MAX_LOCK_NAME_BYTES,
   TRANSACTION_LOCK_PREFIX,
+  TRANSACTION_LOCK_TTL_MS,
   waiterRefreshMs,
   waitersKey,
 } from './types/locks/lock-keys.ts';

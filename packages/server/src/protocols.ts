@@ -50,11 +50,12 @@ function httpLimits({
   allowedOrigins = [],
 }: ServedSettings): Partial<HttpLimits> {
   const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = limits;
-  const { maxHttpConnections } = servers;
+  const { maxHttpConnections, ticketSharePercent } = servers;
   return {
     maxValueBytes: maxCommandBytes,
     adminToken,
     allowedOrigins,
+    ticketSharePercent,
     ...(maxHttpConnections === undefined ? {} : { maxConnections: maxHttpConnections }),
   };
 }

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { Agent, createServer, request } from 'node:http';
 import { type AddressInfo, connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -354,3 +354,25 @@ describe('a node', PATIENT, () => {
     await expect(openSmalti({ logger, ...(options as object) })).rejects.toThrow(message);
   });
 });
+
+it(
+  'a subject gets a share of the HTTP connections, which leaves room for the password',
+  PATIENT,
+  async () => {
+    await using node = await openSmalti({ ...served, ticketKeyFile, limits: { maxHttpConnections: 10 } });
+    const agent = new Agent({ keepAlive: true });
+    onTestFinished(() => agent.destroy());
+    const put = async (credential: string) => {
+      const options = { agent, method: 'PUT', headers: { authorization: `Bearer ${credential}` } };
+      const [response] = await once(
+        request(`http://${node.servers.http}/kv/cart`, options).end('v'),
+        'response',
+      );
+      return response.statusCode;
+    };
+    const ticket = await issue({ write: ['cart'] });
+    const statuses = await Promise.all(Array.from({ length: 7 }, () => put(ticket)));
+    expect(statuses.sort()).toEqual([204, 204, 204, 204, 204, 503, 503]);
+    expect(await put(password)).toBe(204);
+  },
+);

@@ -1,5 +1,5 @@
 import { SmaltiError, type Timer } from '@smalti/core';
-import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX } from '@smalti/keyspace/wire';
+import { MAX_LOCK_NAME_BYTES, TRANSACTION_LOCK_PREFIX, TRANSACTION_LOCK_TTL_MS } from '@smalti/keyspace/wire';
 import { Claim } from '../locks/claim.ts';
 import { Waiters } from '../locks/waiters.ts';
 import type { CallOptions, Condition } from '../typed/keyspace-client.ts';
@@ -18,8 +18,10 @@ import { type Place, WaitQueues } from '../waiting/wait-queues.ts';
 const DEFAULT_TIMEOUT_MS = 10_000;
 /** The first caller in a key's wait queue takes the lock after this many conflicts. */
 const MAX_CONFLICTS = 2;
-/** The lock is never renewed, so a dead or slow process delays the others no longer than this. */
-const LOCK_TTL_MS = 1_000;
+/** Another process may keep the lock for ever. So a caller waits for it at most this long, or half of the time that it has left. */
+const MAX_LOCK_WAIT_MS = 3_000;
+/** After a whole wait in vain, all callers of this process ignore the lock for this long. */
+const IGNORE_LOCK_MS = 10_000;
 /**
  * For this long, the lock is handed from one caller in a wait queue to the next without being released. That saves two log entries per
  * caller.
@@ -34,6 +36,8 @@ interface LineState {
 
 interface Contention {
   readonly lines: WaitQueues<null, LineState>;
+  /** The locks that are ignored, with the end of that time on the local clock. */
+  readonly ignoredUntil: Map<string, number>;
   readonly waiters: Waiters;
 }
 
@@ -42,6 +46,7 @@ const contentions = new WeakMap<Backend, Contention>();
 function contentionOf(client: Backend): Contention {
   const found = contentions.get(client) ?? {
     lines: new WaitQueues<null, LineState>(() => ({ committedAt: 0, lock: null })),
+    ignoredUntil: new Map<string, number>(),
     waiters: new Waiters(client),
   };
   contentions.set(client, found);
@@ -62,6 +67,7 @@ export class Turn {
   #queuedAt: number | null = null;
   #eviction: Timer | null = null;
   #conflicts = 0;
+  #ignoresLock = false;
 
   /** @param maxTurnMs the next caller in the wait queue goes ahead after this time, so that one slow function cannot block the queue. */
   constructor(
@@ -129,7 +135,15 @@ export class Turn {
     return this.#client.clock.now() < (this.#place?.line.shared.lock?.until ?? Number.NEGATIVE_INFINITY);
   }
 
+  #ignores(name: string): boolean {
+    const { ignoredUntil } = this.#contention;
+    for (const [each, until] of ignoredUntil)
+      if (until <= this.#client.clock.now()) ignoredUntil.delete(each);
+    return this.#ignoresLock || ignoredUntil.has(name);
+  }
+
   async #isLocked(name: string): Promise<boolean> {
+    if (this.#ignores(name)) return false;
     const query = { op: 'lockturn', name, permits: 1, process: null, since: null } as const;
     return textIn((await viewOf(this.#client).look(query)).result) !== 'mine';
   }
@@ -137,28 +151,37 @@ export class Turn {
   async #lock(condition: Condition): Promise<void> {
     const place = this.#place;
     const name = lockNameOf(condition);
-    if (place === null || (this.#hasLock && place.line.shared.lock?.claim.terms.name === name)) return;
+    if (place === null || this.#ignores(name)) return;
+    if (this.#hasLock && place.line.shared.lock?.claim.terms.name === name) return;
     // A wait queue holds at most one lock, so wait queues cannot deadlock.
     unlock(place.line.shared);
     const claim = new Claim(this.#client, {
       name,
       where: 'transaction',
-      ttlMs: LOCK_TTL_MS,
+      ttlMs: TRANSACTION_LOCK_TTL_MS,
       permits: 1,
       note: '',
     });
-    const granted = await this.#contention.waiters.acquire(claim, this.deadline).catch((error) => {
+    const { clock } = this.#client;
+    const timeoutMs = Math.min(MAX_LOCK_WAIT_MS, this.deadline.leftMs / 2);
+    const wait = new Deadline(clock, { ...this.deadline.call, timeoutMs }, () => 'the lock is taken');
+    const granted = await this.#contention.waiters.acquire(claim, wait).catch((error) => {
       // The lock only makes retries fair. A client retries without it if its ticket only allows reading the key, or if memory is full.
       if (error instanceof SmaltiError && ['DENIED', 'OUT_OF_MEMORY'].includes(error.code)) return null;
       // Only the outcome of the lock request is unknown. The write itself was never sent.
       if (error instanceof SmaltiError && error.outcome === 'unknown') this.deadline.check();
-      throw error;
+      if (wait.leftMs > 0) throw error;
+      this.deadline.check();
+      this.#ignoresLock = true;
+      if (timeoutMs === MAX_LOCK_WAIT_MS)
+        this.#contention.ignoredUntil.set(name, clock.now() + IGNORE_LOCK_MS);
+      return null;
     });
     this.#conflicts = 0;
     if (granted === null) return;
     const { until } = granted;
     if (place !== this.#place) void claim.release();
-    else place.line.shared.lock = { claim, sliceEnd: this.#client.clock.now() + LOCK_SLICE_MS, until };
+    else place.line.shared.lock = { claim, sliceEnd: clock.now() + LOCK_SLICE_MS, until };
   }
 
   #leave(): void {

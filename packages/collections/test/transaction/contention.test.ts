@@ -56,6 +56,16 @@ it.each(ways)(
   },
 );
 
+it.each(ways)('calls of %s succeed although another process keeps the lock of their key', async (_, add) => {
+  const { sim, a, b } = three();
+  await sim.complete(b.collections.lock('\0transaction\0counts\0n').acquire());
+  await sim.complete(add(a, () => {}, { timeoutMs: 400 }));
+  const startedAt = sim.now;
+  await sim.complete(Promise.all(Array.from({ length: 20 }, () => add(a, () => {}))));
+  expect(await countOf(a)).toBe(21);
+  expect(sim.now - startedAt).toBeLessThan(10_000);
+});
+
 it('contended transactions that delete succeed while locks are refused for lack of memory', async () => {
   const { bench, sim, a, b, c } = three();
   const apply = bench.machine.apply.bind(bench.machine);

@@ -20,7 +20,7 @@ import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
 import { type Agenda, agendaOf } from './agenda.ts';
-import { Budget, type KvLimits } from './budget.ts';
+import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
 import { Databases } from './databases.ts';
@@ -307,6 +307,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
       bytes += cost.retainedBytes ?? 0;
     }
     return bytes;
+  }
+
+  /** Estimates the work of a command's steps on the current state, like {@link estimate}. Returns infinity if it exceeds `limits`. */
+  workOf(command: KvCommand, limits: KvLimits): number {
+    const budget = new Budget(this.#database, limits);
+    let work = 0;
+    for (const step of command.op === 'transaction' ? command.steps : [command]) {
+      const cost = this.#charge(budget, step);
+      if (cost === TOO_MUCH_WORK) return Number.POSITIVE_INFINITY;
+      if (!('kind' in cost)) work += cost.work;
+    }
+    return work;
   }
 
   /** Advances group time, and removes up to `most` expired keys and fields. */

@@ -8,7 +8,8 @@ import {
   type GroupHandle,
   Overloaded,
 } from '@smalti/raft';
-import type { Gateway, Refusal } from './gateway.ts';
+import type { Gateway } from './gateway.ts';
+import { SendWindow } from './send-window.ts';
 
 /**
  * A call without `timeoutMs` fails when no call in its queue has succeeded for this long. This is also the longest that a call waits for
@@ -17,17 +18,6 @@ import type { Gateway, Refusal } from './gateway.ts';
 const DEFAULT_TIMEOUT_MS = 10_000;
 /** While calls wait, the queue checks deadlines, the machine version and the group's capacity at this interval. */
 const POLL_MS = 10;
-/**
- * Bounds the total size of the commands that were sent and have not settled. So at most this many bytes enter the log ahead of a lease
- * renewal.
- */
-const MAX_IN_FLIGHT_BYTES = 4 * 1024 * 1024;
-/**
- * The number of commands in flight is bounded by a window, which grows while commands commit within this time and shrinks while they do not.
- * A lease renewal therefore waits about this long behind a burst, however slow the nodes are.
- */
-const TARGET_LATENCY_MS = 1_000;
-const MIN_WINDOW = 128;
 /** The memory of a waiting call besides its arguments: its record, promises and closures. */
 const CALL_BYTES = 512;
 /** Completions (commands that end a lease) may exceed the queue's memory limit by this fraction of the limit. */
@@ -77,9 +67,7 @@ export class CallQueue<Command, Query, Result> {
   #first: Call | null = null;
   #last: Call | null = null;
   #waitingBytes = 0;
-  #inFlightBytes = 0;
-  #inFlight = 0;
-  #window = MIN_WINDOW;
+  readonly #window: SendWindow<Command>;
   readonly #signals = new Map<AbortSignal, Listening>();
   #timer: Timer | null = null;
   #isSendDue = false;
@@ -91,6 +79,7 @@ export class CallQueue<Command, Query, Result> {
 
   constructor(deps: CallQueueDeps<Command, Query, Result>) {
     this.#deps = deps;
+    this.#window = new SendWindow(deps.gateway, deps.handle, deps.clock);
   }
 
   /** True if a read would be sent without waiting. */
@@ -162,47 +151,26 @@ export class CallQueue<Command, Query, Result> {
       handle.ask(query as Query, answered, { ...options, consistency });
       return true;
     }
-    if (this.#inFlight >= this.#window) return false;
-    if (this.#inFlightBytes > 0 && this.#inFlightBytes + bytes > MAX_IN_FLIGHT_BYTES) return false;
-    if (handle.hasRoom?.(bytes, timeoutMs) === false) return false;
-    const verdict = gateway.admitOrDowngrade(request.command as Command);
+    const mayAwaitVersion =
+      now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    const verdict = this.#window.admit({
+      command: request.command as Command,
+      bytes,
+      timeoutMs,
+      mayAwaitVersion,
+    });
+    if (verdict === null) return false;
     if (verdict.refused !== null) {
-      if (this.#mayPassLater(call, verdict, now)) return false;
       this.#progressAt = now;
       call.reject(gateway.errorOf(verdict));
       return true;
     }
-    this.#inFlightBytes += bytes;
-    this.#inFlight++;
     const done = (error: SmaltiError | null, executed: Executed<Result> | null): void => {
-      this.#inFlightBytes -= bytes;
-      this.#inFlight--;
-      this.#adjustWindow(now);
-      gateway.release(verdict);
+      this.#window.settled(verdict, bytes, now, this.#first !== null);
       this.#settle(call, error, executed);
     };
     handle.submit(verdict.command, done, options);
     return true;
-  }
-
-  #adjustWindow(sentAt: number): void {
-    if (this.#first === null) {
-      if (this.#inFlight === 0) this.#window = MIN_WINDOW;
-    } else if (this.#deps.clock.now() - sentAt > TARGET_LATENCY_MS) {
-      this.#window = Math.max(MIN_WINDOW, this.#window - 1);
-    } else {
-      // If another limit keeps the in-flight window from filling up, the window must not keep growing.
-      this.#window = Math.min(this.#window + 1, Math.max(this.#window, 2 * this.#inFlight + 2));
-    }
-  }
-
-  /**
-   * Returns true if a refused call is worth retrying. A new group reaches the newest machine version within moments, and writes in
-   * flight may need less memory than is reserved for them.
-   */
-  #mayPassLater(call: Call, { refused }: Refusal, now: number): boolean {
-    if (refused !== 'version') return refused === 'memory' && this.#inFlightBytes > 0;
-    return now < call.calledAt + Math.min(DEFAULT_TIMEOUT_MS, call.options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
   }
 
   #settle(call: Call, error: SmaltiError | null, value: unknown): void {

@@ -25,6 +25,7 @@ const MAX_OVERSHOOT_BYTES = 1024 * 1024;
  * base amount of work takes about half a second.
  */
 const MAX_WORK = 400_000;
+const WORK_PER_MS = 800;
 const DEFAULT_ELECTION_MS = 1_000;
 /** The work of decoding and applying one key or member that a command names. */
 const ELEMENT_WORK = 4;
@@ -48,6 +49,10 @@ const RESERVE_SHARE = 1 / 16;
 const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
 /** The share of the reserve that each kind of operation may use. */
 const RESERVE_SHARES = { limited: 1 / 2, draining: 1 } as const;
+/** Limited callers, the holders of tickets, must leave this fraction of the memory limit to the others. */
+const UNSHARED_FRACTION = 1 / 8;
+/** The share of the reserve that each kind of operation may use for the holder of a ticket. */
+const TICKET_RESERVE_SHARES = { limited: 0, draining: 1 / 2 } as const;
 /** The memory allowance while no voter has reported its memory. */
 const UNLIMITED_BYTES = 2 ** 48;
 /** The machine version that introduced limits in log entries. */
@@ -80,7 +85,7 @@ export interface Admitted<Command = KvCommand> {
 /** The reason why a command must not be sent. */
 export type Refusal =
   | { readonly refused: 'version'; readonly op: string; readonly version: number }
-  | { readonly refused: 'memory' | 'work' };
+  | { readonly refused: 'memory' | 'work'; readonly isLimited?: boolean };
 
 const CODES = { version: 'REJECTED', memory: 'OUT_OF_MEMORY', work: 'COMMAND_TOO_LARGE' } as const;
 
@@ -106,8 +111,12 @@ export class Gateway<Command = KvCommand> {
     return this.#version;
   }
 
-  /** Decides whether a command may be sent now, and reserves the memory that it may need. */
-  admit(command: Command): Admitted<Command> | Refusal {
+  /**
+   * Decides whether a command may be sent now, and reserves the memory that it may need.
+   *
+   * @param isLimited is true for the holder of a ticket, whose writes are refused first when memory runs short.
+   */
+  admit(command: Command, isLimited = false): Admitted<Command> | Refusal {
     let version: number;
     let demands: Demands;
     try {
@@ -122,18 +131,18 @@ export class Gateway<Command = KvCommand> {
     const { bytes, reserve, elements, dependsOnState, shortens, hasScript } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
-    const free = this.#freeBytes();
+    const free = this.#freeBytes(isLimited);
     if (bytes > 0) {
       const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
       const left = free * share - this.#reservedBytes;
-      if (left <= 0 || bytes > left + MAX_OVERSHOOT_BYTES) return { refused: 'memory' };
+      if (left <= 0 || bytes > left + MAX_OVERSHOOT_BYTES) return { refused: 'memory', isLimited };
     } else if (elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes) {
-      return { refused: 'memory' };
+      return { refused: 'memory', isLimited };
     }
     const reserveBytes = reserve?.bytes ?? 0;
     const reserveLeft =
-      reserve === undefined ? Number.POSITIVE_INFINITY : free + this.#reserveLeft(reserve.kind);
-    if (reserveBytes > reserveLeft) return { refused: 'memory' };
+      reserve === undefined ? Number.POSITIVE_INFINITY : free + this.#reserveLeft(reserve.kind, isLimited);
+    if (reserveBytes > reserveLeft) return { refused: 'memory', isLimited };
     const { machine } = this.#deps;
     if (!dependsOnState || !isKeyspace(machine)) return this.#reserve(command, bytes, 'fixed', reserveBytes);
     // The results of all commands in flight are held in this node's memory. Each further result gets a smaller share of that memory, so
@@ -154,31 +163,48 @@ export class Gateway<Command = KvCommand> {
    * Like {@link admit}, but sends other operations in three cases: older ones if the group has not reached the required machine version,
    * lighter ones if the group is out of memory, and ones with random ids for new jobs.
    */
-  admitOrDowngrade(command: Command): Admitted<Command> | Refusal {
+  admitOrDowngrade(command: Command, isLimited = false): Admitted<Command> | Refusal {
     const { machine, ports } = this.#deps;
-    if (!isKeyspace(machine)) return this.admit(command);
+    if (!isKeyspace(machine)) return this.admit(command, isLimited);
     let sent = command as KvCommand;
     if (this.version >= RANDOM_JOB_IDS_SINCE) sent = withRandomJobIds(sent, ports?.random ?? nodeRandom);
-    let verdict = this.admit(sent as Command);
+    let verdict = this.admit(sent as Command, isLimited);
     if (verdict.refused === 'version') {
       sent = downgrade(sent, this.version);
-      verdict = this.admit(sent as Command);
+      verdict = this.admit(sent as Command, isLimited);
     }
     while (verdict.refused === 'memory') {
       const lighter = lighten(sent);
       if (lighter === null) break;
       sent = lighter;
-      verdict = this.admit(sent as Command);
+      verdict = this.admit(sent as Command, isLimited);
     }
     return verdict;
   }
 
   /** Returns true if answering a keyspace query without streaming would exceed the work limit of a command. */
   exceedsWork(query: Command): boolean {
+    return this.#stateWork(query) > this.#maxWork;
+  }
+
+  /** Estimates how long a command, or a query without streaming, blocks a node, in milliseconds. It is 0 for a custom machine. */
+  estimateMs(operation: Command): number {
+    if (!isKeyspace(this.#deps.machine)) return 0;
+    const work = this.rules.demandsOf(operation).elements * ELEMENT_WORK + this.#stateWork(operation);
+    return Math.min(work, this.#maxWork) / WORK_PER_MS;
+  }
+
+  /** Returns the work that depends on the state, or infinity if that exceeds the limit. */
+  #stateWork(operation: Command): number {
     const { machine } = this.#deps;
-    if (!isKeyspace(machine) || !this.rules.demandsOf(query).dependsOnState) return false;
+    if (!isKeyspace(machine) || !this.rules.demandsOf(operation).dependsOnState) return 0;
     const limits = { work: this.#maxWork, allowance: UNLIMITED_BYTES, spent: machine.spentBytes, spare: 0 };
-    return machine.estimate(query as KvCommand, limits) === TOO_MUCH_WORK;
+    return machine.workOf(operation as KvCommand, limits);
+  }
+
+  /** True if limited callers may not grow the state. */
+  get isShortOfMemory(): boolean {
+    return this.#freeBytes(true) === 0;
   }
 
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
@@ -196,9 +222,10 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** Returns the bytes of the reserve that are left for an operation of this kind. */
-  #reserveLeft(kind: keyof typeof RESERVE_SHARES): number {
+  #reserveLeft(kind: keyof typeof RESERVE_SHARES, isLimited: boolean): number {
     const reserve = Math.max((this.#memory?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
-    return reserve * RESERVE_SHARES[kind] - (this.#deps.memory?.grownWhileFull ?? 0) - this.#drawnBytes;
+    const share = (isLimited ? TICKET_RESERVE_SHARES : RESERVE_SHARES)[kind];
+    return reserve * share - (this.#deps.memory?.grownWhileFull ?? 0) - this.#drawnBytes;
   }
 
   #limits(machine: KvMachine, work: number, freeBytes: number, spareBytes: number, share: number): KvLimits {
@@ -230,7 +257,9 @@ export class Gateway<Command = KvCommand> {
     this.count(refusal);
     if (refusal.refused !== 'version') {
       const text =
-        refusal.refused === 'memory' ? this.#shortage() : TOO_MUCH_WORK.message.replace('ERR ', '');
+        refusal.refused === 'memory'
+          ? this.#shortage(refusal.isLimited === true)
+          : TOO_MUCH_WORK.message.replace('ERR ', '');
       return new GroupError(CODES[refusal.refused], text, { outcome: 'not-applied' });
     }
     const message = `${refusal.op} needs version ${refusal.version} of the state machine`;
@@ -250,13 +279,19 @@ export class Gateway<Command = KvCommand> {
     return this.#deps.memory ?? this.#deps.group?.memory;
   }
 
-  #freeBytes(): number {
+  #freeBytes(isLimited: boolean): number {
     const memory = this.#memory;
     if (memory === undefined) return Number.POSITIVE_INFINITY;
-    return memory.full.length > 0 ? 0 : Math.max(0, memory.tightest?.bytes ?? Number.POSITIVE_INFINITY);
+    if (memory.full.length > 0) return 0;
+    const { tightest } = memory;
+    if (tightest == null) return Number.POSITIVE_INFINITY;
+    return Math.max(0, tightest.bytes - (isLimited ? tightest.limit * UNSHARED_FRACTION : 0));
   }
 
-  #shortage(): string {
+  #shortage(isLimited: boolean): string {
+    // The usual message names nodes and queues, which the holder of a ticket may not know.
+    if (isLimited)
+      return 'the cluster is short of memory, and refuses the writes of ticket holders first: try again later';
     const memory = this.#memory;
     return (
       memoryTrouble(memory) ??

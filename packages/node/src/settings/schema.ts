@@ -80,6 +80,7 @@ export const SERVER_LIMITS = {
   maxOutstandingBytes: bytes(KIB),
   maxHttpConnections: count(1_000_000),
   maxClientBytes: bytes(KIB),
+  ticketSharePercent: count(100),
 };
 
 export const SETTINGS = {

@@ -126,6 +126,11 @@ export interface ServerLimits {
    * closed. Default: an eighth of the Node.js heap.
    */
   readonly maxClientBytes?: number;
+  /**
+   * How much the tickets of one subject may use of the connections, subscriptions, calls and time that a node gives to all ticket holders,
+   * in percent. Default 50.
+   */
+  readonly ticketSharePercent?: number;
 }
 
 /** The validated settings of `smalti start`, which runs a cluster on this machine. */

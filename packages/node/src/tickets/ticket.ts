@@ -1,5 +1,11 @@
 import { SmaltiError, type TicketClaims, type TicketValidator } from '@smalti/core';
-import { type KvCommand, type KvQuery, type Right, touchesOf } from '@smalti/keyspace';
+import {
+  type KvCommand,
+  type KvQuery,
+  type Right,
+  TRANSACTION_LOCK_PREFIX,
+  touchesOf,
+} from '@smalti/keyspace';
 import { checkGrants, type PatternGrant, Patterns } from './grants.ts';
 
 /** The maximum length of a ticket. It must fit in a client's hello message, and in the headers of an HTTP request. */
@@ -27,6 +33,8 @@ export class Ticket {
   readonly expiresAt: number;
   /** False if the ticket allows no command. Its holder then gets no client session, and adds nothing to the log. */
   readonly mayWrite: boolean;
+  /** True unless the ticket grants `all`. Its holder then gets only a share of a node's resources. */
+  readonly isLimited: boolean;
   readonly #grants: TicketClaims['grants'];
   readonly #patterns = new Map<string, Patterns>();
 
@@ -35,6 +43,7 @@ export class Ticket {
     this.principal = JSON.stringify([issuer, subject]);
     this.expiresAt = expiresAt;
     this.#grants = checkGrants(grants, 'ignore');
+    this.isLimited = grants.all !== true;
     this.mayWrite =
       grants.all === true || grants.commands === true || WRITING.some((name) => grants[name]?.length);
   }
@@ -93,7 +102,10 @@ export class Ticket {
 
   /** Checks one right on a name in its stored form. @throws SmaltiError `DENIED` */
   require(right: Right | 'join', name: string): void {
-    if ((this.#grants.all === true && right !== 'join') || this.#patternsOf(right).match(name)) return;
+    if (this.#grants.all === true && right !== 'join') return;
+    // The locks of transactions belong to their keys, so not even the pattern `*` matches them.
+    const isInternal = right === 'lock' && name.startsWith(TRANSACTION_LOCK_PREFIX);
+    if (!isInternal && this.#patternsOf(right).match(name)) return;
     const shown = JSON.stringify(Buffer.from(name.slice(0, 200), 'latin1').toString());
     throw denied(`the ticket does not grant ${GRANTED_BY[right]?.join(' or ') ?? right} on ${shown}`);
   }

@@ -171,6 +171,11 @@ export class TopicBroker {
     this.#subscribers.deliver('channel', channel, payload);
   }
 
+  /** True while the messages for any member are piling up. */
+  get hasBacklog(): boolean {
+    return this.#topics?.hasBacklog === true;
+  }
+
   /** Calls `done` once a publisher may go on, which is at once unless a member is falling behind. */
   whenUncongested(done: () => void): void {
     if (this.#topics === undefined) done();

@@ -179,3 +179,19 @@ describe('while memory is full', () => {
     expect(memory.grownWhileFull).toBeLessThanOrEqual(RESERVE);
   });
 });
+
+describe('a limited caller', () => {
+  const write: KvCommand = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
+  const takeJob: KvCommand = { op: 'takejobs', name: 'q', terms: TERMS, count: 1, suspect: false };
+
+  it.each([
+    [16, [null, null, null]],
+    [8, ['memory', 'memory', null]],
+  ])('may write, lock and take jobs while %i of 64 MiB are free: %j', (freeMiB, refusals) => {
+    const { gateway, memory } = fullAfter();
+    Object.assign(memory, { full: [], tightest: { voter: 'n1', bytes: freeMiB * MIB, limit: 64 * MIB } });
+    const commands = [write, lock('a'), takeJob];
+    expect(commands.map((each) => gateway.admit(each, true).refused)).toEqual(refusals);
+    expect(commands.map((each) => gateway.admit(each).refused)).toEqual([null, null, null]);
+  });
+});

@@ -45,6 +45,8 @@ export interface GroupTopics {
    * calls do not wait for it.
    */
   whenUncongested(timeoutMs: number, done: () => void): void;
+  /** True while any member's queue is congested, however long it has been. */
+  readonly hasBacklog?: boolean;
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;
 }

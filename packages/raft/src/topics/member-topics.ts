@@ -86,6 +86,10 @@ export class MemberTopics implements GroupTopics {
     return this.#members.links;
   }
 
+  get hasBacklog(): boolean {
+    return [...(this.#links?.values() ?? [])].some((link) => link.hasBacklog);
+  }
+
   whenUncongested(timeoutMs: number, done: () => void): void {
     this.#wait(
       timeoutMs,

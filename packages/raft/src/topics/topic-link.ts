@@ -86,8 +86,12 @@ export class TopicLink implements TopicPeer {
     return !this.#hasWholeInterest || this.#hasOverflowed;
   }
 
+  get hasBacklog(): boolean {
+    return this.#queuedBytes >= CONGESTED_BYTES;
+  }
+
   get isCongested(): boolean {
-    return this.#queuedBytes >= CONGESTED_BYTES && !this.isSlow;
+    return this.hasBacklog && !this.isSlow;
   }
 
   /** True if the peer has acknowledged every message. */

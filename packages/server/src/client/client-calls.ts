@@ -9,16 +9,16 @@ import {
   toClientSessionId,
 } from '@smalti/core';
 import { Fifo, type KvQuery, type KvResult, READ_BARRIER } from '@smalti/keyspace';
-import { type Gateway, gatewayOf, usesKeyspace } from '@smalti/node/internal';
+import { type Gateway, gatewayOf, SendWindow, usesKeyspace } from '@smalti/node/internal';
 import type { Consistency, GroupHandle } from '@smalti/raft';
+import { HANDSHAKE_MS, PAGED_READ_MS, transferMs } from '../shares/costs.ts';
+import type { Tenant } from '../shares/tenant.ts';
 import { callErrorOf, decodeCommand, decodeQuery, encodeKvResult, isNodeFault } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
-import type { ClientRights } from './client-rights.ts';
+import { type ClientRights, overloaded } from './client-rights.ts';
 import type { ClientViews } from './client-views.ts';
 
 const SECRET_BYTES = 32;
-/** While calls wait, the group's capacity and the active state machine version are checked at this interval. */
-const POLL_MS = 10;
 /**
  * A new group reaches the newest state machine version within moments. So a command that needs a newer version than the active one waits
  * up to this long.
@@ -48,9 +48,8 @@ interface Waiting {
  * The commands and queries of one connection. Numbered writes and strong reads go through one handle in the order of their arrival.
  *
  * Only the session table decides the outcome of a numbered write, because another node may have submitted a copy of the write. A refused
- * write is therefore replaced
- * by a fill: a log entry that uses up the write's sequence number, or finds the result of that copy. Any other failure ends the connection,
- * and the client resends.
+ * write is therefore replaced by a fill: a log entry that uses up the write's sequence number, or finds the result of that copy. Any other
+ * failure ends the connection, and the client resends.
  */
 export class ClientCalls {
   /** The payload bytes of the calls that have not been started. */
@@ -58,7 +57,9 @@ export class ClientCalls {
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
+  readonly #tenant: Tenant;
   readonly #views: ClientViews;
+  readonly #window: SendWindow<unknown>;
   readonly #gateway: Gateway<unknown>;
   readonly #handle: GroupHandle<unknown, unknown, unknown>;
   readonly #ordered = new Fifo<Waiting>();
@@ -80,6 +81,8 @@ export class ClientCalls {
     this.#views = views;
     this.#gateway = gatewayOf<unknown>(context.service);
     this.#handle = context.group.handle();
+    this.#window = new SendWindow(this.#gateway, this.#handle, context.clock);
+    this.#tenant = rights.tenant;
   }
 
   /**
@@ -91,7 +94,7 @@ export class ClientCalls {
   }
 
   openSession(id: number): void {
-    const { group, clock, random, sessions } = this.#context;
+    const { group, clock, random } = this.#context;
     if (this.#opening !== null) throw protocolError('a session is already being opened');
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('DENIED', READ_ONLY));
@@ -104,8 +107,9 @@ export class ClientCalls {
       this.#opening = null;
       this.#outbox.send({ id, answer: { results: [secret] } });
     };
+    this.#tenant.charge(HANDSHAKE_MS);
     this.#isOpeningDelayed = true;
-    this.#opening = clock.setTimer(sessions.take(clock.now(), this.#rights.principal), () => {
+    this.#opening = clock.setTimer(this.#tenant.takeSession(1), () => {
       this.#isOpeningDelayed = false;
       open().catch((error: unknown) => this.#outbox.end(callErrorOf(error)));
     });
@@ -127,7 +131,7 @@ export class ClientCalls {
     this.#opened = null;
     this.#session = null;
     this.#context.group.closeSession?.(session);
-    this.#context.sessions.refund(this.#rights.principal);
+    this.#tenant.takeSession(-1);
   }
 
   write(id: number, write: Write): void {
@@ -144,7 +148,13 @@ export class ClientCalls {
     const arrivedAt = this.#context.clock.now();
     // The bytes are copied because a view would keep its whole frame in memory while the call waits.
     write.command = new Uint8Array(write.command);
-    this.#add(this.#ordered, write.command.length, () => this.#submit(id, as, write, arrivedAt));
+    let decoded: { readonly command: unknown } | undefined;
+    // A write that waits is offered many times, but decoded once.
+    const decode = (): unknown => {
+      decoded ??= { command: decodeCommand(this.#context.service, write.command) };
+      return decoded.command;
+    };
+    this.#add(this.#ordered, write.command.length, () => this.#submit(id, as, write, decode, arrivedAt));
   }
 
   read(id: number, read: Read): void {
@@ -160,24 +170,41 @@ export class ClientCalls {
   /** Starts the waiting calls for which there is capacity. */
   pump(): void {
     for (const line of [this.#ordered, this.#weak]) {
-      for (let call = line.at(0); call !== undefined && !this.#isStopped && call.start(); call = line.at(0)) {
+      for (
+        let call = line.at(0);
+        call !== undefined && this.#mayStart && this.#tenant.timed(call.start);
+        call = line.at(0)
+      ) {
         line.shift();
         this.waitingBytes -= call.bytes;
       }
     }
     if (this.#isStopped || this.#ordered.size + this.#weak.size === 0) return;
-    this.#poll ??= this.#context.clock.setTimer(POLL_MS, () => {
+    // The group's capacity and the active machine version change without notice.
+    this.#poll ??= this.#tenant.whenReady(() => {
       this.#poll = null;
       this.pump();
     });
   }
 
+  get #mayStart(): boolean {
+    return !this.#isStopped && this.#tenant.hasTime && this.#tenant.hasRoom('calls');
+  }
+
+  /** Counts a call that was started, or with -1 one that has settled. */
+  #count(kind: 'writes' | 'fills' | 'reads', change: 1 | -1, bytes = 0): void {
+    this.#inFlight[kind] += change;
+    if (change === 1) this.#tenant.charge(transferMs(bytes));
+    this.#tenant.add('calls', change);
+    this.#tenant.add('callBytes', change * bytes);
+  }
+
   /** Starts no further call. The writes in flight still settle. */
   stop(): void {
     this.#isStopped = true;
-    this.#poll?.cancel();
     this.#opening?.cancel();
-    if (this.#isOpeningDelayed) this.#context.sessions.refund(this.#rights.principal);
+    this.#poll?.cancel();
+    if (this.#isOpeningDelayed) this.#tenant.takeSession(-1);
     this.#isOpeningDelayed = false;
     void this.#handle.close();
   }
@@ -201,35 +228,41 @@ export class ClientCalls {
     this.waitingBytes += bytes;
   }
 
-  #submit(id: number, as: CommandId, write: Write, arrivedAt: number): boolean {
-    const { service, clock } = this.#context;
-    const gateway = this.#gateway;
+  #submit(id: number, as: CommandId, write: Write, decode: () => unknown, arrivedAt: number): boolean {
+    const { clock } = this.#context;
+    const [gateway, tenant, bytes] = [this.#gateway, this.#tenant, write.command.length];
     // Using up the write's sequence number takes a log entry, which a read-only ticket must not cause. So force the client to abandon
     // its session, which it opened with an earlier ticket.
     if (!this.#rights.mayWrite) {
       this.#outbox.fail(id, new SmaltiError('SESSION_UNKNOWN', READ_ONLY, { outcome: 'unknown' }));
       return true;
     }
-    if (this.#handle.hasRoom?.(write.command.length) === false) return false;
+    if (this.#handle.hasRoom?.(bytes) === false || !tenant.hasRoom('callBytes')) return false;
     if (write.fill)
       return this.#fill(id, as, new SmaltiError('ABORTED', 'the client has abandoned the write'));
     let command: unknown;
     try {
-      command = this.#rights.authorized('commands', decodeCommand(service, write.command));
+      command = this.#rights.authorized('commands', decode());
     } catch (error) {
       return this.#fill(id, as, callErrorOf(error));
     }
-    const verdict = gateway.admitOrDowngrade(command);
-    if (verdict.refused === 'version' && clock.now() < arrivedAt + VERSION_WAIT_MS) return false;
-    // Wait instead of refusing: the writes in flight may need less memory than is reserved for them.
-    if (verdict.refused === 'memory' && this.#inFlight.writes > 0) return false;
+    const now = clock.now();
+    const { isLimited } = tenant;
+    const verdict = this.#window.admit({
+      command,
+      bytes,
+      mayAwaitVersion: now < arrivedAt + VERSION_WAIT_MS,
+      isLimited,
+    });
+    if (verdict === null) return false;
     if (verdict.refused !== null) return this.#fill(id, as, gateway.errorOf(verdict));
-    this.#inFlight.writes++;
+    if (isLimited) tenant.charge(gateway.estimateMs(command));
+    this.#count('writes', 1, bytes);
     this.#handle.submit(
       verdict.command,
       (error, executed) => {
-        this.#inFlight.writes--;
-        gateway.release(verdict);
+        this.#count('writes', -1, bytes);
+        this.#window.settled(verdict, bytes, now, this.#ordered.size > 0);
         // After a stop, the replies to earlier reads are dropped. Drop this reply too, so that the client resends the write and notices
         // that the write overtook those reads.
         if (executed !== null && this.#isStopped) return;
@@ -250,10 +283,10 @@ export class ClientCalls {
   /** Uses up the write's sequence number, and replies with `refusal` unless a copy of the write was applied. */
   #fill(id: number, as: CommandId, refusal: SmaltiError): true {
     const outbox = this.#outbox;
-    this.#inFlight.fills++;
+    this.#count('fills', 1);
     this.#context.group.outcome(as).then(
       (outcome) => {
-        this.#inFlight.fills--;
+        this.#count('fills', -1);
         const { code, message, retryable, details, cause } = refusal;
         if (/* mark: applied-elsewhere */ outcome.applied)
           this.#answer(id, outcome.results[0], outcome.at, 'unknown');
@@ -264,7 +297,7 @@ export class ClientCalls {
           );
       },
       (error: SmaltiError) => {
-        this.#inFlight.fills--;
+        this.#count('fills', -1);
         if (VERDICTS.has(error.code)) outbox.fail(id, error);
         else outbox.end(error);
       },
@@ -273,7 +306,8 @@ export class ClientCalls {
   }
 
   #renew(id: number, bytes: Uint8Array): void {
-    const { service, renewals } = this.#context;
+    const { service, renewals, limitedRenewals } = this.#context;
+    const tenant = this.#tenant;
     const command = decodeCommand(service, bytes);
     if (this.#gateway.rules.priorityOf(command) !== 'renewal')
       throw protocolError('only a lease renewal may have no sequence number');
@@ -285,14 +319,23 @@ export class ClientCalls {
       this.#fail(id, error);
       return;
     }
+    if (!tenant.hasRoom('renewals')) {
+      this.#outbox.fail(id, overloaded("the ticket's subject is renewing too many leases at once"));
+      return;
+    }
     this.#inFlight.renewals++;
-    void renewals
+    tenant.add('renewals', 1);
+    if (tenant.isLimited) tenant.charge(transferMs(bytes.length) + this.#gateway.estimateMs(command));
+    void (tenant.isLimited ? limitedRenewals : renewals)
       .execute(command)
       .then(
         ({ result, at }) => this.#answer(id, result, at, 'unknown'),
         (error: unknown) => this.#fail(id, error),
       )
-      .then(() => this.#inFlight.renewals--);
+      .then(() => {
+        this.#inFlight.renewals--;
+        tenant.add('renewals', -1);
+      });
   }
 
   #ask(id: number, read: Read): boolean {
@@ -305,27 +348,30 @@ export class ClientCalls {
     let query: unknown;
     try {
       query = this.#rights.authorized('queries', decodeQuery(service, read.query));
-      // A short query can ask for millions of random members. A paged read is spread over several event loop turns, but any other read
-      // blocks the node.
-      if (!read.paged && this.#rights.hasTicket && this.#gateway.exceedsWork(query))
-        throw new SmaltiError(
-          'DENIED',
-          'a ticket does not allow a read this large: read fewer values at once',
-        );
+      if (!read.paged) this.#views.checkWork(query);
     } catch (error) {
       this.#fail(id, error);
       return true;
     }
-    const isLook = usesKeyspace(service) && (read.conditions || read.paged);
-    this.#inFlight.reads++;
+    const tenant = this.#tenant;
+    const { isLimited } = tenant;
+    // The time of a ticket holder's query must be measured, so the query runs in the callback, at the same log position.
+    const isLook = usesKeyspace(service) && (read.conditions || read.paged || isLimited);
+    // Many reads are answered in one event loop turn, so their time is reserved before they start.
+    const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
+    tenant.charge(reservedMs);
+    this.#count('reads', 1);
     this.#handle.ask(
       isLook ? READ_BARRIER : query,
       (error, answer) => {
-        this.#inFlight.reads--;
+        this.#count('reads', -1);
+        tenant.charge(-reservedMs);
+        if (tenant.isOverrunning)
+          this.#outbox.end(overloaded("the ticket's reads take too long: read less at once"));
         // The read may have overtaken a write that the client will resend.
         if (this.#isStopped) return;
         if (answer === null) this.#fail(id, error);
-        else if (isLook) this.#views.look(id, query as KvQuery, read);
+        else if (isLook) tenant.timed(() => this.#views.look(id, query as KvQuery, read));
         else this.#answer(id, answer.result, answer.at, 'none');
       },
       { consistency },

@@ -1,5 +1,6 @@
 import {
   decodeClientFrame,
+  END_OF_ENTRY,
   encodeNodeFrame,
   failureOf,
   type Hello,
@@ -9,12 +10,15 @@ import {
   type Publish,
   type Request,
 } from '@smalti/client/internal';
-import { DecodeError, SmaltiError } from '@smalti/core';
+import { DecodeError, SmaltiError, type Timer } from '@smalti/core';
+import { Fifo } from '@smalti/keyspace';
 import { usesKeyspace } from '@smalti/node/internal';
+import { transferMs } from '../shares/costs.ts';
+import type { Tenant } from '../shares/tenant.ts';
 import { callErrorOf } from './call-codec.ts';
 import { ClientCalls, protocolError } from './client-calls.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
-import { ClientRights } from './client-rights.ts';
+import { ClientRights, overloaded } from './client-rights.ts';
 import { ClientTopics } from './client-topics.ts';
 import { ClientViews } from './client-views.ts';
 
@@ -27,6 +31,10 @@ const MAX_UNSENT_BYTES = 64 * 1024 * 1024;
 /** The size of a reply besides its payload. */
 const REPLY_BYTES = 32;
 
+/** The memory of a request that waits, besides its payload. */
+const REQUEST_BYTES = 256;
+const MAX_DEFERRED = 16_384;
+
 /** The socket of a client. */
 export interface ClientPort {
   readonly remoteAddress: string | undefined;
@@ -34,6 +42,8 @@ export interface ClientPort {
   readonly unsentBytes: number;
   /** @param written is called when the frame has left this process. */
   send(frame: Uint8Array, written: () => void): void;
+  /** Stops or resumes reading from the socket. */
+  pause?(isPaused: boolean): void;
   /** Closes the socket after the frames that were sent. */
   close(): void;
   /** Runs `work` after the I/O events of the current event loop turn have been handled. */
@@ -48,6 +58,15 @@ export class ClientConnection implements Outbox {
   readonly #views: ClientViews;
   readonly #calls: ClientCalls;
   readonly #topics: ClientTopics;
+  readonly #tenant: Tenant;
+  /** The frames that wait because the ticket's subject has used up its time. */
+  readonly #frames = new Fifo<Uint8Array>();
+  /** The requests for the node's own state that wait for time. They keep their order, because they refer to each other. */
+  readonly #deferred = new Fifo<{ readonly request: Request; readonly applied: number }>();
+  /** The memory of `#frames` and `#deferred`. */
+  #inputBytes = 0;
+  #continuation: Timer | null = null;
+  #isPaused = false;
   #state: 'new' | 'greeting' | 'open' | 'ending' | 'closed' = 'new';
   #reason: SmaltiError | null = null;
   #replies: OutgoingReply[] = [];
@@ -61,6 +80,7 @@ export class ClientConnection implements Outbox {
     this.#context = context;
     this.#port = port;
     this.#rights = new ClientRights(context, this);
+    this.#tenant = this.#rights.tenant;
     this.#views = new ClientViews(context, this, this.#rights);
     this.#calls = new ClientCalls(context, this, this.#rights, this.#views);
     this.#topics = new ClientTopics(context, this, this.#rights);
@@ -71,9 +91,18 @@ export class ClientConnection implements Outbox {
     return this.#state === 'open';
   }
 
+  get hasEnded(): boolean {
+    return this.#state === 'ending' || this.#state === 'closed';
+  }
+
   /** The memory of the calls that wait, and of the replies that are unsent. */
   get heldBytes(): number {
-    return this.#calls.waitingBytes + this.#topics.queuedBytes + this.#unsentBytes;
+    return this.#inputBytes + this.#calls.waitingBytes + this.#topics.queuedBytes + this.#unsentBytes;
+  }
+
+  /** The ticket's subject if the client has a limited ticket, and null otherwise. */
+  get subject(): string | null {
+    return this.#tenant.isLimited ? this.#rights.principal : null;
   }
 
   get isCongested(): boolean {
@@ -81,22 +110,59 @@ export class ClientConnection implements Outbox {
   }
 
   receive(frame: Uint8Array): void {
+    if (this.hasEnded) return;
+    this.#frames.add(frame);
+    this.#inputBytes += frame.length;
+    this.#serveInput();
+  }
+
+  /** Reads the frames and serves the deferred requests for which the ticket's subject has time. The socket is paused while frames wait. */
+  #serveInput(): void {
+    const [tenant, frames] = [this.#tenant, this.#frames];
     this.#rights.checkExpiry();
-    if (this.#hasEnded) return;
     try {
-      decodeClientFrame(frame, (request) => {
-        this.#serve(request);
-        return !this.#hasEnded;
-      });
-      this.#calls.pump();
-      // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by one call.
-      if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
-        throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
+      while (!this.hasEnded && frames.size > 0 && tenant.takesFrame((frames.at(0) as Uint8Array).length))
+        this.#read(frames.shift() as Uint8Array);
+      while (!this.hasEnded && tenant.hasTime) {
+        const deferred = this.#deferred.shift();
+        if (deferred === undefined) break;
+        tenant.timed(() => this.#serveDeferred(deferred.request, deferred.applied));
+      }
     } catch (error) {
       this.end(
         error instanceof DecodeError ? new SmaltiError('ENCODING', error.message) : callErrorOf(error),
       );
     }
+    if (this.hasEnded) return;
+    this.#pause(frames.size > 0);
+    if (frames.size + this.#deferred.size > 0) this.#continueLater();
+  }
+
+  #pause(isPaused: boolean): void {
+    if (isPaused !== this.#isPaused) this.#port.pause?.(isPaused);
+    this.#isPaused = isPaused;
+  }
+
+  #read(frame: Uint8Array): void {
+    const serve = (request: Request): boolean => {
+      this.#serve(request);
+      return !this.hasEnded;
+    };
+    this.#inputBytes -= frame.length;
+    this.#tenant.timed(() => decodeClientFrame(frame, serve));
+    this.#calls.pump();
+    // Calls can wait in two of the client's lanes (call queues), and each lane may exceed its byte limit by one call.
+    if (this.#calls.waitingBytes > 2 * (MAX_LANE_BYTES + this.#context.maxCommandBytes))
+      throw protocolError(`${this.#calls.waitingBytes} bytes of calls are in flight`);
+  }
+
+  /** The work continues at once when its turn comes, so that its time is charged before the next connection gets a turn. */
+  #continueLater(): void {
+    this.#continuation ??= this.#tenant.whenReady(() => {
+      this.#continuation = null;
+      this.#serveInput();
+      if (!this.hasEnded) this.#flush(true);
+    });
   }
 
   send(reply: OutgoingReply, bytes = 0): void {
@@ -104,6 +170,7 @@ export class ClientConnection implements Outbox {
       this.end(new SmaltiError('OVERLOADED', `more than ${MAX_UNSENT_BYTES} bytes of replies are unread`));
       return;
     }
+    this.#tenant.charge(transferMs(bytes));
     this.#replies.push(reply);
     this.#replyBytes += bytes + REPLY_BYTES;
     this.wake();
@@ -116,12 +183,12 @@ export class ClientConnection implements Outbox {
   wake(): void {
     if (this.#isDue || this.#state === 'closed') return;
     this.#isDue = true;
-    this.#port.defer(() => this.#flush());
+    this.#port.defer(() => this.#flush(false));
   }
 
   end(reason: SmaltiError): void {
     this.wake();
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     this.#reason = reason;
     this.#state = 'ending';
     this.#release();
@@ -129,19 +196,21 @@ export class ClientConnection implements Outbox {
 
   /** Must be called when the socket has closed. */
   closed(): void {
-    if (!this.#hasEnded) this.#release();
+    if (!this.hasEnded) this.#release();
     this.#state = 'closed';
-  }
-
-  get #hasEnded(): boolean {
-    return this.#state === 'ending' || this.#state === 'closed';
   }
 
   get #unsentBytes(): number {
     return this.#replyBytes + this.#port.unsentBytes;
   }
 
+  get #applied(): number {
+    return this.#context.group.status().applied.index;
+  }
+
   #release(): void {
+    this.#pause(false);
+    this.#continuation?.cancel();
     this.#rights.close();
     this.#calls.stop();
     this.#views.close();
@@ -150,7 +219,7 @@ export class ClientConnection implements Outbox {
 
   #serve(request: Request): void {
     const { id } = request;
-    const [calls, views] = [this.#calls, this.#views];
+    const calls = this.#calls;
     if (this.#state === 'new' && request.hello != null) this.#greet(request.hello);
     else if (!this.isOpen) throw protocolError('a client must send a hello, and wait for the welcome');
     else if (request.write != null) calls.write(id, request.write);
@@ -159,14 +228,43 @@ export class ClientConnection implements Outbox {
     else if (request.openSession != null) calls.openSession(id);
     else if (request.resumeSession != null) calls.resumeSession(request.resumeSession);
     else if (request.goodbye != null) calls.goodbye();
-    else if (request.nextPages != null) views.nextPages(id, request.nextPages);
+    else if (request.renew != null) void this.#renew(id, request.renew);
+    else if (request.publish != null) this.#publish(id, request.publish);
+    else if (!this.#tenant.isLimited && this.#deferred.size === 0) this.#serveLocally(request);
+    else this.#defer(request);
+  }
+
+  #defer(request: Request): void {
+    // The bytes are copied because a view would keep its whole frame in memory while the request waits.
+    if (request.holds != null) request.holds = new Uint8Array(request.holds);
+    if (request.observe != null) request.observe = new Uint8Array(request.observe);
+    if (request.subscribe != null) request.subscribe = new Uint8Array(request.subscribe);
+    if (request.follow != null) request.follow.subject = new Uint8Array(request.follow.subject);
+    this.#deferred.add({ request, applied: this.#applied });
+    this.#inputBytes += bytesOf(request);
+    if (this.#deferred.size > MAX_DEFERRED)
+      throw overloaded(`more than ${MAX_DEFERRED} requests are waiting`);
+  }
+
+  /** @param applied the node's log position when the request arrived. */
+  #serveDeferred(request: Request, applied: number): void {
+    const { follow } = request;
+    this.#inputBytes -= bytesOf(request);
+    // A feed that starts "now" must include the client's later writes, which have not waited.
+    if (follow != null && follow.index == null && applied < this.#applied)
+      Object.assign(follow, { index: applied, ordinal: END_OF_ENTRY });
+    this.#serveLocally(request);
+  }
+
+  #serveLocally(request: Request): void {
+    const { id } = request;
+    const views = this.#views;
+    if (request.nextPages != null) views.nextPages(id, request.nextPages);
     else if (request.holds != null) views.holds(id, request.holds);
     else if (request.reach != null) views.reach(id, request.reach);
     else if (request.observe != null) views.observe(id, request.observe);
     else if (request.follow != null) views.follow(id, request.follow);
     else if (request.credit != null) views.grant(id, request.credit);
-    else if (request.renew != null) void this.#renew(id, request.renew);
-    else if (request.publish != null) this.#publish(id, request.publish);
     else if (request.subscribe != null) this.#topics.subscribe(id, request.subscribe);
     else if (request.cancel != null) for (const each of [views, this.#topics]) each.cancel(id);
     else throw protocolError('its kind is unknown');
@@ -190,13 +288,13 @@ export class ClientConnection implements Outbox {
 
   async #admit(hello: Hello): Promise<void> {
     await this.#rights.authenticate(hello, this.#port.remoteAddress);
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     this.#isAuthenticated = true;
     this.#checkCluster(hello);
     await this.#context.group.when.reaches('applied', hello.seen, { timeoutMs: CATCH_UP_MS }).catch(() => {
       throw new SmaltiError('OFFLINE', `the node has not applied log index ${hello.seen}`);
     });
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     this.#state = 'open';
     this.#welcome();
   }
@@ -242,7 +340,8 @@ export class ClientConnection implements Outbox {
     throw new SmaltiError('VERSION_MISMATCH', text);
   }
 
-  #flush(): void {
+  /** @param isContinued is true if nothing has happened except that the ticket's subject has time again. */
+  #flush(isContinued: boolean): void {
     const { service, group } = this.#context;
     this.#rights.checkExpiry();
     this.#isDue = false;
@@ -250,8 +349,10 @@ export class ClientConnection implements Outbox {
     this.#calls.pump();
     // Mark a frame as already due. Otherwise a reply sent from here on would schedule another, empty frame.
     this.#isDue = true;
-    const caughtUp = this.#views.poll();
+    const caughtUp = this.#views.poll(isContinued);
     this.#topics.poll();
+    if (!this.hasEnded && (this.#views.isWaiting || (this.#topics.queuedBytes > 0 && !this.isCongested)))
+      this.#continueLater();
     this.#isDue = false;
     const replies = this.#replies;
     const isHeldUp = this.isCongested || this.#views.hasMore;
@@ -259,6 +360,7 @@ export class ClientConnection implements Outbox {
     this.#replyBytes = 0;
     const reason = this.#calls.isFilling ? null : this.#reason;
     if (reason !== null) replies.push({ closing: failureOf(reason) });
+    if (isContinued && !isHeldUp && replies.length + caughtUp.length === 0) return;
     const status = group.status();
     const frame = {
       replies,
@@ -270,11 +372,17 @@ export class ClientConnection implements Outbox {
       machineVersion: status.machineVersion.inForce,
       diverged: status.checkpoints?.diverged != null,
     };
-    this.#port.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
-      if (isHeldUp) this.wake();
-    });
+    this.#tenant.timed(() =>
+      this.#port.send(encodeNodeFrame(this.#isAuthenticated ? frame : { replies }), () => {
+        if (isHeldUp) this.wake();
+      }),
+    );
     if (reason === null) return;
     this.#state = 'closed';
     this.#port.close();
   }
+}
+
+function bytesOf({ holds, observe, subscribe, follow }: Request): number {
+  return REQUEST_BYTES + ((holds ?? observe ?? subscribe ?? follow?.subject)?.length ?? 0);
 }

@@ -5,6 +5,8 @@ import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
 import { SmaltiError } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { processClock } from '../shares/process-clock.ts';
+import { largestOf, type Shares } from '../shares/shares.ts';
 import { ClientConnection } from './client-connection.ts';
 import { type ClientContext, clientContextOf } from './client-context.ts';
 
@@ -15,31 +17,45 @@ const IDLE_TIMEOUT_MS = 150_000;
 const CLOSE_TIMEOUT_MS = 5_000;
 /** The waiting calls and unsent replies of all clients may take this share of the heap limit. */
 const HEAP_SHARE = 1 / 8;
+/** Ticket holders are dropped first, unless the other clients hold more than this fraction of that memory. */
+const MAX_UNLIMITED_FRACTION = 3 / 4;
 
-const clock: ClientContext['clock'] = {
-  wallNow: () => Date.now(),
-  now: () => performance.now(),
-  setTimer(delayMs, fire) {
-    if (delayMs === 0) {
-      const immediate = setImmediate(fire);
-      return { cancel: () => clearImmediate(immediate) };
-    }
-    const timer = setTimeout(fire, delayMs);
-    return { cancel: () => clearTimeout(timer) };
-  },
-};
+/** When the node has no room for a new client, a socket that has not been welcomed after this time gives way. */
+const SLOW_HELLO_MS = 1_000;
+
+/** A connection's socket, and the memory that it held when it was last measured. */
+interface Client {
+  readonly socket: WebSocket;
+  readonly connectedAt: number;
+  /** The part of the next frame that has arrived. `ws` buffers a whole message before it emits it. */
+  partialBytes: number;
+  bytes: number;
+}
 
 /** Serves the clients of `connectSmalti` over WebSockets. */
 export class ClientEndpoint {
   readonly #context: ClientContext;
   readonly #server: WebSocketServer;
-  /** Each connection's socket, and the memory that it held when it was last measured. */
-  readonly #clients = new Map<ClientConnection, { readonly socket: WebSocket; bytes: number }>();
+  readonly #clients = new Map<ClientConnection, Client>();
   #heldBytes = 0;
 
-  constructor(service: NodeService, group: ClientContext['group'], access: Access, maxCommandBytes: number) {
+  constructor(
+    service: NodeService,
+    group: ClientContext['group'],
+    access: Access,
+    shares: Shares,
+    maxCommandBytes: number,
+  ) {
     const random = { bytes: randomBytes };
-    this.#context = clientContextOf({ service, group, access, clock, random, maxCommandBytes });
+    this.#context = clientContextOf({
+      service,
+      group,
+      access,
+      shares,
+      clock: processClock,
+      random,
+      maxCommandBytes,
+    });
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
     this.#context.renewals.ended.addEventListener('abort', () => this.drain());
@@ -52,6 +68,17 @@ export class ClientEndpoint {
 
   upgrade(request: IncomingMessage, raw: Socket, head: Buffer): void {
     this.#server.handleUpgrade(request, raw, head, (socket) => this.#serve(socket, raw));
+  }
+
+  /** Closes a socket that is not being served, so that a new client can take its place. Returns false if there is none. */
+  makeRoom(): boolean {
+    const slowSince = processClock.now() - SLOW_HELLO_MS;
+    for (const [connection, { connectedAt }] of this.#clients) {
+      if (connection.isOpen || (!connection.hasEnded && connectedAt > slowSince)) continue;
+      this.#drop(connection);
+      return true;
+    }
+    return false;
   }
 
   /** Asks all clients to move to another node. */
@@ -79,6 +106,7 @@ export class ClientEndpoint {
         this.#measure(connection);
         if (connection.isOpen) clearTimeout(deadline);
       },
+      pause: (isPaused) => (isPaused ? socket.pause() : socket.resume()),
       close() {
         clearTimeout(deadline);
         deadline = setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS);
@@ -86,17 +114,19 @@ export class ClientEndpoint {
       },
       defer: (work) => void setImmediate(work),
     });
-    this.#clients.set(connection, { socket, bytes: 0 });
-    // The bytes are counted as they arrive, because `ws` buffers a whole message before it emits it.
-    let helloBytes = 0;
-    const countHello = (chunk: Buffer): void => {
-      helloBytes += chunk.length;
-      if (connection.isOpen) raw.off('data', countHello);
-      else if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
-    };
-    raw.prependListener('data', countHello);
+    const client = { socket, connectedAt: processClock.now(), partialBytes: 0, bytes: 0 };
+    this.#clients.set(connection, client);
+    let [helloBytes, isWelcomed] = [0, false];
+    raw.prependListener('data', (chunk: Buffer) => {
+      isWelcomed ||= connection.isOpen;
+      if (!isWelcomed) helloBytes += chunk.length;
+      if (helloBytes > MAX_HELLO_BYTES) socket.terminate();
+      client.partialBytes += chunk.length;
+      this.#measure(connection);
+    });
     raw.setTimeout(IDLE_TIMEOUT_MS, () => socket.terminate());
     socket.on('message', (frame: Buffer) => {
+      client.partialBytes = 0;
       connection.receive(frame);
       this.#measure(connection);
     });
@@ -109,18 +139,37 @@ export class ClientEndpoint {
   }
 
   /**
-   * Updates the recorded memory use of a connection. If the total is over the limit, the connection that holds the most is dropped, and
-   * its client resends its calls.
+   * Updates the recorded memory use of a connection. If the total is over the limit, connections are dropped, and their clients
+   * resend their calls.
    */
   #measure(connection: ClientConnection): void {
     const client = this.#clients.get(connection);
     if (client === undefined) return;
-    this.#heldBytes += connection.heldBytes - client.bytes;
-    client.bytes = connection.heldBytes;
-    if (this.#heldBytes <= processHeap.limit * HEAP_SHARE) return;
-    const [largest, { socket }] = [...this.#clients].reduce((a, b) => (b[1].bytes > a[1].bytes ? b : a));
-    this.#forget(largest);
-    socket.terminate();
+    const bytes = connection.heldBytes + client.partialBytes;
+    this.#heldBytes += bytes - client.bytes;
+    client.bytes = bytes;
+    if (this.#heldBytes > processHeap.limit * HEAP_SHARE) this.#drop(this.#largest() ?? connection);
+  }
+
+  /** Returns the largest connection of the subject that holds the most, unless ticket holders hold only a small part of the memory. */
+  #largest(): ClientConnection | undefined {
+    const totals = new Map<string | null, number>();
+    for (const [{ subject }, { bytes }] of this.#clients)
+      totals.set(subject, (totals.get(subject) ?? 0) + bytes);
+    const othersBytes = totals.get(null) ?? 0;
+    totals.delete(null);
+    const subject =
+      othersBytes > this.#heldBytes * MAX_UNLIMITED_FRACTION
+        ? null
+        : largestOf(totals, ([, bytes]) => bytes)?.[0];
+    return largestOf(this.#clients, ([connection, { bytes }]) =>
+      connection.subject === subject ? bytes : -1,
+    )?.[0];
+  }
+
+  #drop(connection: ClientConnection): void {
+    this.#clients.get(connection)?.socket.terminate();
+    this.#forget(connection);
   }
 
   #forget(connection: ClientConnection): void {

@@ -1,7 +1,9 @@
 import type { Hello } from '@smalti/client/internal';
-import { SmaltiError, type Timer } from '@smalti/core';
+import { type Outcome, SmaltiError, type Timer } from '@smalti/core';
 import type { KvCommand, KvQuery } from '@smalti/keyspace';
 import { Ticket, ticketExpired, usesKeyspace } from '@smalti/node/internal';
+import { HANDSHAKE_MS } from '../shares/costs.ts';
+import { Tenant } from '../shares/tenant.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
 
 /** The expiry is checked at least this often, because the wall clock can jump while a timer runs. */
@@ -9,16 +11,22 @@ const MAX_EXPIRY_CHECK_MS = 60_000;
 
 /** Authenticates one connection, authorizes its calls, and ends the connection when its ticket expires. */
 export class ClientRights {
+  /** The connection's use of the share of its ticket's subject. */
+  readonly tenant: Tenant;
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   /** Null for a client that may do anything. */
   #ticket: Ticket | null = null;
   #expiry: Timer | null = null;
+  #isCounted = false;
   #isClosed = false;
 
   constructor(context: ClientContext, outbox: Outbox) {
     this.#context = context;
     this.#outbox = outbox;
+    this.tenant = new Tenant(context.shares, () =>
+      outbox.end(overloaded('the node needs room for other ticket holders')),
+    );
   }
 
   /** Identifies the holder of the ticket; empty without one. */
@@ -39,7 +47,7 @@ export class ClientRights {
     return this.#ticket === null ? 0 : this.#ticket.expiresAt - this.#context.clock.wallNow();
   }
 
-  /** @throws SmaltiError `DENIED`, or `OFFLINE` if the validator has failed. */
+  /** @throws SmaltiError `DENIED`, `OVERLOADED`, or `OFFLINE` if the validator has failed. */
   async authenticate({ password, ticket }: Hello, remoteAddress: string | undefined): Promise<void> {
     const { access } = this.#context;
     if (ticket !== '') return this.#use(await this.#validate(ticket));
@@ -78,6 +86,23 @@ export class ClientRights {
     this.#ticket?.authorizeTopic(right, name);
   }
 
+  /** Counts a subscription that keeps a request of this size. @returns the function that releases it. @throws SmaltiError `OVERLOADED` */
+  claimSubscription(bytes: number): () => void {
+    const { tenant } = this;
+    if (tenant.claim('subscriptions')) {
+      if (tenant.claim('subscriptionBytes', bytes)) {
+        return () => {
+          tenant.add('subscriptions', -1);
+          tenant.add('subscriptionBytes', -bytes);
+        };
+      }
+      tenant.add('subscriptions', -1);
+    }
+    throw overloaded(
+      "the ticket's subject has too many watches, mirrors and other subscriptions on this node: end some",
+    );
+  }
+
   /** Ends the connection if its ticket has expired. Timers can be late, so this check runs before each frame is sent or handled. */
   checkExpiry(): void {
     if (this.#ticket !== null && !this.#isClosed && this.expiresInMs <= 0) this.#outbox.end(ticketExpired());
@@ -86,15 +111,25 @@ export class ClientRights {
   close(): void {
     this.#isClosed = true;
     this.#expiry?.cancel();
+    if (this.#isCounted) this.tenant.add('connections', -1);
+    this.tenant.leave();
   }
 
   #validate(text: string): Promise<Ticket> {
     const { access, clock } = this.#context;
+    this.tenant.charge(HANDSHAKE_MS);
     return Ticket.validate(access.tickets, text, clock.wallNow());
   }
 
   #use(ticket: Ticket): void {
+    if (this.#isClosed) return;
     this.#ticket = ticket;
+    this.tenant.assign(ticket);
+    this.#isCounted ||= this.tenant.claim('connections');
+    if (!this.#isCounted)
+      throw overloaded(
+        "the ticket's subject has too many connections to this node: close those that are unused",
+      );
     this.#watchExpiry();
   }
 
@@ -105,4 +140,9 @@ export class ClientRights {
     const delayMs = Math.min(Math.max(1, this.expiresInMs), MAX_EXPIRY_CHECK_MS);
     this.#expiry = this.#context.clock.setTimer(delayMs, () => this.#watchExpiry());
   }
+}
+
+/** Returns the error for a request that exceeds the share of a ticket's subject. */
+export function overloaded(text: string, outcome: Outcome = 'none'): SmaltiError {
+  return new SmaltiError('OVERLOADED', text, { outcome, retryable: true });
 }

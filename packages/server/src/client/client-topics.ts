@@ -2,14 +2,17 @@ import { MAX_SUBSCRIPTIONS, type Publish, tooManySubscriptions } from '@smalti/c
 import type { SmaltiError } from '@smalti/core';
 import { Fifo, latin1Of } from '@smalti/keyspace/wire';
 import { brokerOf, type TopicBroker } from '@smalti/node/internal';
+import { transferMs } from '../shares/costs.ts';
 import { callErrorOf, isNodeFault } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
-import type { ClientRights } from './client-rights.ts';
+import { type ClientRights, overloaded } from './client-rights.ts';
 
 /** Messages are dropped while this many bytes of messages are queued for the client. */
 const MAX_QUEUED_BYTES = 8 * 1024 * 1024;
 /** A client's publishing waits while this many bytes of its own messages are queued for delivery back to it. */
 const MAX_ECHO_BYTES = 1024 * 1024;
+/** A ticket holder's message is refused once it has waited this long for a member that is falling behind. */
+const MAX_BACKLOG_WAIT_MS = 1_000;
 /** The memory of a queued message besides its payload. */
 const MESSAGE_BYTES = 64;
 
@@ -22,6 +25,7 @@ interface Subscription {
 export class ClientTopics {
   queuedBytes = 0;
   readonly #broker: TopicBroker;
+  readonly #clock: ClientContext['clock'];
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
   readonly #subscriptions = new Map<number, Subscription>();
@@ -37,7 +41,8 @@ export class ClientTopics {
   /** `waiting` during the wait for the node to become ready, or the error with which that wait failed. */
   #readiness: 'waiting' | SmaltiError | null = null;
 
-  constructor({ service }: ClientContext, outbox: Outbox, rights: ClientRights) {
+  constructor({ service, clock }: ClientContext, outbox: Outbox, rights: ClientRights) {
+    this.#clock = clock;
     this.#broker = brokerOf(service);
     this.#outbox = outbox;
     this.#rights = rights;
@@ -46,10 +51,18 @@ export class ClientTopics {
   /** Returns the function that sends a message. That function returns false while the message has to wait. */
   publisher(id: number, request: Publish): () => boolean {
     const [name, payload] = [latin1Of(request.topic, 0), latin1Of(request.payload, 0)];
+    const arrivedAt = this.#clock.now();
     return () => {
       try {
         this.#rights.authorizeTopic('write', name);
         if (this.#echoBytes >= MAX_ECHO_BYTES || !this.#isReady()) return false;
+        const { tenant } = this.#rights;
+        // A link whose queue overflows drops everybody's messages.
+        if (tenant.isLimited && this.#broker.hasBacklog) {
+          if (this.#clock.now() < arrivedAt + MAX_BACKLOG_WAIT_MS) return false;
+          throw overloaded('a member is falling behind with messages: publish again later', 'not-applied');
+        }
+        tenant.charge(transferMs(name.length + payload.length));
         const queuedBefore = this.queuedBytes;
         const receivers = this.#broker.publish('channel', name, payload);
         this.#echoBytes += this.queuedBytes - queuedBefore;
@@ -66,8 +79,21 @@ export class ClientTopics {
     const name = latin1Of(topic, 0);
     this.cancel(id);
     if (this.#subscriptions.size >= MAX_SUBSCRIPTIONS) this.#outbox.fail(id, tooManySubscriptions());
-    else if (this.#isAllowed(id, name))
-      this.#subscriptions.set(id, { name, unsubscribe: this.#follow(id, name) });
+    else if (this.#isAllowed(id, name)) this.#add(id, name);
+  }
+
+  #add(id: number, name: string): void {
+    try {
+      const release = this.#rights.claimSubscription(name.length);
+      const unfollow = this.#follow(id, name);
+      const unsubscribe = (): void => {
+        unfollow();
+        release();
+      };
+      this.#subscriptions.set(id, { name, unsubscribe });
+    } catch (error) {
+      this.#outbox.fail(id, callErrorOf(error));
+    }
   }
 
   cancel(id: number): void {
@@ -75,9 +101,9 @@ export class ClientTopics {
     this.#subscriptions.delete(id);
   }
 
-  /** Sends queued messages until the client's connection is congested. */
+  /** Sends queued messages until the client's connection is congested, or the ticket holder has no more time. */
   poll(): void {
-    while (!this.#outbox.isCongested) {
+    while (!this.#outbox.isCongested && this.#rights.tenant.hasTime) {
       const next = this.#queue.shift();
       if (next === undefined) return;
       const { id, payload } = next;

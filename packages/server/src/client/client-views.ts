@@ -17,8 +17,11 @@ import {
   type Placed,
 } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
-import { type KvMachine, type KvQuery, type KvResult, kvResults, textOf } from '@smalti/keyspace';
-import { usesKeyspace } from '@smalti/node/internal';
+import { type KvMachine, type KvQuery, type KvResult, kvResults, operations, textOf } from '@smalti/keyspace';
+import type { JobPage } from '@smalti/keyspace/wire';
+import { gatewayOf, usesKeyspace } from '@smalti/node/internal';
+import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
+import type { Tenant } from '../shares/tenant.ts';
 import {
   callErrorOf,
   decodeConditions,
@@ -27,10 +30,13 @@ import {
   encodeKvResult,
 } from './call-codec.ts';
 import type { ClientContext, Outbox } from './client-context.ts';
-import type { ClientRights } from './client-rights.ts';
+import { type ClientRights, overloaded } from './client-rights.ts';
 
 /** The maximum number of pages in one part of a large result. Pages may be nearly empty, so a size limit alone would not bound the work. */
 const MAX_PAGES_PER_PART = 16;
+const LISTING_OPS: ReadonlySet<string> = new Set(
+  operations.filter(({ list }) => list !== undefined).map(({ op }) => op),
+);
 const NO_VALUES: KvResult = { kind: 'values', values: [] };
 
 /** A request that lasts until it is cancelled or its connection ends. */
@@ -38,20 +44,24 @@ interface Subscription {
   /** The queries that a ticket must allow for as long as the subscription lasts. */
   readonly reads: readonly KvQuery[];
   /** Sends the pending replies. Returns true for a change feed that has sent all its changes. */
-  poll?(): boolean;
+  readonly poll?: () => boolean;
   grant?(credit: number): void;
   readonly pages?: Pages;
   close(): void;
+  /** Returns the subscription to the ticket holder's share. */
+  release?: () => void;
 }
 
 /** The result of a query, encoded part by part from one snapshot. */
 class Pages {
   readonly index: number;
-  readonly close: () => void;
+  readonly hasSnapshot: boolean;
+  close: () => void;
   readonly #pages: Iterator<KvResult>;
 
   constructor(result: ReturnType<KvMachine['read']>, index: number) {
     this.index = index;
+    this.hasSnapshot = result.kind === 'stream';
     this.#pages = (result.kind === 'stream' ? result.pages() : [result])[Symbol.iterator]();
     this.close = result.kind === 'stream' ? () => result.release() : () => {};
   }
@@ -81,12 +91,30 @@ export class ClientViews {
   readonly #context: ClientContext;
   readonly #outbox: Outbox;
   readonly #rights: ClientRights;
+  readonly #tenant: Tenant;
   readonly #all = new Map<number, Subscription>();
+  /** The subscriptions that wait for time or for a snapshot, in the order in which they are polled. */
+  readonly #due = new Set<number>();
 
   constructor(context: ClientContext, outbox: Outbox, rights: ClientRights) {
     this.#context = context;
     this.#outbox = outbox;
     this.#rights = rights;
+    this.#tenant = rights.tenant;
+  }
+
+  /** True if the last {@link poll} has left work for which the ticket holder's share has no room now. */
+  get isWaiting(): boolean {
+    return this.#due.size > 0;
+  }
+
+  /**
+   * A short query can ask for millions of random members. A paged read is spread over several event loop turns, but any other read blocks
+   * the node. @throws SmaltiError `DENIED`
+   */
+  checkWork(query: unknown): void {
+    if (this.#rights.hasTicket && gatewayOf<unknown>(this.#context.service).exceedsWork(query))
+      throw new SmaltiError('DENIED', 'a ticket does not allow a read this large: read fewer values at once');
   }
 
   /** Answers a query together with its conditions, or with its first pages. */
@@ -95,11 +123,15 @@ export class ClientViews {
       const machine = this.#machine;
       const { index, term } = this.#context.group.status().applied;
       const taken = conditions ? encodePlain(conditionsOn(query, machine)) : null;
-      const pages = new Pages(paged ? machine.read(query) : machine.query(query), index);
+      const pages = new Pages(paged ? this.#read(query) : this.#query(query), index);
       const { part, bytes } = pages.next();
       if (!paged) part.more = false;
-      if (part.more) this.#add(id, { reads: [query], pages, close: pages.close });
-      else pages.close();
+      if (!part.more) pages.close();
+      else if (this.#pin(pages)) this.#add(id, 0, { reads: [query], pages, close: () => pages.close() });
+      else
+        throw overloaded(
+          "the ticket's subject has too many unfinished reads of large collections: finish or leave their loops",
+        );
       if (conditions && part.results.length === 0) part.results.push(kvResults.encode(NO_VALUES));
       this.#outbox.send({ id, answer: { ...part, term, conditions: taken } }, bytes);
     });
@@ -129,7 +161,7 @@ export class ClientViews {
   reach(id: number, index: number): void {
     this.#guard(id, () => {
       const cancelled = new AbortController();
-      this.#add(id, { reads: [], close: () => cancelled.abort() });
+      this.#add(id, 0, { reads: [], close: () => cancelled.abort() });
       // The wait fails only if it is cancelled, or if the group ends. The end of the group also closes the connection.
       this.#context.group.when.reaches('applied', index, { signal: cancelled.signal }).then(
         () => this.#outbox.send({ id, answer: { index } }),
@@ -150,12 +182,13 @@ export class ClientViews {
         this.#outbox.wake();
       };
       const unfollows = keys.map((key) => machine.systemChanges.follow(key, wake));
-      this.#add(id, {
+      this.#add(id, bytes.length, {
         reads: [query],
         poll: () => {
           if (!isDue || this.#outbox.isCongested) return false;
           isDue = false;
-          const result = kvResults.encode(machine.query(query));
+          this.checkWork(query);
+          const result = encodeKvResult(this.#query(query));
           this.#outbox.send({ id, answer: { results: [result] } }, result.length);
           return false;
         },
@@ -167,7 +200,7 @@ export class ClientViews {
   }
 
   follow(id: number, follow: Follow): void {
-    this.#guard(id, () => this.#add(id, this.#feedOf(id, follow)));
+    this.#guard(id, () => this.#add(id, follow.subject.length, this.#feedOf(id, follow)));
   }
 
   grant(id: number, credit: number): void {
@@ -176,17 +209,31 @@ export class ClientViews {
   }
 
   cancel(id: number): void {
-    this.#all.get(id)?.close();
+    const subscription = this.#all.get(id);
     this.#all.delete(id);
+    this.#due.delete(id);
+    subscription?.close();
+    subscription?.release?.();
   }
 
-  /** Sends the pending replies of all subscriptions. Returns the ids of the feeds that have sent every change. */
-  poll(): number[] {
+  /**
+   * Sends the pending replies of the subscriptions, for as long as the ticket holder has time. Returns the ids of the feeds that have sent
+   * every change.
+   *
+   * @param isContinued visits only the subscriptions for which the last poll had no time. Otherwise a long list would never be finished.
+   */
+  poll(isContinued: boolean): number[] {
     const caughtUp: number[] = [];
+    const tenant = this.#tenant;
     this.hasMore = false;
-    for (const [id, subscription] of this.#all) {
+    // The subscriptions that were left over stay first, so that none starves.
+    if (!isContinued) for (const id of this.#all.keys()) this.#due.add(id);
+    for (const id of [...this.#due]) {
+      if (!tenant.hasTime) break;
+      this.#due.delete(id);
+      const poll = this.#all.get(id)?.poll;
       this.#guard(id, () => {
-        if (subscription.poll?.() === true) caughtUp.push(id);
+        if (poll !== undefined && tenant.timed(poll)) caughtUp.push(id);
       });
     }
     return caughtUp;
@@ -208,6 +255,20 @@ export class ClientViews {
       'BAD_OPTION',
       'this request needs the built-in keyspace, but this node runs a custom machine',
     );
+  }
+
+  #query(query: KvQuery): KvResult {
+    const result = this.#machine.query(query);
+    if (query.op === 'getjobs' && !query.values && this.#tenant.isLimited)
+      this.#tenant.delay(unknownIds(query.ids, result) * UNKNOWN_JOB_MS);
+    return result;
+  }
+
+  /** Returns a stream of pages if the query has one. Any other query is answered at once, even if its caller has asked for pages. */
+  #read(query: KvQuery): ReturnType<KvMachine['read']> {
+    if (LISTING_OPS.has(query.op)) return this.#machine.read(query);
+    this.checkWork(query);
+    return this.#query(query);
   }
 
   #applied(): number {
@@ -233,6 +294,8 @@ export class ClientViews {
     const { contentOnly } = follow;
     let { credit } = follow;
     let content: Pages | null = null;
+    /** True while the transfer of the content waits for the ticket holder's share. */
+    let needsContent = false;
     const poll = (): boolean => {
       while (!outbox.isCongested) {
         if (content !== null) {
@@ -245,10 +308,17 @@ export class ClientViews {
           content = null;
         }
         if (credit <= 0) return /* mark: done-without-credit */ false;
-        const change = feed.next();
+        const change: ReturnType<typeof feed.next> = needsContent ? 'content' : feed.next();
         if (change === null) return !feed.isWaiting;
         if (change === 'content' || contentOnly) {
-          content = new Pages(machine.read(subject.content), feed.content().at);
+          const pages = new Pages(this.#read(subject.content), this.#applied());
+          needsContent = !this.#pin(pages);
+          if (needsContent) {
+            this.#due.add(id);
+            return false;
+          }
+          content = pages;
+          feed.content();
           credit -= FEED_WINDOW_BYTES;
           continue;
         }
@@ -276,9 +346,30 @@ export class ClientViews {
     };
   }
 
-  #add(id: number, subscription: Subscription): void {
+  /** Counts a snapshot until it is closed, or closes it and returns false if the ticket holder may not keep it. */
+  #pin(pages: Pages): boolean {
+    const [tenant, { close }] = [this.#tenant, pages];
+    if (!pages.hasSnapshot) return true;
+    // Old versions of the state count as used memory, so a ticket holder may keep only one while memory is short.
+    if (
+      (tenant.uses('snapshots') && gatewayOf(this.#context.service).isShortOfMemory) ||
+      !tenant.claim('snapshots')
+    ) {
+      close();
+      return false;
+    }
+    pages.close = () => {
+      tenant.add('snapshots', -1);
+      close();
+    };
+    return true;
+  }
+
+  /** @param bytes the size of the request that the subscription keeps. */
+  #add(id: number, bytes: number, subscription: Subscription): void {
     this.cancel(id);
     this.#all.set(id, subscription);
+    subscription.release = this.#rights.claimSubscription(bytes);
     if (this.#all.size > MAX_SUBSCRIPTIONS) throw tooManySubscriptions();
     this.#authorize(subscription);
     this.#outbox.wake();
@@ -309,4 +400,13 @@ function startOf({ index, ordinal }: Follow): FeedStart | null {
 
 function bytesOf(text: string | null): Uint8Array | null {
   return text === null ? null : Buffer.from(text, 'latin1');
+}
+
+/** Returns how many of the ids that `getjobs` has looked up name no job. */
+function unknownIds(ids: readonly string[], result: KvResult): number {
+  const page = result.kind === 'results' ? result.results[0] : undefined;
+  if (page?.kind !== 'value' || page.value === null) return 0;
+  const { jobs, next } = JSON.parse(page.value) as JobPage;
+  // A repeated id must not hide the ids between its places.
+  return (next === null ? ids.length : ids.lastIndexOf(next)) - jobs.length;
 }

@@ -33,6 +33,7 @@ export function checkAccess(access: Access, adminToken: string | null): Middlewa
       );
       if (ticket instanceof Ticket) {
         authorize(context, ticket);
+        context.set('ticket', ticket);
         return await next();
       }
       if (ticket.code !== 'DENIED') throw ticket;

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 import type { Access, NodeService } from '@smalti/node/internal';
 import type { ClientEndpoint } from '../client/client-endpoint.ts';
+import type { Shares } from '../shares/shares.ts';
 import { HttpError } from './http-error.ts';
 import { rawAnswer } from './raw-answer.ts';
 
@@ -30,6 +31,7 @@ export class ClientUpgrades {
   readonly #service: NodeService;
   readonly #logger: Logger;
   readonly #access: Access;
+  readonly #shares: Shares;
   readonly #maxCommandBytes: number;
   readonly #origins: ReadonlySet<string>;
   #endpoint: ClientEndpoint | null = null;
@@ -39,11 +41,13 @@ export class ClientUpgrades {
     service: NodeService,
     logger: Logger,
     access: Access,
+    shares: Shares,
     limits: { readonly maxValueBytes: number; readonly allowedOrigins?: readonly string[] },
   ) {
     this.#service = service;
     this.#logger = logger;
     this.#access = access;
+    this.#shares = shares;
     this.#maxCommandBytes = limits.maxValueBytes;
     this.#origins = new Set(limits.allowedOrigins);
   }
@@ -55,6 +59,11 @@ export class ClientUpgrades {
       this.#logger.error('a client could not be served', { error });
       socket.destroy();
     });
+  }
+
+  /** See {@link ClientEndpoint.makeRoom}. */
+  makeRoom(): boolean {
+    return this.#endpoint?.makeRoom() ?? false;
   }
 
   drain(): void {
@@ -82,7 +91,13 @@ export class ClientUpgrades {
         'this node is starting or stopping: try another node',
         'not-applied',
       );
-    this.#endpoint ??= new ClientEndpoint(this.#service, group, this.#access, this.#maxCommandBytes);
+    this.#endpoint ??= new ClientEndpoint(
+      this.#service,
+      group,
+      this.#access,
+      this.#shares,
+      this.#maxCommandBytes,
+    );
     this.#endpoint.upgrade(request, socket, head);
   }
 }

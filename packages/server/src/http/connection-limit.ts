@@ -33,10 +33,14 @@ export class ConnectionLimit {
     });
   }
 
-  /** Counts a connection as a client WebSocket from now on. Returns false if it is refused. */
-  admitClient(socket: Socket): boolean {
+  /**
+   * Counts a connection as a client WebSocket from now on. Returns false if it is refused.
+   *
+   * @param makeRoom is called at the limit. It returns true if it has closed another client's socket.
+   */
+  admitClient(socket: Socket, makeRoom: () => boolean): boolean {
     if (this.hasRefused(socket)) return false;
-    if (this.#clients >= this.#maxConnections) {
+    if (this.#clients >= this.#maxConnections && !makeRoom()) {
       this.refused += 1;
       turnAway(socket, tooMany(), false);
       return false;

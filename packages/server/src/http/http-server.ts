@@ -14,6 +14,8 @@ import {
 } from '@smalti/node/internal';
 import { type Context, Hono } from 'hono';
 import { pageRoutes } from '../dashboard/index.ts';
+import { processClock } from '../shares/process-clock.ts';
+import { Shares } from '../shares/shares.ts';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import type { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { changeRoutes } from '../work/change-routes.ts';
@@ -35,6 +37,7 @@ import { refusePages } from './refuse-pages.ts';
 import { secureServer } from './secure-server.ts';
 import { sessionRoutes } from './session-routes.ts';
 import { statusRoutes } from './status-routes.ts';
+import { withinShare } from './within-share.ts';
 
 /** The limits of the HTTP server. */
 export interface HttpLimits {
@@ -46,6 +49,8 @@ export interface HttpLimits {
   readonly adminToken: string | null;
   /** The origins of the pages that may connect as clients. Default: none. */
   readonly allowedOrigins?: readonly string[];
+  /** The percentage of the ticket holders' resources that one subject may use. Default: 50. */
+  readonly ticketSharePercent?: number | undefined;
 }
 
 export const DEFAULT_HTTP_LIMITS: HttpLimits = Object.freeze({
@@ -90,11 +95,13 @@ export function routesOf(
   logger: Logger,
   { maxValueBytes, adminToken }: Omit<HttpLimits, 'maxConnections'>,
   access = new Access(),
+  shares = new Shares(processClock),
 ): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   app.use(refusePages(adminToken));
   app.use(checkAccess(access, adminToken));
   if (usesKeyspace(service)) {
+    app.use(withinShare(service, shares, maxValueBytes));
     app.route('/', kvRoutes(service, maxValueBytes));
     app.route('/', sessionRoutes(service));
     app.route('/', listingRoutes(service, access, adminToken));
@@ -142,7 +149,11 @@ export class HttpServer {
     tls: NodeTls | null = null,
   ) {
     const { maxConnections, ...served } = { ...DEFAULT_HTTP_LIMITS, ...limits };
-    const app = routesOf(service, logger, served, access);
+    const shares = new Shares(processClock, {
+      maxConnections,
+      ticketSharePercent: served.ticketSharePercent,
+    });
+    const app = routesOf(service, logger, served, access, shares);
     const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false, errorHandler: malformed });
     const options = {
       IncomingMessage: UpgradableRequest,
@@ -166,9 +177,10 @@ export class HttpServer {
     });
     const connectionLimit = new ConnectionLimit(this.#server, maxConnections, new DescriptorReserve(logger));
     this.#connections = connectionLimit;
-    this.#clients = new ClientUpgrades(service, logger, access, served);
+    this.#clients = new ClientUpgrades(service, logger, access, shares, served);
     this.#server.on('upgrade', (request, socket: Socket, head) => {
-      if (connectionLimit.admitClient(socket)) this.#clients.accept(request, socket, head);
+      if (connectionLimit.admitClient(socket, () => this.#clients.makeRoom()))
+        this.#clients.accept(request, socket, head);
     });
     refuseMalformed(this.#server);
     this.#tlsAcceptor =

@@ -1,9 +1,12 @@
 import type { HttpBindings } from '@hono/node-server';
+import type { Ticket } from '@smalti/node/internal';
 import { HttpError } from './http-error.ts';
 
 /** The Node.js request and response that handlers receive. */
 export interface HttpEnv {
   Bindings: HttpBindings;
+  /** `ticket` is set if the request was authenticated by one. */
+  Variables: { ticket?: Ticket };
 }
 
 /** Returns the path as it was sent. URL parsing resolves `..` and even `%2e%2e`, which here can be part of a key. */

@@ -9,7 +9,6 @@ import {
 import { type KvCommand, MAX_ANSWER_BYTES } from '@smalti/keyspace';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { SessionBudget } from '../../src/internal.ts';
 import {
   follow,
   MAX_COMMAND_BYTES,
@@ -127,35 +126,18 @@ it('a connection that ends sends no reply to a write, because it has dropped the
   expect(client.replies.slice(2).map(({ id }) => id)).toEqual([refused, 0]);
 });
 
-describe('the budget for new sessions', () => {
-  it('allows a burst of 10,000, then 100 a second and those that were refunded', () => {
-    const budget = new SessionBudget();
-    expect(Math.max(...times(10_000, () => budget.take(0, '')))).toBe(0);
-    expect([budget.take(0, ''), budget.take(0, '')]).toEqual([10, 20]);
-    budget.refund('');
-    expect(budget.take(20, '')).toBe(0);
-  });
-
-  it('gives the holder of a ticket a tenth of that', () => {
-    const budget = new SessionBudget();
-    expect(Math.max(...times(1_000, () => budget.take(0, 'ada')))).toBe(0);
-    expect([budget.take(0, 'ada'), budget.take(0, 'bob'), budget.take(0, '')]).toEqual([100, 0, 0]);
-  });
-
-  it('gets its token back if the client leaves while it waits, or says goodbye', async () => {
-    const endpoint = testEndpoint();
-    const refund = vi.spyOn(endpoint.sessions, 'refund');
-    const [polite, impatient] = [
-      await RawClient.connect(undefined, endpoint),
-      await RawClient.connect(undefined, endpoint),
-    ];
-    await polite.openSession();
-    polite.send({ goodbye: true });
-    expect(refund).toHaveBeenCalledTimes(1);
-    impatient.send({ openSession: true });
-    impatient.connection.closed();
-    expect(refund).toHaveBeenCalledTimes(2);
-  });
+it('a client gets the token of its session back if it leaves while it waits, or says goodbye', async () => {
+  const endpoint = testEndpoint();
+  const take = vi.spyOn(endpoint.shares, 'takeSession');
+  const [polite, impatient] = [
+    await RawClient.connect(undefined, endpoint),
+    await RawClient.connect(undefined, endpoint),
+  ];
+  await polite.openSession();
+  polite.send({ goodbye: true });
+  impatient.send({ openSession: true });
+  impatient.connection.closed();
+  expect(take.mock.calls.map(([, count]) => count)).toEqual([1, -1, 1, -1]);
 });
 
 it('no sequence of requests, damaged or not, throws or disturbs another client', async () => {

@@ -11,7 +11,7 @@ import { openMember } from '@smalti/node';
 import { Access } from '@smalti/node/internal';
 import { nodeClock, nodeRandom } from '@smalti/platform-node';
 import { beforeAll, onTestFinished } from 'vitest';
-import { ClientConnection, type ClientContext, SessionBudget } from '../../src/internal.ts';
+import { ClientConnection, type ClientContext, Shares } from '../../src/internal.ts';
 import { isQuery, type Operation } from './drawn-operations.ts';
 
 export const PASSWORD = 'a password';
@@ -58,7 +58,8 @@ export function testEndpoint(): ClientContext & { wallMs: number } {
     },
     random: nodeRandom,
     maxCommandBytes: MAX_COMMAND_BYTES,
-    sessions: new SessionBudget(),
+    limitedRenewals: member.calls,
+    shares: new Shares(nodeClock),
   } as unknown as ClientContext & { wallMs: number };
   return endpoint;
 }
@@ -73,6 +74,12 @@ export class RawClient {
   diverged = false;
   /** The bytes that the node believes to be unsent. */
   unsentBytes = 0;
+  /** The watches that the last frame reported as caught up. */
+  caughtUp: readonly number[] = [];
+  /** True while the node does not read the socket. */
+  isPaused = false;
+  /** The number of frames that the node has sent. */
+  frames = 0;
   sequence = 0;
   #lastId = 100;
   readonly #waiting: (() => void)[] = [];
@@ -85,12 +92,17 @@ export class RawClient {
         return client.unsentBytes;
       },
       send: (bytes, written) => {
-        const { replies, applied, diverged } = decodeNodeFrame(new Uint8Array(bytes));
+        const { replies, applied, diverged, caughtUp } = decodeNodeFrame(new Uint8Array(bytes));
         this.replies.push(...replies);
+        this.frames++;
         this.applied = applied;
         this.diverged = diverged;
+        this.caughtUp = caughtUp;
         for (const wake of this.#waiting.splice(0)) wake();
         setImmediate(written);
+      },
+      pause: (isPaused) => {
+        this.isPaused = isPaused;
       },
       close() {},
       defer: (work) => void setImmediate(work),

@@ -129,6 +129,7 @@ describe('touchesOf', () => {
     ['the token of a guard', when({ key: 'w', member: 'b', token: 1 }), [['read', 'b']]],
     ['any other system key', when({ key: 't', member: '', token: 1 }), 'all'],
     ['the lock of a contended key', { op: 'lock', name: contended }, [['write', 'a']]],
+    ['that lock with a long lease', { op: 'acquire', name: contended, ttl: 1_001 }, [['lock', contended]]],
     ['a look at that lock', { op: 'lockturn', name: contended }, [['read', 'a']]],
   ])('handles %s', (_, operation, touches) => {
     expect(touchesOf(operation as Operation)).toEqual(touches);

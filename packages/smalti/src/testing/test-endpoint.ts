@@ -1,7 +1,7 @@
 import type { ClientSocket } from '@smalti/client/internal';
 import { SmaltiError } from '@smalti/core';
 import type { NodeParts, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
-import { ClientConnection, type ClientContext, clientContextOf } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
 import type { Accept } from './test-sockets.ts';
 
 const DEFAULT_COMMAND_BYTES = 4 * 1024 * 1024;
@@ -67,11 +67,13 @@ export class TestEndpoint implements ProtocolServer {
     if (this.#context === null) {
       const { maxCommandBytes = DEFAULT_COMMAND_BYTES } = settings.limits;
       const { clock, random } = this.#ports;
+      const { maxHttpConnections, ticketSharePercent } = settings.servers;
       this.#context = clientContextOf({
         service,
         group: service.group,
         access,
         maxCommandBytes,
+        shares: new Shares(clock, { maxConnections: maxHttpConnections, ticketSharePercent }),
         clock,
         random,
       });

@@ -1,7 +1,7 @@
 import type { ClientSocket, SocketEvents } from '@smalti/client/internal';
 import type { Random } from '@smalti/core';
 import { Access, type NodeService } from '@smalti/node/internal';
-import { ClientConnection, type ClientContext, SessionBudget } from '@smalti/server/internal';
+import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
 
 const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
@@ -18,7 +18,8 @@ export function endpointOf({ service, ...deps }: EndpointDeps): ClientContext {
     service: service as NodeService,
     access: new Access(),
     maxCommandBytes: MAX_COMMAND_BYTES,
-    sessions: new SessionBudget(),
+    limitedRenewals: deps.renewals,
+    shares: new Shares(deps.clock),
   };
 }
 

@@ -5,6 +5,8 @@ import { MAX_COLLECTION_KEY_BYTES } from '../../storage/limits.ts';
 export const MAX_LOCK_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 /** A contended transaction takes a lock. The name of that lock is this prefix, followed by the key and a zero byte. */
 export const TRANSACTION_LOCK_PREFIX = '\0transaction\0';
+/** That lock is never renewed, so a dead or slow process delays the others no longer than this. */
+export const TRANSACTION_LOCK_TTL_MS = 1_000;
 
 const MAX_REFRESH_MS = 60_000;
 
@@ -25,11 +27,13 @@ export function waiterRefreshMs(ttlMs: number): number {
 
 /**
  * The operation uses the lock in its field `name`. A contended transaction takes a lock for its key. For such a lock, the operation needs
- * the right `onKey` on that key instead of the `lock` right.
+ * the right `onKey` on that key instead of the `lock` right, unless it asks for a longer lease than a transaction does.
  */
-export function usesLock(onKey: 'read' | 'write'): (operation: { readonly name: string }) => OwnNames {
-  return ({ name }) => {
-    if (!name.startsWith(TRANSACTION_LOCK_PREFIX)) return [['lock', name]];
+export function usesLock(
+  onKey: 'read' | 'write',
+): (operation: { readonly name: string; readonly ttl?: number | bigint }) => OwnNames {
+  return ({ name, ttl = 0 }) => {
+    if (!name.startsWith(TRANSACTION_LOCK_PREFIX) || ttl > TRANSACTION_LOCK_TTL_MS) return [['lock', name]];
     const [key = ''] = name.slice(TRANSACTION_LOCK_PREFIX.length).split('\0', 1);
     return [[onKey, key]];
   };

@@ -1,0 +1,15 @@
+import type { Clock } from '@smalti/core';
+
+/** The real clock of the HTTP server and the client endpoint. */
+export const processClock: Pick<Clock, 'now' | 'wallNow' | 'setTimer'> = {
+  wallNow: () => Date.now(),
+  now: () => performance.now(),
+  setTimer(delayMs, fire) {
+    if (delayMs === 0) {
+      const immediate = setImmediate(fire);
+      return { cancel: () => clearImmediate(immediate) };
+    }
+    const timer = setTimeout(fire, delayMs);
+    return { cancel: () => clearTimeout(timer) };
+  },
+};

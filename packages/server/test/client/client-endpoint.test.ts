@@ -1,0 +1,81 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { encodeClientFrame, PROTOCOL_VERSION } from '@smalti/client/internal';
+import { processHeap } from '@smalti/node/internal';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { ClientEndpoint } from '../../src/client/client-endpoint.ts';
+import { processClock } from '../../src/shares/process-clock.ts';
+import { Shares } from '../../src/shares/shares.ts';
+import { member, PASSWORD, testEndpoint, ticketFor, useMember } from './test-endpoint.ts';
+
+useMember();
+afterEach(() => vi.restoreAllMocks());
+
+const KIB = 1024;
+
+async function serve() {
+  const { access, group } = testEndpoint();
+  const endpoint = new ClientEndpoint(member, group, access, new Shares(processClock), 1024 * KIB);
+  const sockets: Socket[] = [];
+  const server = createServer().on('upgrade', (request, socket, head) => {
+    sockets.push(socket as Socket);
+    endpoint.upgrade(request, socket as Socket, head);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    endpoint.close();
+    server.close();
+  });
+  async function connect(credential?: object) {
+    const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
+    await once(
+      socket.on('error', () => {}),
+      'open',
+    );
+    const served = sockets.at(-1) as Socket;
+    if (credential !== undefined) {
+      const hello = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION, ...credential };
+      socket.send(encodeClientFrame([{ id: 1, hello }]));
+      await once(socket, 'message');
+    }
+    return {
+      served,
+      /** Sends the beginning of a frame, which the node has to keep. */
+      async hold(bytes: number) {
+        const end = served.bytesRead + bytes;
+        socket.send(new Uint8Array(bytes), { fin: false });
+        while (served.bytesRead < end && !served.destroyed) await new Promise(setImmediate);
+      },
+    };
+  }
+  return { endpoint, connect };
+}
+
+const ticketOf = (subject: string) => ({
+  ticket: ticketFor({ read: ['*'] }, { subject, expiresAt: Date.now() + 3_600_000 }),
+});
+
+it('makes room for a client by closing a socket that has shown no credential for a second', async () => {
+  const now = vi.spyOn(processClock, 'now').mockReturnValue(0);
+  const { endpoint, connect } = await serve();
+  const clients = [await connect({ password: PASSWORD }), await connect()];
+  expect(endpoint.makeRoom()).toBe(false);
+  now.mockReturnValue(1_000);
+  expect([endpoint.makeRoom(), endpoint.makeRoom()]).toEqual([true, false]);
+  expect(clients.map(({ served }) => served.destroyed)).toEqual([false, true]);
+});
+
+it.each([
+  ['the largest connection of the largest subject', [120, 90, 100, 95], [false, false, true, false]],
+  ['a client with the password if the holders have little', [350, 10, 20, 25], [true, false, false, false]],
+])('drops %s when the buffers are full', async (_, sizes, dropped) => {
+  const { connect } = await serve();
+  const clients = [];
+  for (const credential of [{ password: PASSWORD }, ticketOf('ada'), ticketOf('ada'), ticketOf('bob')])
+    clients.push(await connect(credential));
+  vi.spyOn(processHeap, 'limit', 'get').mockReturnValue(8 * 400 * KIB);
+  for (const [at, client] of clients.entries()) await client.hold((sizes[at] as number) * KIB);
+  expect(clients.map(({ served }) => served.destroyed)).toEqual(dropped);
+});
