@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { configDefaults, defineConfig, type ViteUserConfig } from 'vitest/config';
+import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
 
@@ -23,7 +24,7 @@ const usual: Settings = {
   // Two process tests can run in parallel, because they spend most of their time waiting for elections and for other processes.
   ...(which === 'processes' ? { maxWorkers: 2 } : {}),
   // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
-  testTimeout: 120_000,
+  testTimeout: THOROUGH ? 900_000 : 120_000,
   hookTimeout: 60_000,
   setupFiles: ['strict-patterns.ts', ...(existsSync('node_modules/fast-check') ? ['seeded.ts'] : [])].map(
     (name) => join(import.meta.dirname, name),
