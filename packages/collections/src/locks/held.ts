@@ -2,7 +2,7 @@
 // lib="esnext.disposable" preserve="true" />
 import { SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
-import { isFinal } from '../typed/results.ts';
+import { clientFailure, isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
@@ -81,7 +81,10 @@ export class Held implements AsyncDisposable {
       onAbort([closeSignal], /* mark: stops-at-close */ stop),
       () => lateStop?.cancel(),
       onAbort([shutdown.timedOut], () => this.#lose('close() timed out, so it is no longer renewed')),
-      onAbort([client.ended], () => this.#lose('this process has left the group')),
+      onAbort([client.ended], () => {
+        const failure = clientFailure(client);
+        this.#lose(failure?.message ?? 'this process has left the group', failure ?? undefined);
+      }),
     ];
     onAbort([this.#over.signal], () => {
       for (const cleanup of cleanups) cleanup();

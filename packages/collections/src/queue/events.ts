@@ -1,7 +1,7 @@
 import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
 import { dateOf } from '../typed/keyspace-client.ts';
 import { viewOf } from '../typed/local-view.ts';
-import { isFinal, jsonIn } from '../typed/results.ts';
+import { isFinal, jsonIn, throwIfFailed } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
@@ -65,7 +65,7 @@ export async function* eventsOf(
       const events = await readEvents(at, after);
       if (events.length === 0) await firstOf(client.clock, RETRY_MS, ending);
       for (const { id, reason, time, ...event } of events) {
-        if (isOver()) return;
+        if (isOver()) break;
         if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
         after = event.sequence;
         yield { ...event, id: shownId(id), reason: toText(reason), time: dateOf(client, time) };
@@ -76,6 +76,7 @@ export async function* eventsOf(
   } finally {
     observation.close();
   }
+  throwIfFailed(client, signal);
 }
 
 /** Reads the events after the sequence number `after`. Returns an empty list if the caller should repeat the read. */

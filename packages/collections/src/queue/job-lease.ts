@@ -9,7 +9,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { RENEW_SHARE, SAFE_SHARE } from '../locks/claim.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
-import { integerOf } from '../typed/results.ts';
+import { clientFailure, integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
@@ -62,6 +62,12 @@ export class JobLease {
         this.#renewal?.cancel();
         this.#lostReason ??= reason;
         this.#abort(reason);
+      }),
+      onAbort([at.client.ended], () => {
+        const failure = clientFailure(at.client);
+        if (failure === null || this.isEnded) return;
+        this.#stopTimers();
+        this.#lose(failure);
       }),
     ];
   }

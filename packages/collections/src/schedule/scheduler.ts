@@ -10,7 +10,7 @@ import {
 } from '@smalti/keyspace/wire';
 import { sendUntilApplied } from '../queue/settings.ts';
 import { viewOf } from '../typed/local-view.ts';
-import { jsonIn } from '../typed/results.ts';
+import { jsonIn, throwIfFailed } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored } from '../typed/texts.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
@@ -89,6 +89,7 @@ export class Scheduler {
     } finally {
       observation.close();
     }
+    throwIfFailed(client, signal);
   }
 
   async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {

@@ -29,12 +29,27 @@ const FINAL_CODES: ReadonlySet<ErrorCode> = new Set([
   'REJECTED',
   'REMOVED',
   'STOPPED',
+  'VERSION_MISMATCH',
   'WRONG_CLUSTER',
 ]);
 
 /** Returns true if repeating the call would fail in the same way. */
 export function isFinal(error: unknown): boolean {
   return !(error instanceof SmaltiError) || FINAL_CODES.has(error.code);
+}
+
+/** Returns the error with which a client has given up; null while it runs, and after `close()`. */
+export function clientFailure({ ended }: { readonly ended: AbortSignal }): SmaltiError | null {
+  return ended.reason instanceof SmaltiError && ended.reason.code !== 'GROUP_CLOSED' ? ended.reason : null;
+}
+
+/** Must be called when a loop ends. It throws if the client has given up, unless the caller has stopped the loop with one of `stops`. */
+export function throwIfFailed(
+  client: { readonly ended: AbortSignal },
+  ...stops: readonly (AbortSignal | undefined)[]
+): void {
+  const failure = clientFailure(client);
+  if (failure !== null && !stops.some((stop) => stop?.aborted)) throw failure;
 }
 
 /** Returns true if the key holds a different type than the operation expects. */

@@ -12,6 +12,7 @@ import {
   type ValueOptions,
 } from './keyspace-client.ts';
 import { readOptions, toNumber, wholeNumber } from './options.ts';
+import { throwIfFailed } from './results.ts';
 import type { Backend } from './state-view.ts';
 import { type Name, toStored, toText } from './texts.ts';
 import { Values } from './values.ts';
@@ -95,6 +96,7 @@ export class Topic<T> {
       (ms) => `timed out after ${ms} ms subscribing to ${where}`,
     );
     deadline.check();
+    throwIfFailed(this.#client);
     if (ended.aborted)
       throw new SmaltiError('GROUP_CLOSED', `cannot subscribe to ${where}: this process has closed`);
     const unsubscribe = this.#port.subscribe(this.#name, inbox);
@@ -107,9 +109,9 @@ export class Topic<T> {
       throw error;
     }
     const left = new AbortController();
-    const ends = [ended, left.signal, call.signal];
-    onAbort(ends, unsubscribe);
-    const events = this.#events(inbox, ends, left, onError);
+    const stops = [left.signal, call.signal];
+    onAbort([ended, ...stops], unsubscribe);
+    const events = this.#events(inbox, stops, left, onError);
     const close = (): void => left.abort();
     const subscription: TopicSubscription<T> = {
       next: () => events.next(),
@@ -128,10 +130,11 @@ export class Topic<T> {
 
   async *#events(
     inbox: Inbox,
-    ends: readonly (AbortSignal | undefined)[],
+    stops: readonly (AbortSignal | undefined)[],
     left: AbortController,
     onError: SubscribeOptions['onError'],
   ): AsyncGenerator<TopicEvent<T>, void, void> {
+    const ends = [this.#client.ended, ...stops];
     try {
       while (!ends.some((each) => each?.aborted)) {
         const payload = inbox.take();
@@ -140,6 +143,7 @@ export class Topic<T> {
           await firstOf(this.#client.clock, Infinity, inbox.changed.listen, aborting(...ends));
         else yield* payload === null ? [LAGGED] : this.#decode(payload, onError);
       }
+      throwIfFailed(this.#client, ...stops);
     } finally {
       left.abort();
     }
@@ -164,7 +168,7 @@ export class Topic<T> {
   }
 }
 
-/** The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes. */
+/** The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes, and throws if a client gives up. */
 export interface TopicSubscription<T> extends AsyncIterableIterator<TopicEvent<T>>, Disposable {
   /** Unsubscribes, and ends the iteration. Unread messages are dropped. */
   close(): void;

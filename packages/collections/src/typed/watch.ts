@@ -4,7 +4,7 @@ import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { CallOptions } from './keyspace-client.ts';
 import { viewOf } from './local-view.ts';
 import { badOption } from './options.ts';
-import { checked, isOfAnother } from './results.ts';
+import { checked, isOfAnother, throwIfFailed } from './results.ts';
 import type { Backend, Feed, FeedChange, FeedContent, FeedStart, FeedSubject } from './state-view.ts';
 import type { StoredKey } from './stored-key.ts';
 
@@ -123,6 +123,7 @@ async function* eventsOf<State, Event extends object>(
         if (event !== undefined) yield event;
       }
     }
+    throwIfFailed(client, left, signal);
   } finally {
     feed.close();
   }
