@@ -515,6 +515,9 @@ importers:
       '@smalti/machine':
         specifier: workspace:^
         version: link:../machine
+      ws:
+        specifier: 'catalog:'
+        version: 8.23.0
     devDependencies:
       '@smalti/codegen':
         specifier: workspace:^
@@ -528,6 +531,9 @@ importers:
       '@types/node':
         specifier: 'catalog:'
         version: 24.19.2
+      '@types/ws':
+        specifier: 'catalog:'
+        version: 8.18.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

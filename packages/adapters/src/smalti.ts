@@ -43,6 +43,8 @@ export interface RateLimitState {
 
 /** A member or a client, as the Socket.IO adapter uses it. */
 export interface SmaltiTopics {
+  /** Only a client has a connection. */
+  readonly connection?: { readonly state: string };
   topic<T>(name: string, options: { codec: Codec<T> }): SmaltiTopic<T>;
 }
 

@@ -169,6 +169,10 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
     const retry = async (cause: unknown): Promise<void> => {
       if (signal.aborted) return;
       if ((cause as { code?: unknown }).code === 'GROUP_CLOSED') return await this.close();
+      if (this.#smalti.connection?.state === 'failed') {
+        this.#report('has stopped, because its client has given up', cause);
+        return await this.close();
+      }
       this.#report('could not subscribe and will retry', cause);
       await delay(RESUBSCRIBE_MS, undefined, { signal }).catch(() => {});
       await this.#listen(topic, receive);

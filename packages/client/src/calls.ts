@@ -7,6 +7,8 @@ import { MAX_CALLS_PER_LANE, MAX_LANE_BYTES } from './protocol/limits.ts';
 
 /** A call without `timeoutMs` fails when no call in its lane (the queue for its kind of call) has succeeded for this long. */
 export const DEFAULT_TIMEOUT_MS = 10_000;
+/** Slow frames postpone the default timeout, but by no more than this. */
+const MAX_POSTPONED_MS = 300_000;
 /** Bounds the memory of the calls that wait in one lane. */
 const MAX_WAITING_BYTES = 256 * 1024 * 1024;
 /** The memory of a waiting call besides its payload. */
@@ -114,8 +116,9 @@ export class Calls {
     this.#deps = deps;
   }
 
+  /** A call whose caller has given up counts until the node answers, or short timeouts would hide a silent node. */
   get isBusy(): boolean {
-    return this.#open.size > 0;
+    return this.#open.size > 0 || this.#sent.size > 0;
   }
 
   /** How long a pending lease renewal may go unanswered before the client tries another node; infinite if no renewal is pending. */
@@ -246,8 +249,8 @@ export class Calls {
     const now = this.#deps.clock.now();
     for (const call of this.#open) {
       if (now < call.calledAt + DEFAULT_TIMEOUT_MS) break;
-      if (call.timeoutMs === undefined && now >= call.lane.progressAt + DEFAULT_TIMEOUT_MS)
-        this.#expire(call);
+      const since = Math.max(call.calledAt, call.lane.progressAt);
+      if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
     }
   }
 
@@ -407,6 +410,11 @@ export class Calls {
     const { kind } = call.spec;
     if ((kind === 'write' || kind === 'publish') && --this.#openWrites === 0) this.#writeEnded.notify();
   }
+}
+
+/** Returns the time at which a wait without `timeoutMs` ends, if it began or last made progress at `since`. */
+export function defaultDeadline({ slowFrameAt }: Link, since: number): number {
+  return Math.min(Math.max(since, slowFrameAt), since + MAX_POSTPONED_MS) + DEFAULT_TIMEOUT_MS;
 }
 
 function outcomeOf({ spec: { kind }, state }: Call): Outcome {

@@ -15,6 +15,10 @@ export interface ConnectOptions extends CallOptions {
    * without reconnecting.
    */
   readonly ticket?: string | (() => string | Promise<string>) | undefined;
+  /**
+   * The certificate authorities that `wss://` trusts instead of the system's, as PEM text or its bytes. Only Node.js supports this option.
+   */
+  readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined;
   /** Receives warnings, for example about a lost lock or a failed job. Default: `console`. */
   readonly logger?: { warn(message: string, fields?: object): void } | undefined;
 }
@@ -26,6 +30,7 @@ const OPTIONS: OptionNames<ConnectOptions & { readonly machine?: unknown }> = {
   ...CALL_OPTIONS,
   password: true,
   ticket: true,
+  ca: true,
   logger: true,
   machine: true,
 };
@@ -63,7 +68,7 @@ export async function connectSmalti(
   addresses: string | readonly string[],
   options: ConnectOptions & { readonly machine?: AnyMachine } = {},
 ): Promise<AsyncDisposable> {
-  const { password, ticket, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
+  const { password, ticket, ca, logger, machine, ...call } = readOptions(WHERE, options, OPTIONS);
   const urls = urlsOf(addresses);
   if (password !== undefined && typeof password !== 'string') throw secretError('password', 'a string');
   if (ticket !== undefined && typeof ticket !== 'string' && typeof ticket !== 'function')
@@ -80,7 +85,7 @@ export async function connectSmalti(
       'the result of defineMachine, or a function that creates a state machine',
     );
   const custom = machine === undefined || isDefinition(machine) ? machine : machine();
-  const connection = new Connection(hostPlatform(logger), {
+  const connection = new Connection(await hostPlatform(logger, authoritiesOf(ca, urls)), {
     urls,
     // A node ignores the whitespace around a password, such as the newline at the end of a file.
     password: password?.trim(),
@@ -113,6 +118,31 @@ function urlsOf(addresses: string | readonly string[]): string[] {
     }
     return `ws${secure}://${host}${path.replace(/\/$/, '')}${CLIENT_PATH}`;
   });
+}
+
+/** @throws SmaltiError `BAD_OPTION`. Its message does not show the value, which may be a private key. */
+function authoritiesOf(
+  ca: ConnectOptions['ca'],
+  urls: readonly string[],
+): (string | Uint8Array)[] | undefined {
+  if (ca === undefined) return undefined;
+  const list = [ca].flat();
+  const isPem = (each: unknown): boolean =>
+    /-----BEGIN [A-Z0-9 ]*CERTIFICATE-----/.test(
+      ArrayBuffer.isView(each)
+        ? new TextDecoder().decode(each as Uint8Array)
+        : typeof each === 'string'
+          ? each
+          : '',
+    );
+  if (list.length === 0 || !list.every(isPem))
+    throw secretError(
+      'ca',
+      'one or more certificates in PEM format: pass the content of the file, not its path',
+    );
+  if (!urls.some((url) => url.startsWith('wss:')))
+    throw secretError('ca', 'omitted unless an address starts with wss://, because ws:// is not encrypted');
+  return list;
 }
 
 /** Returns the error for an invalid secret option. The message does not show the secret. */

@@ -7,6 +7,7 @@ import {
 } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
 import { type Answered, type CallSpec, Calls, DEFAULT_TIMEOUT_MS } from './calls.ts';
+import { StatusReporter } from './connection-status.ts';
 import { Link, type LinkOptions, type Vigilance } from './link.ts';
 import { Mirrors } from './mirrors.ts';
 import type { ClientPlatform } from './platform.ts';
@@ -25,6 +26,7 @@ export class Connection {
   readonly link: Link;
   readonly subscriptions: Subscriptions;
   readonly mirrors: Mirrors;
+  readonly status: StatusReporter;
   /** Increases with each new connection to a node. */
   epoch = 0;
   readonly #calls: Calls;
@@ -38,16 +40,21 @@ export class Connection {
       connected: () => this.#connected(),
       disconnected: () => {
         this.epoch++;
-        link.tickets.cancelRenewal();
+        link.credentials.fetcher?.cancelRenewal();
         this.#calls.disconnected();
       },
-      received: (frame) => this.#received(frame),
+      received: (frame, isPong) => this.#received(frame, isPong),
       distrusted: () => this.subscriptions.distrust(),
-      tick: () => this.#calls.tick(),
+      dropped: () => this.status.update(),
+      tick: () => {
+        this.#calls.tick();
+        this.status.update();
+      },
       vigilance: () => this.#vigilance(),
     });
     this.platform = platform;
     this.link = link;
+    this.status = new StatusReporter(link, platform);
     this.subscriptions = new Subscriptions(link, nextId);
     this.mirrors = new Mirrors(this.subscriptions, clock);
     this.#calls = new Calls({
@@ -60,6 +67,7 @@ export class Connection {
       this.#calls.end(reason as SmaltiError);
       this.subscriptions.end(reason as SmaltiError);
       this.mirrors.update();
+      this.status.update();
       this.#changed.notify();
     });
   }
@@ -70,10 +78,9 @@ export class Connection {
     if (signal?.aborted !== true) link.start();
     await this.#until(() => link.isUp, { ...(signal && { signal }), timeoutMs }).catch(
       (error: SmaltiError) => {
-        const advice =
-          'check that the addresses are HTTP ports of nodes, with wss:// only for nodes that use TLS. In a browser, also check that --allowed-origins lists the origin of the page';
-        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble}): ${advice}`;
-        link.close(error.code === 'TIMEOUT' ? new SmaltiError('OFFLINE', text, { retryable: true }) : error);
+        const text = `timed out after ${timeoutMs} ms connecting to the cluster (${link.trouble})`;
+        const offline = new SmaltiError('OFFLINE', text, { retryable: true, cause: link.lastError?.cause });
+        link.close(error.code === 'TIMEOUT' ? (link.refusal ?? offline) : error);
         link.ended.throwIfAborted();
       },
     );
@@ -118,11 +125,20 @@ export class Connection {
     }
   }
 
-  /** Replaces the ticket of the open connection, and of later ones. */
+  /** Replaces the ticket of the open connection, and of later ones. If the call times out, a later connection can still use the ticket. */
   async renew(ticket: string, options?: CallOptions): Promise<void> {
+    const { credentials } = this.link;
     const payload = new Uint8Array(ticket.length);
-    await this.call({ kind: 'weak', payload, request: { renew: ticket }, operation: null }, options);
-    this.link.tickets.accepted(ticket);
+    credentials.offer(ticket);
+    this.link.retryNow();
+    try {
+      await this.call({ kind: 'weak', payload, request: { renew: ticket }, operation: null }, options);
+      credentials.accepted(ticket);
+    } catch (error) {
+      if (!(error instanceof SmaltiError && (error.retryable || error.code === 'OFFLINE')))
+        credentials.withdraw(ticket);
+      throw error;
+    }
   }
 
   /** Waits for the pending writes, and ends all other calls. */
@@ -148,10 +164,11 @@ export class Connection {
     this.subscriptions.connected();
     this.#calls.connected();
     this.#planRenewal(this.link.welcome);
+    this.status.update();
     this.#changed.notify();
   }
 
-  #received({ replies, caughtUp, applied }: NodeFrame): void {
+  #received({ replies, caughtUp, applied }: NodeFrame, isPong: boolean): void {
     for (const reply of replies) {
       if (reply.welcome != null) this.#planRenewal(reply.welcome);
       else if (!this.#calls.receive(reply)) this.subscriptions.receive(reply);
@@ -159,15 +176,21 @@ export class Connection {
     this.subscriptions.caughtUp(caughtUp, applied);
     this.mirrors.update();
     this.#calls.pump();
+    if (isPong && !this.#calls.isBusy) this.link.keepsUp();
+    this.status.update();
     this.#changed.notify();
   }
 
   #planRenewal(welcome: Welcome | null): void {
-    this.link.tickets.planRenewal(welcome?.expiresInMs ?? 0, (ticket) => this.renew(ticket));
+    const { credentials } = this.link;
+    const lifeMs = welcome?.expiresInMs ?? 0;
+    credentials.expiresIn(lifeMs);
+    credentials.fetcher?.planRenewal(lifeMs, (ticket) => this.renew(ticket));
   }
 
   #vigilance(): Vigilance {
-    if (!this.#calls.isBusy) return this.subscriptions.size > 0 ? WHILE_SUBSCRIBED : WHILE_IDLE;
+    const isFollowed = this.subscriptions.size > 0 || this.status.hasListeners;
+    if (!this.#calls.isBusy) return isFollowed ? WHILE_SUBSCRIBED : WHILE_IDLE;
     const patienceMs = Math.max(MIN_PATIENCE_MS, this.#calls.renewalPatienceMs);
     if (patienceMs >= WHILE_CALLING.patienceMs) return WHILE_CALLING;
     return { pingMs: Math.min(WHILE_CALLING.pingMs, patienceMs / 2), patienceMs };

@@ -92,4 +92,5 @@ export type {
 export { cborCodec, UnrecoverableError } from '@smalti/collections/backend';
 export { bytesCodec, type Codec, SmaltiError, textCodec } from '@smalti/core';
 export { type ConnectOptions, connectSmalti } from './connect.ts';
+export type { ConnectionStatus } from './connection-status.ts';
 export type { DefinedClient, MachineClient, MachineCodecs, SmaltiClient } from './smalti-client.ts';

@@ -1,4 +1,5 @@
-import type { SmaltiError, Timer } from '@smalti/core';
+import { SmaltiError, type Timer } from '@smalti/core';
+import { Credentials, type TicketSource } from './credentials.ts';
 import type { ClientPlatform, ClientSocket } from './platform.ts';
 import {
   decodeNodeFrame,
@@ -9,7 +10,7 @@ import {
   type Welcome,
 } from './protocol/frames.ts';
 import { FRAME_BYTES, PROTOCOL_VERSION } from './protocol/limits.ts';
-import { type TicketSource, Tickets } from './tickets.ts';
+import { isRefusal, Refusals } from './refusals.ts';
 
 export interface LinkOptions {
   readonly urls: readonly string[];
@@ -30,8 +31,13 @@ export interface Vigilance {
 export interface LinkEvents {
   connected(): void;
   disconnected(): void;
-  /** Called for each frame from the node. If this callback throws, the link moves to another node. */
-  received(frame: NodeFrame): void;
+  /** Called when a connection or an attempt has ended, and another attempt is scheduled. */
+  dropped(): void;
+  /**
+   * Called for each frame from the node. If this callback throws, the link moves to another node.
+   * @param isPong true if the frame answers a ping.
+   */
+  received(frame: NodeFrame, isPong: boolean): void;
   /** Called if the current node's state has diverged from the majority's, so that what the node has sent may be wrong. */
   distrusted(): void;
   /** Is called at intervals of at most `pingMs`, also while the link is down. */
@@ -43,15 +49,27 @@ export interface LinkEvents {
 const HELLO_MS = 2_000;
 const MIN_BACKOFF_MS = 50;
 const MAX_BACKOFF_MS = 2_000;
+/** The longest pause between attempts while the ticket function fails. Every page of a signed-out user keeps calling it. */
+const MAX_TICKET_BACKOFF_MS = 10_000;
 const MAX_TICK_MS = 1_000;
 /** Each time the link leaves a silent node, the next node's timeout doubles, up to this factor. A slow network needs the longer timeouts. */
 const MAX_SLOWNESS = 16;
-/** If one node refuses the client with one of these codes, other nodes are expected to refuse it too. */
-const REFUSALS = new Set(['DENIED', 'VERSION_MISMATCH', 'WRONG_CLUSTER']);
+/** The timeouts suit a round trip of up to this long, and grow in proportion to a longer one. */
+const USUAL_ROUND_TRIP_MS = 750;
+/** A frame counts as slow if its parts have been arriving for this long. */
+const SLOW_FRAME_MS = 250;
+const NO_TICKET = 'the ticket function has not returned';
+const ERROR_TEXT =
+  'the ticket function seems to have returned an error message; make it throw if its request fails';
+const NOT_OPENED =
+  'no WebSocket connection could be opened: check that the address is the HTTP port of a node, with wss:// and a trusted certificate if the node uses TLS. In a browser, also check that --allowed-origins lists the origin of the page';
 /** The size of a request besides its payload. */
 const REQUEST_BYTES = 48;
 
-/** The connection to one node at a time. It moves to the next address when its node fails, is silent or has no leader. */
+/**
+ * The connection to one node at a time. It moves to the next address when its node fails, is silent or has no leader.
+ * A single address is dialled again, because it may be a balancer.
+ */
 export class Link {
   /** The highest log index that any node has reported. */
   seen = 0;
@@ -65,43 +83,55 @@ export class Link {
   welcome: Welcome | null = null;
   /** The time of the last frame that was received from an online node. */
   confirmedAt = Number.NEGATIVE_INFINITY;
-  /** Why the last connection ended. */
-  trouble = 'no node has answered yet';
-  readonly tickets: Tickets;
+  /** The last time at which a part of a slow frame arrived. Replies that wait behind that frame are not overdue. */
+  slowFrameAt = Number.NEGATIVE_INFINITY;
+  /** Why the last connection or attempt ended; null while the link is up. */
+  lastError: Error | null = null;
+  readonly credentials: Credentials;
   readonly #platform: ClientPlatform;
   readonly #options: LinkOptions;
   readonly #events: LinkEvents;
   readonly #end = new AbortController();
+  readonly #refusals: Refusals;
+  /** The last error of each address, since the link was last up. */
+  readonly #errors = new Map<string, Error>();
   #socket: ClientSocket | null = null;
   /** Counts the connections, so that the events of an earlier connection are ignored. */
   #epoch = 0;
   #urlAt: number;
-  /** The ticket that was sent in the last hello message. */
-  #presented = '';
   /** The group time at local time 0; null while it is unknown. */
   #timeOffset: number | null = null;
   #outbox: OutgoingRequest[] = [];
   #outboxBytes = 0;
   #failures = 0;
-  #refusal: SmaltiError | null = null;
+  /** Counts the failures of the ticket function since the link was last up. */
+  #ticketFailures = 0;
   /** The timer for the next connection attempt, or for the timeout of the node's welcome message. */
   #timer: Timer | null = null;
   #ticker: Timer | null = null;
   #tickMs = Number.POSITIVE_INFINITY;
-  /**
-   * How long the node has been silent. It is counted in ticks instead of clock time, so that a blocked event loop does not look like a
-   * silent node.
-   */
+  /** How long the node has been silent, or has not answered the ping. It is updated at each tick. */
   #silentMs = 0;
-  #offlineMs: number | null = null;
+  /** The time between the last two ticks; 0 if the later one has sent the ping. */
+  #lastGapMs = 0;
+  /** Since when the node has had no leader; null while it has one. */
+  #offlineSince: number | null = null;
+  /** When the first part of the incoming frame arrived; null between frames. */
+  #frameSince: number | null = null;
   #isPinged = false;
   #slowness = 1;
+  /** The slowness that the round trip of the last handshake calls for. */
+  #minSlowness = 1;
+  /** How long the socket took to open, and when the hello message was sent. */
+  #openingMs = 0;
+  #greetedAt = 0;
 
   constructor(platform: ClientPlatform, options: LinkOptions, events: LinkEvents) {
     this.#platform = platform;
     this.#options = options;
     this.#events = events;
-    this.tickets = new Tickets(platform, options.ticket);
+    this.credentials = new Credentials(platform, options.ticket);
+    this.#refusals = new Refusals(options.urls.length);
     this.#urlAt = Math.floor(platform.random.next() * options.urls.length);
   }
 
@@ -112,6 +142,22 @@ export class Link {
 
   get isUp(): boolean {
     return this.welcome !== null;
+  }
+
+  get hasLeader(): boolean {
+    return this.isUp && this.#offlineSince === null;
+  }
+
+  /** Describes why the link is down, for each address that it has tried. */
+  get trouble(): string {
+    const troubles = [...this.#errors].map(([url, { message }]) => `${url}: ${message}`);
+    if (troubles.length > 0) return troubles.join('; ');
+    return this.credentials.isWaiting ? NO_TICKET : 'no node has answered yet';
+  }
+
+  /** A refusal that was the last answer of one of the addresses; undefined if there is none. */
+  get refusal(): SmaltiError | undefined {
+    return [...this.#errors.values()].find(isRefusal);
   }
 
   get url(): string {
@@ -147,21 +193,37 @@ export class Link {
     this.#scheduleTick();
   }
 
-  /** Gives up the current node, and tries the next address. */
-  drop(trouble: string): void {
+  /** Ends the pause before the next attempt, if the link is in one. */
+  retryNow(): void {
+    if (this.#socket === null && !this.ended.aborted) this.#dial();
+  }
+
+  /** Gives up the current node, and tries the next address. The link ends instead if waiting cannot help. */
+  drop(trouble: string | Error): void {
     if (this.ended.aborted) return;
-    this.trouble = `${this.url}: ${trouble}`;
-    this.#hangUp();
+    const { clock, random } = this.#platform;
     const { urls } = this.#options;
-    this.#urlAt = (this.#urlAt + 1) % urls.length;
-    const rounds = Math.floor(this.#failures++ / urls.length);
-    if (this.#refusal !== null && this.#failures >= urls.length) {
-      this.close(this.#refusal);
+    const error = typeof trouble === 'string' ? new Error(trouble) : trouble;
+    const lacksTicket = this.credentials.isWaiting;
+    const isErrorText = isRefusal(error) && error.code === 'DENIED' && this.credentials.isErrorText;
+    this.lastError = error;
+    this.#errors.set(this.url, error);
+    this.#hangUp();
+    if (!isRefusal(error)) this.#refusals.reset();
+    else if (this.#isFinal(error, isErrorText)) {
+      this.close(error);
       return;
     }
-    const backoffMs = this.cluster === '' && rounds === 0 ? 0 : MIN_BACKOFF_MS * 2 ** rounds;
-    const delayMs = Math.min(MAX_BACKOFF_MS, backoffMs) * this.#platform.random.next();
-    this.#timer = this.#platform.clock.setTimer(delayMs, () => this.#dial());
+    // A node that has not seen a ticket keeps its turn.
+    if (!lacksTicket) this.#urlAt = (this.#urlAt + 1) % urls.length;
+    const rounds = Math.floor(this.#failures++ / urls.length);
+    const isFirstRound = this.cluster === '' && rounds === 0;
+    const delayMs =
+      lacksTicket || isErrorText
+        ? (backoffOf(this.#ticketFailures++, MAX_TICKET_BACKOFF_MS) * (1 + random.next())) / 2
+        : (isFirstRound ? 0 : backoffOf(rounds, MAX_BACKOFF_MS)) * random.next();
+    this.#timer = clock.setTimer(delayMs, () => this.#dial());
+    this.#events.dropped();
   }
 
   close(reason: SmaltiError): void {
@@ -169,6 +231,14 @@ export class Link {
     this.#ticker?.cancel();
     this.#hangUp();
     this.#end.abort(reason);
+  }
+
+  /** Counts a refusal, and returns true if waiting cannot help. */
+  #isFinal({ code }: SmaltiError, isErrorText: boolean): boolean {
+    if (code === 'DENIED' && this.credentials.isExhausted) return true;
+    const running = code === 'WRONG_CLUSTER' ? 'wrongCluster' : 'running';
+    const kind = isErrorText ? 'errorText' : this.cluster === '' ? 'firstConnection' : running;
+    return this.#refusals.add(kind, this.#platform.clock.now());
   }
 
   #hangUp(): void {
@@ -180,6 +250,8 @@ export class Link {
     this.welcome = null;
     this.#outbox = [];
     this.#outboxBytes = 0;
+    this.#frameSince = null;
+    this.credentials.stopWaiting();
     socket?.close();
     if (wasUp) this.#events.disconnected();
   }
@@ -191,27 +263,43 @@ export class Link {
       (...given: Given): void => {
         if (epoch === this.#epoch) handle(...given);
       };
-    this.#timer = this.#platform.clock.setTimer(HELLO_MS * this.#slowness, () => this.#dropSilent());
+    const dialledAt = this.#platform.clock.now();
+    let isOpen = false;
+    this.#limitHandshake();
     try {
       this.#socket = this.#platform.dial(this.url, {
-        opened: current(() =>
-          this.tickets.get(
-            current((ticket) => this.#greet(ticket)),
-            current((error) => this.drop(`the ticket could not be fetched: ${error}`)),
-          ),
-        ),
+        opened: current(() => {
+          isOpen = true;
+          this.#openingMs = this.#platform.clock.now() - dialledAt;
+          this.credentials.present(
+            (ticket) => this.#greet(ticket),
+            // This never ends the client, because an issuer that is down cannot be told from a user who is signed out.
+            (cause) => this.drop(new Error(`the ticket could not be fetched: ${cause}`, { cause })),
+          );
+        }),
+        receiving: current(() => this.#receivePart()),
         received: current((bytes) => this.#receive(bytes)),
-        closed: current(() =>
-          this.drop(this.isUp ? 'the connection was lost' : 'no WebSocket connection could be opened'),
-        ),
+        closed: current((error?: Error) => {
+          if (this.isUp) this.drop('the connection was lost');
+          else if (this.credentials.isWaiting) this.drop(NO_TICKET);
+          else
+            this.drop(error ?? (isOpen ? 'the connection was closed before the node answered' : NOT_OPENED));
+        }),
       });
     } catch (error) {
       this.drop(String(error));
     }
   }
 
+  /** Starts the time limit for one step of the handshake: opening the socket and getting a ticket, or receiving the welcome message. */
+  #limitHandshake(): void {
+    this.#timer?.cancel();
+    this.#timer = this.#platform.clock.setTimer(HELLO_MS * this.#slowness, () => this.#dropSilent());
+  }
+
   #greet(ticket: string): void {
-    this.#presented = ticket;
+    this.#greetedAt = this.#platform.clock.now();
+    this.#limitHandshake();
     const { password = '', machine = '' } = this.#options;
     const versions = { minVersion: PROTOCOL_VERSION, maxVersion: PROTOCOL_VERSION };
     const hello = { ...versions, password, ticket, machine, cluster: this.cluster, seen: this.seen };
@@ -226,7 +314,16 @@ export class Link {
     this.#socket?.send(encodeClientFrame(requests));
   }
 
+  /** A node whose frame is arriving is not silent, however long the frame takes. */
+  #receivePart(): void {
+    const now = this.#platform.clock.now();
+    this.#frameSince ??= now;
+    if (now - this.#frameSince >= SLOW_FRAME_MS) this.slowFrameAt = now;
+    this.#silentMs = 0;
+  }
+
   #receive(bytes: Uint8Array): void {
+    this.#frameSince = null;
     try {
       this.#handle(decodeNodeFrame(bytes));
     } catch (error) {
@@ -241,10 +338,9 @@ export class Link {
     const welcome = frame.replies[0]?.welcome;
     const closing = frame.replies.at(-1)?.closing;
     if (!wasUp && welcome == null) {
-      const error = closing == null ? new Error('the node did not complete the handshake') : errorOf(closing);
-      const hasNewTicket = closing?.code === 'DENIED' && this.tickets.discard();
-      if (REFUSALS.has(closing?.code ?? '') && !hasNewTicket) this.#refusal = error as SmaltiError;
-      throw error;
+      if (closing == null) throw new Error('the node did not complete the handshake');
+      this.#turnedAway(errorOf(closing));
+      return;
     }
     // A node's applied index goes back only when its state is repaired from a checkpoint.
     if (wasUp && frame.applied < this.seen) this.#events.distrusted();
@@ -254,63 +350,84 @@ export class Link {
     if (frame.time > 0) this.#timeOffset = frame.time - now;
     this.leadMs = frame.leadMs;
     if (frame.online) this.confirmedAt = now;
-    this.#offlineMs = frame.online ? null : wasUp ? (this.#offlineMs ?? 0) : 0;
+    this.#offlineSince = frame.online ? null : wasUp ? (this.#offlineSince ?? now) : now;
+    const isPong = this.#isPinged && frame.replies.length === 0;
     this.#silentMs = 0;
     this.#isPinged = false;
-    if (wasUp) this.#events.received(frame);
+    if (wasUp) this.#events.received(frame, isPong);
     else if (welcome != null) this.#begin(welcome);
     if (frame.diverged) this.#events.distrusted();
-    if (closing != null && epoch === this.#epoch) this.drop(closing.message);
+    if (closing != null && epoch === this.#epoch) this.#turnedAway(errorOf(closing));
+  }
+
+  /** Handles the reason with which a node has closed the connection. */
+  #turnedAway(error: SmaltiError): void {
+    const { credentials } = this;
+    if (error.code === 'DENIED') credentials.denied();
+    else if (error.code === 'OFFLINE' && !this.isUp) credentials.postponed();
+    if (error.code !== 'DENIED' || !credentials.isErrorText) this.drop(error);
+    else this.drop(new SmaltiError('DENIED', `${error.message} (${ERROR_TEXT})`));
   }
 
   #begin(welcome: Welcome): void {
     this.#timer?.cancel();
     this.welcome = welcome;
-    this.tickets.accepted(this.#presented);
+    this.credentials.accepted();
     this.cluster = welcome.cluster;
+    // A slow line delays both steps. One step alone is also delayed by a blocked event loop, or by a node that is catching up.
+    const roundTripMs = Math.min(this.#openingMs, this.#platform.clock.now() - this.#greetedAt);
+    this.#minSlowness = Math.min(MAX_SLOWNESS, Math.max(1, roundTripMs / USUAL_ROUND_TRIP_MS));
+    this.#slowness = Math.max(this.#slowness, this.#minSlowness);
     this.#failures = 0;
-    this.#refusal = null;
+    this.#ticketFailures = 0;
+    this.lastError = null;
+    this.#errors.clear();
+    this.#refusals.reset();
     this.#events.connected();
   }
 
-  /** Must be called when a call has succeeded with nothing left in flight, which shows that the network keeps up. */
+  /** Must be called when a call or a ping was answered with nothing left in flight, which shows that the network keeps up. */
   keepsUp(): void {
-    this.#slowness = 1;
+    this.#slowness = this.#minSlowness;
   }
 
   #dropSilent(): void {
     // One silent node does not prove that the network is slow, so the timeouts double only once per round of all addresses.
     this.#slowness = Math.min(MAX_SLOWNESS, this.#slowness * 2 ** (1 / this.#options.urls.length));
-    const waitsForTicket = !this.isUp && this.tickets.isFetching;
-    this.drop(waitsForTicket ? 'the ticket function has not returned' : 'the node does not answer');
+    this.drop(this.credentials.isWaiting ? NO_TICKET : 'the node does not answer');
   }
 
   #scheduleTick(): void {
+    const { clock } = this.#platform;
+    const scheduledAt = clock.now();
     this.#ticker?.cancel();
     this.#tickMs = Math.min(MAX_TICK_MS, this.#events.vigilance().pingMs);
-    this.#ticker = this.#platform.clock.setTimer(this.#tickMs, () => {
-      if (this.isUp) this.#watch(this.#tickMs);
+    this.#ticker = clock.setTimer(this.#tickMs, () => {
+      if (this.isUp) this.#watch(clock.now(), Math.max(this.#tickMs, clock.now() - scheduledAt));
       this.#events.tick();
       if (!this.ended.aborted) this.#scheduleTick();
     });
   }
 
-  #watch(elapsedMs: number): void {
+  /** @param gapMs the time since the last tick, which can be a minute in a hidden tab. */
+  #watch(now: number, gapMs: number): void {
     const { pingMs, patienceMs } = this.#events.vigilance();
-    this.#silentMs += elapsedMs;
-    if (this.#offlineMs !== null) this.#offlineMs += elapsedMs;
+    // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
+    // only if the previous tick had it too.
+    this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastGapMs)) : gapMs;
+    this.#lastGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
       if (this.#silentMs >= patienceMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
-    } else if (
-      this.#offlineMs !== null &&
-      this.#offlineMs >= patienceMs + pingMs &&
-      this.#options.urls.length > 1
-    ) {
+    } else if (this.#offlineSince !== null && now - this.#offlineSince >= patienceMs + pingMs) {
       /* mark: drops-leaderless-node */ this.drop('the node has no leader');
-    } else if (this.#silentMs >= (this.#offlineMs === null ? pingMs : 0)) {
+    } else if (this.#silentMs >= (this.#offlineSince === null ? pingMs : 0)) {
       this.#isPinged = true;
       this.#silentMs = 0;
       this.send({ ping: true });
     }
   }
+}
+
+function backoffOf(failures: number, maxMs: number): number {
+  return Math.min(maxMs, MIN_BACKOFF_MS * 2 ** failures);
 }

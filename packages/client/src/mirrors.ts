@@ -10,7 +10,7 @@ import {
 } from '@smalti/collections/backend';
 import { type Clock, SmaltiError } from '@smalti/core';
 import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
-import { DEFAULT_TIMEOUT_MS } from './calls.ts';
+import { DEFAULT_TIMEOUT_MS, defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
 
 const DEFAULT_MAX_BYTES = 64 * 1024 * 1024;
@@ -161,7 +161,13 @@ export class Mirrors {
     };
     copy.update();
     const isOver = (): boolean => copy.at >= 0 || copy.failure !== null || signal?.aborted === true;
-    await copy.changed.until(continuous(clock), isOver, timeoutMs, (wake) => onAbort([signal], wake));
+    const startedAt = clock.now();
+    for (let leftMs = timeoutMs; leftMs > 0 && !isOver(); ) {
+      await copy.changed.until(continuous(clock), isOver, leftMs, (wake) => onAbort([signal], wake));
+      const { link } = this.#subscriptions;
+      const isSlow = options.timeoutMs === undefined && link.slowFrameAt > startedAt;
+      leftMs = isSlow ? defaultDeadline(link, startedAt) - clock.now() : 0;
+    }
     if (copy.at < 0 || copy.failure !== null) {
       close();
       if (copy.failure !== null) throw copy.failure;

@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import {
+  badOption,
   CALL_OPTIONS,
   type CallOptions,
   type CloseOptions,
@@ -12,6 +13,7 @@ import {
 import { type Codec, SmaltiError } from '@smalti/core';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
+import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';
 import type { Answer } from './protocol/frames.ts';
 import { remoteBackend } from './remote-backend.ts';
 
@@ -26,6 +28,16 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     super(remoteBackend(connection as Connection));
     this.#connection = connection as Connection;
     this.failed = failureOf(this.#connection);
+  }
+
+  /** The current state of the connection, for a health check or a banner. */
+  get connection(): ConnectionStatus {
+    return this.#connection.status.current;
+  }
+
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. */
+  onConnectionChange(listener: (status: ConnectionStatus) => void): () => void {
+    return listen(this.#connection, listener);
   }
 
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
@@ -83,6 +95,16 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#resultOf(await this.#connection.read(read, consistency, { operation: null }, call));
   }
 
+  /** The current state of the connection, for a health check or a banner. */
+  get connection(): ConnectionStatus {
+    return this.#connection.status.current;
+  }
+
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. */
+  onConnectionChange(listener: (status: ConnectionStatus) => void): () => void {
+    return listen(this.#connection, listener);
+  }
+
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
     return renew(this.#connection, ticket, options);
@@ -137,6 +159,12 @@ function encode<T>(codec: Codec<T>, value: T): Uint8Array {
 async function renew(connection: Connection, ticket: string, options: CallOptions): Promise<void> {
   if (typeof ticket !== 'string') throw new SmaltiError('BAD_OPTION', 'renew: the ticket must be a string');
   await connection.renew(ticket, readOptions('renew', options, CALL_OPTIONS));
+}
+
+function listen({ status }: Connection, listener: ConnectionListener): () => void {
+  if (typeof listener !== 'function')
+    throw badOption('onConnectionChange', 'the listener', listener, 'a function');
+  return status.listen(listener);
 }
 
 function failureOf({ link }: Connection): Promise<SmaltiError> {

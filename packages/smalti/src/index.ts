@@ -1,4 +1,10 @@
-export type { ConnectOptions, DefinedClient, MachineClient, SmaltiClient } from '@smalti/client';
+export type {
+  ConnectionStatus,
+  ConnectOptions,
+  DefinedClient,
+  MachineClient,
+  SmaltiClient,
+} from '@smalti/client';
 export type {
   Backoff,
   CallOptions,

@@ -157,6 +157,37 @@ describe('a client with a ticket', PATIENT, () => {
     expect(fetchTicket).toHaveBeenCalledTimes(2);
   });
 
+  it('throws the reason from every loop and wait when it fails, and aborts its lock and its job', async () => {
+    await member.queue('taken').put(1);
+    await member.queue('busy').put(1);
+    const client = await connect(await issue({ all: true }));
+    const drain = async (events: AsyncIterable<unknown>): Promise<void> => {
+      for await (const _ of events);
+    };
+    const untilAborted = async ({ signal }: { signal: AbortSignal }) => void (await once(signal, 'abort'));
+    const job = await client.queue('taken').take();
+    const held = await client.lock('held').acquire();
+    const { id } = await client.queue('unworked').put(1, { keepResultMs: 60_000 });
+    const ends = Promise.allSettled([
+      drain(await client.topic('quiet').subscribe()),
+      drain(client.map('quiet').watch()),
+      drain(client.queue('quiet').events()),
+      client.queue('quiet').work(() => {}),
+      client.queue('busy').work(untilAborted),
+      client.queue('unworked').result(id as string),
+      client.schedule('yearly', '0 0 1 1 *', () => {}),
+      client.lock('held').acquire(),
+      client.elect('leader', untilAborted),
+    ]);
+    await client.cell('all have started').set(true);
+    await client.renew(await issue({ all: true }, 2_000));
+    expect(await ends).toMatchObject(Array(9).fill({ status: 'rejected', reason: DENIED }));
+    expect([job?.signal.reason, held.signal.reason.cause]).toMatchObject([DENIED, DENIED]);
+    await expect(client.topic('quiet').subscribe()).rejects.toMatchObject(DENIED);
+    await held.release();
+    await client.close({ timeoutMs: Number.POSITIVE_INFINITY });
+  });
+
   it('gains and loses rights by a renewal', async () => {
     const client = await connect(await issue({ read: ['a'] }));
     const watched = client.cell('a').watch()[Symbol.asyncIterator]().next();

@@ -56,7 +56,13 @@ export const zones: readonly Zone[] = [
   { folder: 'packages/machine/src', portsOnly: true, mayImport: [core, '@smalti/keyspace'] },
   { folder: 'packages/collections/src', portsOnly: true, mayImport: [core, '@smalti/keyspace', anyLibrary] },
   // The client runs in browsers: no Node.js built-ins, and nothing that loads the state machine or Raft.
-  { folder: 'packages/client/src/host', portsOnly: false, mayImport: [core, 'packages/client/src'] },
+  {
+    folder: 'packages/client/src/host',
+    portsOnly: false,
+    mayImport: [core, 'packages/client/src', '#node-dialer'],
+  },
+  // Only Node.js loads this folder, through the conditional import `#node-dialer`.
+  { folder: 'packages/client/src/node', portsOnly: false, mayImport: [node, 'ws', 'packages/client/src'] },
   {
     folder: 'packages/client/src',
     portsOnly: true,

@@ -19,7 +19,7 @@ const withoutRequireImport = {
 
 /**
  * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules, and an
- * entry keeps its path relative to the command's folder.
+ * entry keeps its path relative to the command's folder. An entry outside that folder keeps only its name.
  */
 export async function bundle({ root, entries, command, alias }) {
   const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
@@ -28,12 +28,13 @@ export async function bundle({ root, entries, command, alias }) {
     ...manifestOf('packages/adapters').peerDependencies,
   });
   const isInstalled = (id) => installed.some((name) => `${id}/`.startsWith(`${name}/`));
-  const nameOf = (path) => relative(dirname(command), path).replaceAll('\\', '/').replace(/\.js$/, '');
+  const folderOf = (path) => dirname(path.startsWith(dirname(command)) ? command : path);
+  const nameOf = (path) => relative(folderOf(path), path).replaceAll('\\', '/').replace(/\.js$/, '');
   const named = (paths) => Object.fromEntries(paths.map((path) => [nameOf(path), path]));
   const common = {
     cwd: root,
     platform: 'node',
-    external: isInstalled,
+    external: (id) => id === '#node-dialer' || isInstalled(id),
     resolve: { alias },
     // These remove the remaining uses of `require`: the optional native add-ons of `ws`, and a check in pino's unused transports.
     transform: {

@@ -47,7 +47,12 @@ async function make() {
   const { bundle } = await import('./bundle.js');
   await bundle({
     root,
-    entries: own,
+    // The root package.json maps `#node-dialer` to one of the last two, depending on the user's platform.
+    entries: [
+      ...own,
+      join(whole, 'client/dist/node/node-dialer.js'),
+      join(whole, 'client/dist/host/no-node-dialer.js'),
+    ],
     command: join(whole, 'smalti/dist/main.js'),
     alias: { '#dashboard-files': join(dashboard, 'embedded-files.js') },
   });

@@ -1,12 +1,13 @@
 import { type Clock, type Logger, type Random, SmaltiError, silentLogger, type Timer } from '@smalti/core';
-import type { ClientPlatform } from '../platform.ts';
+import { nodeDialer } from '#node-dialer';
+import type { ClientPlatform, Dial } from '../platform.ts';
 
 interface HostWebSocket {
   binaryType: string;
   onopen: (() => void) | null;
   onmessage: ((event: { readonly data: unknown }) => void) | null;
   onclose: (() => void) | null;
-  onerror: (() => void) | null;
+  onerror: ((event?: { readonly message?: string }) => void) | null;
   send(data: Uint8Array): void;
   close(): void;
 }
@@ -66,15 +67,18 @@ export class WakefulClock implements Clock {
   }
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the host has no WebSocket. */
-export function hostPlatform(logger: Partial<Logger> | undefined): ClientPlatform {
+/** @throws SmaltiError `BAD_OPTION` if the host has no WebSocket, or cannot use `ca`. */
+export async function hostPlatform(
+  logger: Partial<Logger> | undefined,
+  ca: readonly (string | Uint8Array)[] | undefined,
+): Promise<ClientPlatform> {
   const host = globalThis as unknown as Host;
-  const { WebSocket } = host;
-  if (WebSocket === undefined)
-    throw new SmaltiError(
-      'BAD_OPTION',
-      'connectSmalti needs a global WebSocket, which Node.js has from version 22',
-    );
+  const dial = await nodeDialer(ca);
+  if (dial === null && ca !== undefined) {
+    const text =
+      'connectSmalti: the option ca works only on Node.js; add the authority to those that this browser or runtime trusts';
+    throw new SmaltiError('BAD_OPTION', text, { details: { option: 'ca' } });
+  }
   const random: Random = {
     next: () => Math.random(),
     bytes: (length) => host.crypto.getRandomValues(new Uint8Array(length)),
@@ -84,15 +88,20 @@ export function hostPlatform(logger: Partial<Logger> | undefined): ClientPlatfor
     clock: new WakefulClock(host),
     random,
     logger: { ...silentLogger, warn: (message, fields) => sink.warn?.(message, fields) },
-    dial(url, events) {
-      const socket = new WebSocket(url);
-      socket.binaryType = 'arraybuffer';
-      socket.onopen = () => events.opened();
-      socket.onmessage = ({ data }) => events.received(new Uint8Array(data as ArrayBuffer));
-      // Some hosts report a refused connection only as an error.
-      socket.onclose = () => events.closed();
-      socket.onerror = () => events.closed();
-      return socket;
-    },
+    dial: dial ?? globalDialer(host),
+  };
+}
+
+function globalDialer({ WebSocket }: Host): Dial {
+  if (WebSocket === undefined) throw new SmaltiError('BAD_OPTION', 'connectSmalti needs a global WebSocket');
+  return (url, events) => {
+    const socket = new WebSocket(url);
+    socket.binaryType = 'arraybuffer';
+    socket.onopen = () => events.opened();
+    socket.onmessage = ({ data }) => events.received(new Uint8Array(data as ArrayBuffer));
+    socket.onclose = () => events.closed();
+    // Some hosts report a refused connection only as an error. Browsers hide the reason from a page.
+    socket.onerror = (event) => events.closed(event?.message ? new Error(event.message) : undefined);
+    return socket;
   };
 }

@@ -28,7 +28,7 @@ export class JobLease {
   /** The options that apply to this job. */
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
-  readonly #unregister: readonly (() => void)[];
+  readonly #unregister: (() => void)[];
   /** Most handlers never read the signal, so it is created on demand. */
   #controller: AbortController | null = null;
   #abortReason: unknown;
@@ -63,13 +63,16 @@ export class JobLease {
         this.#lostReason ??= reason;
         this.#abort(reason);
       }),
+    ];
+    // The listener runs at once if the client has already failed, and then needs the list.
+    this.#unregister.push(
       onAbort([at.client.ended], () => {
         const failure = clientFailure(at.client);
-        if (failure === null || this.isEnded) return;
-        this.#stopTimers();
-        this.#lose(failure);
+        if (failure === null) return;
+        if (!this.isEnded) this.#lose(failure);
+        this.#settled();
       }),
-    ];
+    );
   }
 
   get signal(): AbortSignal {

@@ -191,6 +191,14 @@ describe('the Socket.IO adapter', () => {
     expect(labelsOf(await b.io.fetchSockets())).toEqual(['b']);
   });
 
+  it('stops, and does not subscribe again, when its client has given up', async () => {
+    const refuse = () => Promise.reject(new Error('denied'));
+    const failed = { connection: { state: 'failed' }, topic: () => ({ publish: refuse, subscribe: refuse }) };
+    const { errors } = await start(failed, 'a', {});
+    expect(errors).toContainEqual(expect.stringContaining('its client has given up: denied'));
+    expect(errors).not.toContainEqual(expect.stringContaining('will retry'));
+  });
+
   it('subscribes again after a failure, such as the refusal during a rolling upgrade', async () => {
     const name = randomUUID();
     let refusals = 2;

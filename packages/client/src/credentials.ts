@@ -1,0 +1,128 @@
+import { continuous } from '@smalti/collections/backend';
+import type { Clock } from '@smalti/core';
+import type { ClientPlatform } from './platform.ts';
+import { TicketFetcher } from './ticket-fetcher.ts';
+
+/** A ticket, or a function that fetches a new one. */
+export type TicketSource = string | (() => string | Promise<string>);
+
+/** Matches HTML, JSON and sentences, which a proxy or a route sends in place of a ticket. */
+const ERROR_TEXT = /^[<{]|\s/;
+
+/**
+ * Chooses the ticket for each hello message. A client without a ticket presents the empty string. The ticket that a node has accepted is
+ * reused until a node denies it, so that a failover does not depend on the issuer.
+ */
+export class Credentials {
+  /** Null if the client has no ticket function. */
+  readonly fetcher: TicketFetcher | null;
+  readonly #clock: Clock;
+  /** The ticket that a node has accepted last, or the fixed ticket; null until the first connection of a ticket function. */
+  #current: string | null;
+  /** The local time at which `#current` expires. */
+  #expiresAt = Number.POSITIVE_INFINITY;
+  /** True if a node has denied the client since the last acceptance. */
+  #isDenied = false;
+  /**
+   * The ticket of a renewal that no node has confirmed. It is presented only after a denial, because a hello message does not check that the
+   * subject is unchanged.
+   */
+  #replacement: string | null = null;
+  /** A ticket that the next hello message presents instead of the usual choice. */
+  #next: string | null = null;
+  /** The ticket that was sent in the last hello message. */
+  #presented = '';
+  /** Sends the hello message of the socket that waits for the ticket function. */
+  #waiting: ((ticket: string) => void) | null = null;
+  /** Counts the accepted tickets, so that a ticket that was requested before the last of them is ignored. */
+  #acceptances = 0;
+
+  constructor(platform: ClientPlatform, source: TicketSource = '') {
+    this.#clock = continuous(platform.clock);
+    this.fetcher = typeof source === 'function' ? new TicketFetcher(platform, source) : null;
+    this.#current = typeof source === 'function' ? null : source.trim();
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting !== null;
+  }
+
+  /** True if the ticket has expired, and the client has no way to get another. */
+  get isExhausted(): boolean {
+    return this.fetcher === null && this.#replacement === null && this.#hasExpired;
+  }
+
+  /** True if the ticket function seems to have returned an error message for the last hello message. */
+  get isErrorText(): boolean {
+    return this.fetcher !== null && ERROR_TEXT.test(this.#presented);
+  }
+
+  get #hasExpired(): boolean {
+    return this.#clock.now() >= this.#expiresAt;
+  }
+
+  /** Calls `use` with a ticket, synchronously unless it must be fetched. A ticket that arrives after its socket has closed serves the next one. */
+  present(use: (ticket: string) => void, failed: (error: unknown) => void): void {
+    const acceptances = this.#acceptances;
+    this.#waiting = use;
+    const arrived = (ticket: string): void => {
+      if (acceptances !== this.#acceptances) return;
+      const waiting = this.#waiting;
+      this.#waiting = null;
+      this.#next = waiting === null ? ticket : null;
+      if (waiting === null) return;
+      this.#presented = ticket;
+      waiting(ticket);
+    };
+    const afterDenial = this.#replacement ?? (this.fetcher === null ? this.#current : null);
+    const ready = this.#next ?? (this.#isDenied ? afterDenial : this.#current);
+    if (ready !== null) arrived(ready);
+    else this.fetcher?.fetch().then(arrived, (error) => this.#waiting === use && failed(error));
+  }
+
+  /** Must be called when a socket is given up. */
+  stopWaiting(): void {
+    // The ticket function has failed. Other nodes may still accept the old ticket, if only one node has lost its key.
+    if (this.isWaiting && !this.#hasExpired) this.#next ??= this.#current;
+    this.#waiting = null;
+  }
+
+  /** Records that a node has accepted a ticket; by default the one of the last hello message. */
+  accepted(ticket = this.#presented): void {
+    this.#acceptances++;
+    this.#current = ticket;
+    this.#isDenied = false;
+    this.#next = null;
+    this.withdraw(ticket);
+  }
+
+  /** Records the remaining life of the accepted ticket; 0 stands for no ticket. */
+  expiresIn(ms: number): void {
+    this.#expiresAt = ms > 0 ? this.#clock.now() + ms : Number.POSITIVE_INFINITY;
+  }
+
+  /** Keeps a ticket that a node could not check yet, so that the issuer is not asked for each attempt. */
+  postponed(): void {
+    this.#next ??= this.#presented;
+  }
+
+  /** Makes the next hello message present another ticket, if there is one. */
+  denied(): void {
+    this.#isDenied = true;
+    if (this.#presented !== this.#replacement) return;
+    // Without a ticket function, two valid tickets take turns, because the denial may come from one node that lacks a new key.
+    if (this.fetcher !== null) this.#replacement = null;
+    else if (!this.#hasExpired) this.#next = this.#current;
+  }
+
+  /** Must be called when a renewal begins. */
+  offer(ticket: string): void {
+    if (this.#current === '' || ticket === '') return;
+    this.#replacement = ticket;
+    this.#next = null;
+  }
+
+  withdraw(ticket: string): void {
+    if (this.#replacement === ticket) this.#replacement = null;
+  }
+}

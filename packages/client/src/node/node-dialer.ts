@@ -1,0 +1,105 @@
+import type { Socket } from 'node:net';
+import type { WebSocket } from 'ws';
+import type { Dial, SocketEvents } from '../platform.ts';
+
+/** A socket is destroyed if its node has not completed the close after this time. Otherwise a silent node would keep the process alive. */
+const CLOSE_TIMEOUT_MS = 1_000;
+const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.1');
+
+/** The advice for a failed connection, by the pattern of the error's code. The first match applies. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [
+    /^ECONNREFUSED$/,
+    'nothing listens on this port; check that the node runs, and that this is its HTTP port',
+  ],
+  [/^(ENOTFOUND|EAI_)/, 'the host name was not found; check the address and DNS'],
+  [/ALTNAME/, "the node's certificate is for another name; connect with a name that it lists"],
+  [
+    /CERT_(HAS_EXPIRED|NOT_YET_VALID)/,
+    "the node's certificate is not valid now; renew it, or check the clock",
+  ],
+  [
+    /^(?!ERR_SSL_).*(CERT|UNABLE_TO_VERIFY)/,
+    "the node's certificate is not trusted; pass its authority as the option ca, or in NODE_EXTRA_CA_CERTS",
+  ],
+  [/^(EPROTO$|ERR_SSL_)/, 'the TLS handshake failed; use ws:// if the node does not use TLS'],
+  [/^HPE_/, "the answer is not HTTP; check that this is the node's HTTP port"],
+  [/^ECONNRESET$/, 'the server closed the connection; it may be full, or may need wss://'],
+];
+
+/**
+ * Returns a dialer that uses `ws`. Unlike the global `WebSocket`, it accepts certificate authorities, reports why a connection failed,
+ * reports the parts of a frame, and can destroy a silent socket. Returns null if the global `WebSocket` must be used.
+ */
+export async function nodeDialer(ca: readonly (string | Uint8Array)[] | undefined): Promise<Dial | null> {
+  if (process.versions.bun !== undefined || process.versions.deno !== undefined) return null;
+  if (ca === undefined && isGlobalCustomized()) return null;
+  const { WebSocket } = await import('ws');
+  const options = { perMessageDeflate: false, maxPayload: 0, ca: ca?.map((each) => Buffer.from(each)) };
+  return (url, events) => {
+    const socket = new WebSocket(url, options);
+    socket.on('unexpected-response', (_, { statusCode = 0, statusMessage }) => {
+      events.closed(
+        new Error(`the server answered ${statusCode} ${statusMessage}: ${adviceFor(statusCode)}`),
+      );
+      socket.terminate();
+    });
+    socket.on('upgrade', (response) =>
+      socket.once('open', () => reportParts(socket, response.socket, events)),
+    );
+    socket.on('open', () => events.opened());
+    socket.on('message', (frame: Buffer) =>
+      events.received(new Uint8Array(frame.buffer, frame.byteOffset, frame.length)),
+    );
+    socket.on('error', (error) => events.closed(explained(error)));
+    socket.on('close', () => events.closed());
+    return {
+      send: (frame) => socket.send(frame),
+      close() {
+        socket.close();
+        setTimeout(() => socket.terminate(), CLOSE_TIMEOUT_MS).unref();
+      },
+    };
+  };
+}
+
+/** Reports the chunks that complete nothing. The pings of a proxy must not pass for signs of life from its node. */
+function reportParts(socket: WebSocket, raw: Socket, events: SocketEvents): void {
+  let hasCompleted = false;
+  const completed = (): void => {
+    hasCompleted = true;
+  };
+  socket.on('message', completed).on('ping', completed).on('pong', completed);
+  // This listener runs after that of `ws`, which has emitted the events of the chunk by then.
+  raw.on('data', () => {
+    if (!hasCompleted) events.receiving?.();
+    hasCompleted = false;
+  });
+}
+
+/** Returns true if the program has replaced the global `WebSocket`, or has given it a proxy or TLS options through undici's dispatcher. */
+function isGlobalCustomized(): boolean {
+  const { WebSocket } = globalThis;
+  if (WebSocket === undefined) return false;
+  if (Object.getPrototypeOf(WebSocket) !== EventTarget) return true;
+  const dispatcher: object | undefined = Reflect.get(globalThis, GLOBAL_DISPATCHER);
+  if (dispatcher === undefined) return false;
+  const options = Object.getOwnPropertySymbols(dispatcher).find((key) => key.description === 'options');
+  return dispatcher.constructor.name !== 'Agent' || Reflect.get(dispatcher, options ?? '')?.connect != null;
+}
+
+function explained(cause: Error & { readonly code?: string }): Error {
+  const { code = '', message } = cause;
+  const advice = ADVICE.find(([pattern]) => pattern.test(code))?.[1];
+  // The error for a host with several addresses has no message.
+  const detail = message.trim() || code;
+  return new Error(advice === undefined ? detail : `${detail}: ${advice}`, { cause });
+}
+
+function adviceFor(status: number): string {
+  if (status === 503) return 'the node is starting, stopping or full, or a proxy has no node to forward to';
+  if (status >= 500) return 'a proxy could not reach a node';
+  if (status >= 300 && status < 400) return 'a client follows no redirect; use the final address';
+  if (status === 429) return 'a proxy limits the rate of connections';
+  return 'check the path of the address, and that each proxy allows the request and forwards WebSocket upgrades';
+}

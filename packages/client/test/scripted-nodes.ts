@@ -1,0 +1,99 @@
+import { type ErrorCode, SmaltiError, silentLogger } from '@smalti/core';
+import { onTestFinished, vi } from 'vitest';
+import { Connection } from '../src/connection.ts';
+import type { LinkOptions } from '../src/link.ts';
+import type { ClientPlatform, SocketEvents } from '../src/platform.ts';
+import {
+  decodeClientFrame,
+  encodeNodeFrame,
+  failureOf,
+  type Hello,
+  type OutgoingReply,
+  type Request,
+} from '../src/protocol/frames.ts';
+import { SmaltiClient } from '../src/smalti-client.ts';
+
+export const advance = (ms: number) => vi.advanceTimersByTimeAsync(ms);
+
+/** A real client on fake timers, and nodes whose behaviour a test sets. The nodes answer hellos, pings and renewals, and nothing else. */
+export class ScriptedNodes {
+  /** Returns the error with which a node answers a hello; undefined accepts the client. */
+  judge: (hello: Hello, url: string) => ErrorCode | undefined = () => undefined;
+  isReachable: (url: string) => boolean = () => true;
+  hasLeader: (connection: number) => boolean = () => true;
+  isSilent = false;
+  roundTripMs = 2;
+  ticketLifeMs = 0;
+  /** If set, the client's timers fire only at multiples of this, as in a hidden tab. */
+  timerStepMs = 0;
+  readonly hellos: Hello[] = [];
+  readonly pingedAt: number[] = [];
+  readonly warnings: string[] = [];
+  readonly sockets: SocketEvents[] = [];
+  readonly connection: Connection;
+  readonly client: SmaltiClient;
+
+  constructor(options: Partial<LinkOptions> = {}) {
+    vi.useFakeTimers({ now: 0 });
+    onTestFinished(() => void vi.useRealTimers());
+    const platform: ClientPlatform = {
+      clock: {
+        now: () => Date.now(),
+        wallNow: () => Date.now(),
+        setTimer: (ms, fire) => {
+          const step = this.timerStepMs || 1;
+          const timer = setTimeout(fire, Math.ceil((Date.now() + ms) / step) * step - Date.now());
+          return { cancel: () => clearTimeout(timer) };
+        },
+      },
+      random: { next: () => 0.5, bytes: (length) => new Uint8Array(length) },
+      logger: { ...silentLogger, warn: (message) => void this.warnings.push(message) },
+      dial: (url, events) => this.#dial(url, events),
+    };
+    this.connection = new Connection(platform, { urls: ['ws://a'], ...options });
+    this.client = new SmaltiClient(this.connection);
+  }
+
+  get state(): string {
+    return this.client.connection.state;
+  }
+
+  /** Opens the first connection. Resolves with its error, or with undefined. */
+  async open(): Promise<SmaltiError | undefined> {
+    let result: { readonly error?: SmaltiError } | undefined;
+    this.connection.open({}).then(
+      () => (result = {}),
+      (error) => (result = { error }),
+    );
+    while (result === undefined) await advance(10);
+    return result.error;
+  }
+
+  disconnect(): void {
+    this.sockets.at(-1)?.closed();
+  }
+
+  #dial(url: string, events: SocketEvents) {
+    const number = this.sockets.push(events);
+    const reply = (...replies: OutgoingReply[]): void => {
+      const frame = encodeNodeFrame({ replies, online: this.hasLeader(number) }).slice();
+      if (!this.isSilent) setTimeout(() => events.received(frame), this.roundTripMs);
+    };
+    const welcome = () => ({
+      welcome: { version: 1, cluster: 'c', maxCommandBytes: 1e6, expiresInMs: this.ticketLifeMs },
+    });
+    const serve = ({ id, hello, ping, renew }: Request): boolean => {
+      if (hello != null) {
+        this.hellos.push(hello);
+        const code = this.judge(hello, url);
+        reply(code ? { closing: failureOf(new SmaltiError(code, `refused with ${code}`)) } : welcome());
+      } else if (ping != null) {
+        this.pingedAt.push(Date.now());
+        reply();
+      } else if (renew != null) reply(welcome(), { id, answer: {} });
+      return true;
+    };
+    setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);
+    return { send: (bytes: Uint8Array) => decodeClientFrame(bytes.slice(), serve), close() {} };
+  }
+}
