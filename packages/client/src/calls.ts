@@ -1,5 +1,12 @@
 import { type CallOptions, continuous, Notifier, onAbort } from '@smalti/collections/backend';
-import { type Clock, type Outcome, SESSION_IDLE_MS, SmaltiError, type Timer } from '@smalti/core';
+import {
+  type Clock,
+  InFlightMap,
+  type Outcome,
+  SESSION_IDLE_MS,
+  SmaltiError,
+  type Timer,
+} from '@smalti/core';
 import { Fifo, type KvCommand, type KvQuery, overlaps } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
 import { type Answer, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';
@@ -98,9 +105,9 @@ export class Calls {
   readonly #weak = new Lane();
   readonly #renewals = new Lane();
   /** The calls in flight, in the order in which they were first sent. */
-  readonly #sent = new Map<number, Call>();
+  readonly #sent = new InFlightMap<number, Call>();
   /** The calls whose callers are waiting. */
-  readonly #open = new Set<Call>();
+  readonly #open = new InFlightMap<number, Call>();
   /**
    * Answers that are held back until a `mirror()` copy has caught up, or until the outcomes of the call's `rivals` (later writes that a
    * resent read must not see) are known.
@@ -166,7 +173,7 @@ export class Calls {
       if (timeoutMs !== undefined)
         call.timer = continuous(clock).setTimer(timeoutMs, () => this.#expire(call));
       if (signal !== undefined) call.unlisten = onAbort([signal], () => this.#fail(call, abortError(call)));
-      this.#open.add(call);
+      this.#open.set(call.id, call);
       if (kind === 'write' || kind === 'publish') this.#openWrites++;
       lane.waiting.add(call);
       lane.waitingBytes += payload.length + CALL_BYTES;
@@ -208,7 +215,7 @@ export class Calls {
         ];
       }
     }
-    for (const call of this.#open) if (call.spec.kind === 'page') this.#fail(call, lostPages());
+    for (const call of this.#open.values()) if (call.spec.kind === 'page') this.#fail(call, lostPages());
   }
 
   /** Returns false if the reply is not for a call. */
@@ -247,7 +254,7 @@ export class Calls {
   /** Ends the calls whose default timeout has passed. */
   tick(): void {
     const now = this.#deps.clock.now();
-    for (const call of this.#open) {
+    for (const call of this.#open.values()) {
       if (now < call.calledAt + DEFAULT_TIMEOUT_MS) break;
       const since = Math.max(call.calledAt, call.lane.progressAt);
       if (call.timeoutMs === undefined && now >= defaultDeadline(this.#deps.link, since)) this.#expire(call);
@@ -256,7 +263,7 @@ export class Calls {
 
   end(reason: SmaltiError): void {
     for (const { call, answer } of this.#held.splice(0)) this.#deliver(call, answer, 0, true);
-    for (const call of this.#open) this.#fail(call, endError(reason, call));
+    for (const call of this.#open.values()) this.#fail(call, endError(reason, call));
   }
 
   #pump(lane: Lane): void {
@@ -406,7 +413,7 @@ export class Calls {
     call.isTold = true;
     call.timer?.cancel();
     call.unlisten?.();
-    this.#open.delete(call);
+    this.#open.delete(call.id);
     const { kind } = call.spec;
     if ((kind === 'write' || kind === 'publish') && --this.#openWrites === 0) this.#writeEnded.notify();
   }

@@ -52,6 +52,7 @@ export {
   type WalkStep,
   walkTree,
 } from './checkpoint/index.ts';
+export { InFlightMap } from './client-session/in-flight-map.ts';
 export {
   type ClientSessionId,
   type CommandId,

@@ -10,18 +10,17 @@ export interface Source {
   readonly make: (client: Backend) => object;
 }
 
-const sources = new WeakMap<object, Source>();
+/** Programs make a handle for each call. A `WeakMap` of so many short-lived objects would slow the garbage collector. */
+const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */
 export function made<C extends object>(client: Backend, where: string, make: (client: Backend) => C): C {
-  const collection = make(client);
-  sources.set(collection, { client, where, make });
-  return collection;
+  return Object.defineProperty(make(client), SOURCE, { value: { client, where, make }, configurable: true });
 }
 
 /** @throws SmaltiError `BAD_OPTION` */
 export function sourceOf(collection: object, client: Backend): Source {
-  const source = sources.get(collection);
+  const source = (collection as { [SOURCE]?: Source } | undefined)?.[SOURCE];
   if (source?.client === client) return source;
   const text =
     'tx.on needs a collection from `map`, `set`, `vec`, `queue` or a similar method, in the same group as the transaction';

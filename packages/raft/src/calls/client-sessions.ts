@@ -1,6 +1,7 @@
 import {
   type CommandId,
   type Index,
+  InFlightMap,
   SESSION_IDLE_MS,
   type SessionKey,
   type SessionPlace,
@@ -24,7 +25,7 @@ export interface Waiter {
 export class ClientSession {
   readonly key: SessionKey;
   /** Keyed by sequence number. Further waiters for the same number are linked through `twin`. */
-  readonly waiting = new Map<number, Waiter>();
+  readonly waiting = new InFlightMap<number, Waiter>();
 
   constructor(key: SessionKey) {
     this.key = key;

@@ -4,6 +4,7 @@ import {
   type Cursor,
   encodeEnvelope,
   type Index,
+  InFlightMap,
   invariant,
   type Outcome,
   type SessionKey,
@@ -70,7 +71,7 @@ export class Commands {
   readonly #preparer: Pick<CommandPreparer<unknown>, 'wants'> | undefined;
   /** The number of pending requests that the leader must prepare. */
   #unprepared = 0;
-  readonly #open = new Map<number, Request>();
+  readonly #open = new InFlightMap<number, Request>();
   #queue: Request[] = [];
   #sweepAt = SWEEP_THRESHOLD;
   readonly #sessions = new OpenSessions();
