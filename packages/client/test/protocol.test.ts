@@ -123,3 +123,8 @@ it('refuses an object that could pass for a string of any length', () => {
   const query = encodePlain({ op: 'mget', keys: [{ length: Number.POSITIVE_INFINITY }] });
   expect(() => decodePlain(query)).toThrow(DecodeError);
 });
+
+it('tells apart short strings that differ only in the middle', () => {
+  const value = [{ abc: 'axc', axc: 'abc' }, 'a', '', 'abc', 'ab\xff', 'abcc'];
+  expect(decodePlain(encodePlain(value))).toEqual(value);
+});

@@ -87,7 +87,7 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
   const tag = reader.u8();
   switch (tag) {
     case Tag.text:
-      return reader.field();
+      return reader.word();
     case Tag.null:
       return null;
     case Tag.false:
@@ -107,7 +107,7 @@ function read(reader: Latin1Reader, left: { parts: number }, depth: number): unk
     case Tag.object: {
       const object: Record<string, unknown> = {};
       for (let count = reader.varint(); count > 0; count--) {
-        const name = reader.field();
+        const name = reader.word();
         // Reject these property names. With a `length` property, an object could pass for a string of any size in the keyspace's
         // encoder.
         if (name === '__proto__' || name === 'length') throw new DecodeError(`a field is named ${name}`, 0);

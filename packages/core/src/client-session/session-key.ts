@@ -53,8 +53,12 @@ export function writeSessionKey(writer: ByteWriter, key: SessionKey): void {
   writer.raw(scratch);
 }
 
+/** The commands of one client arrive together, so the last conversion is kept. */
+let last: { readonly id: ClientSessionId; readonly key: SessionKey } | null = null;
+
 export function sessionKeyOf(id: ClientSessionId): SessionKey {
-  return sessionKeyAt(fromHex(id), 0);
+  if (last?.id !== id) last = { id, key: sessionKeyAt(fromHex(id), 0) };
+  return last.key;
 }
 
 export function sessionIdOf(key: SessionKey): ClientSessionId {

@@ -42,6 +42,7 @@ interface Waiting {
   readonly bytes: number;
   /** Returns false if the call has to wait. */
   readonly start: () => boolean;
+  readonly write: Write | undefined;
 }
 
 /**
@@ -72,6 +73,8 @@ export class ClientCalls {
   /** True while the rate limit on new client sessions delays the opening of this connection's session. */
   #isOpeningDelayed = false;
   #poll: Timer | null = null;
+  /** The number of calls that have joined `#ordered` since the last {@link pump}. */
+  #arrived = 0;
   #isStopped = false;
 
   constructor(context: ClientContext, outbox: Outbox, rights: ClientRights, views: ClientViews) {
@@ -146,15 +149,18 @@ export class ClientCalls {
       );
     const as = { session: this.#session, sequence: write.sequence };
     const arrivedAt = this.#context.clock.now();
-    // The bytes are copied because a view would keep its whole frame in memory while the call waits.
-    write.command = new Uint8Array(write.command);
     let decoded: { readonly command: unknown } | undefined;
     // A write that waits is offered many times, but decoded once.
     const decode = (): unknown => {
       decoded ??= { command: decodeCommand(this.#context.service, write.command) };
       return decoded.command;
     };
-    this.#add(this.#ordered, write.command.length, () => this.#submit(id, as, write, decode, arrivedAt));
+    this.#add(
+      this.#ordered,
+      write.command.length,
+      () => this.#submit(id, as, write, decode, arrivedAt),
+      write,
+    );
   }
 
   read(id: number, read: Read): void {
@@ -179,12 +185,23 @@ export class ClientCalls {
         this.waitingBytes -= call.bytes;
       }
     }
+    this.#copyWaiting();
     if (this.#isStopped || this.#ordered.size + this.#weak.size === 0) return;
     // The group's capacity and the active machine version change without notice.
     this.#poll ??= this.#tenant.whenReady(() => {
       this.#poll = null;
       this.pump();
     });
+  }
+
+  /** Copies the commands of new writes that have to wait, because a view would keep its whole frame in memory. */
+  #copyWaiting(): void {
+    const { size } = this.#ordered;
+    for (let at = Math.max(0, size - this.#arrived); at < size; at++) {
+      const write = this.#ordered.at(at)?.write;
+      if (write !== undefined) write.command = new Uint8Array(write.command);
+    }
+    this.#arrived = 0;
   }
 
   get #mayStart(): boolean {
@@ -220,11 +237,12 @@ export class ClientCalls {
     return toClientSessionId(hash.update(secret).digest('hex').slice(0, 32));
   }
 
-  #add(line: Fifo<Waiting>, bytes: number, start: () => boolean): void {
+  #add(line: Fifo<Waiting>, bytes: number, start: () => boolean, write?: Write): void {
     const { writes, fills, reads } = this.#inFlight;
     if (this.#ordered.size + this.#weak.size + writes + fills + reads >= MAX_PENDING_CALLS)
       throw protocolError(`more than ${MAX_PENDING_CALLS} calls are in flight`);
-    line.add({ bytes, start });
+    line.add({ bytes, start, write });
+    if (line === this.#ordered) this.#arrived++;
     this.waitingBytes += bytes;
   }
 

@@ -141,6 +141,10 @@ export function latin1Of(bytes: Uint8Array, from: number): string {
 /** This method accepts any `Uint8Array`, not only a `Buffer`. */
 const { latin1Slice } = Buffer.prototype;
 
+const MAX_WORD_LENGTH = 12;
+/** The strings that {@link Latin1Reader.word} has last returned, by a hash of their bytes. */
+const words = new Array<string>(256).fill('');
+
 /** Reads what {@link Latin1Writer} wrote. @throws DecodeError on anything else. */
 export class Latin1Reader {
   readonly #bytes: HostBuffer;
@@ -201,6 +205,21 @@ export class Latin1Reader {
 
   field(): string {
     return this.raw(this.varint());
+  }
+
+  /** Like {@link field}, for a string that is likely to recur, such as a property name. A recent short string is not decoded again. */
+  word(): string {
+    const length = this.varint();
+    if (length === 0 || length > MAX_WORD_LENGTH) return this.raw(length);
+    this.#need(length);
+    const [bytes, at] = [this.#bytes, this.#at];
+    const slot = ((bytes[at] as number) * 31 + (bytes[at + length - 1] as number) * 7 + length) & 255;
+    const known = words[slot] as string;
+    let same = 0;
+    if (known.length === length) while (same < length && known.charCodeAt(same) === bytes[at + same]) same++;
+    if (same < length) words[slot] = bytes.latin1Slice(at, at + length);
+    this.#at += length;
+    return words[slot] as string;
   }
 
   /** Reads `length` bytes, or length-prefixed bytes if no length is given. The bytes are not copied. */
