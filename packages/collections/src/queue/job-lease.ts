@@ -137,6 +137,8 @@ export class JobLease {
         });
         expire();
       });
+      // If `close` gives up waiting for the handler, the timer must not keep the process alive.
+      this.#unregister.push(() => timer.cancel());
       const ended = timed(clock, handler).then(({ outcome, elapsedMs }) => {
         timer.cancel();
         // Synchronous work keeps the timer from firing.

@@ -229,3 +229,15 @@ describe('close, with jobs', () => {
     expect(await queueOf(a).dead.size()).toBe(1);
   });
 });
+
+it('close leaves no timer for the time limit of a job that it has given up', async () => {
+  const { sim, a } = three();
+  const queue = a.collections.queue('q', { leaseMs: TTL });
+  await sim.complete(queue.put(1, { timeLimitMs: 5 * TTL }));
+  void queue.work(never);
+  await sim.runFor(100);
+  await sim.complete(a.collections.close({ timeoutMs: 100 }));
+  await sim.runFor(10 * TTL);
+  expect(a.warnings.length).toBe(1);
+  expect(warningsOf(a)).toContain('close() timed out');
+});
