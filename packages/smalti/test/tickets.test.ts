@@ -188,6 +188,14 @@ describe('a client with a ticket', PATIENT, () => {
     await client.close({ timeoutMs: Number.POSITIVE_INFINITY });
   });
 
+  it('ends up with the last ticket of renewals that reach the node together, as after an outage', async () => {
+    const client = await connect(await issue({}));
+    const tickets = await Promise.all(['a', 'b', 'c'].map((name) => issue({ read: [name] })));
+    await Promise.all(tickets.map((ticket) => client.renew(ticket)));
+    await client.cell('c').get();
+    await expect(client.cell('a').get()).rejects.toMatchObject(DENIED);
+  });
+
   it('gains and loses rights by a renewal', async () => {
     const client = await connect(await issue({ read: ['a'] }));
     const watched = client.cell('a').watch()[Symbol.asyncIterator]().next();
