@@ -61,6 +61,7 @@ describe('the error of a failed connection', () => {
     ['use ws://', async () => `wss://${await answering(200)}`],
     ['404 Not Found: check the path', async () => `ws://${await answering(404)}`],
     ['forwards WebSocket upgrades', async () => `ws://${await answering(200)}`],
+    ['use wss://', async () => `ws://${await answering(400)}`],
     ['follows no redirect', async () => `ws://${await answering(301)}`],
     ['a proxy could not reach a node', async () => `ws://${await answering(502)}`],
     ['is not HTTP', async () => `ws://${await listen(createServer((socket) => socket.write('-ERR\r\n')))}`],

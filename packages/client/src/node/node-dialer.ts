@@ -100,6 +100,8 @@ function adviceFor(status: number): string {
   if (status === 503) return 'the node is starting, stopping or full, or a proxy has no node to forward to';
   if (status >= 500) return 'a proxy could not reach a node';
   if (status >= 300 && status < 400) return 'a client follows no redirect; use the final address';
+  if (status === 400)
+    return 'use wss:// if the node uses TLS, and check that each proxy forwards WebSocket upgrades';
   if (status === 429) return 'a proxy limits the rate of connections';
-  return 'check the path of the address, and that each proxy allows the request and forwards WebSocket upgrades';
+  return 'check the path of the address, that this is the HTTP port of a node, and that each proxy allows the request and forwards WebSocket upgrades';
 }
