@@ -1,9 +1,10 @@
 import { createHash } from 'node:crypto';
-import { checkOptions, checkSmalti, NAME } from './arguments.ts';
+import { checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
 import type { RateLimitState, SmaltiRateLimiter, SmaltiRateLimiters } from './smalti.ts';
+import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of {@link SmaltiRateLimitStore}. */
-export interface RateLimitStoreOptions {
+export interface RateLimitStoreOptions extends TimeoutOption {
   /** The name of the rate limiter. Stores with the same name share their counts, so each middleware needs its own name. */
   readonly name: string;
 }
@@ -29,6 +30,8 @@ export class SmaltiRateLimitStore {
   readonly localKeys = false;
   readonly #smalti: SmaltiRateLimiters;
   readonly #name: string;
+  readonly #calls: StoreCalls;
+  #windowMs: number | undefined;
   #initialized: SmaltiRateLimiter | undefined;
 
   /** @throws TypeError for an invalid argument. */
@@ -38,31 +41,44 @@ export class SmaltiRateLimitStore {
       throw new TypeError(
         "SmaltiRateLimitStore: name is missing; give each middleware a unique name, such as { name: 'api' }",
       );
-    checkOptions('SmaltiRateLimitStore', options, { name: NAME });
+    checkOptions('SmaltiRateLimitStore', options, { name: NAME, timeoutMs: MILLISECONDS });
+    this.#calls = new StoreCalls(smalti, options);
     this.#smalti = smalti;
     this.#name = options.name;
     this.prefix = `${options.name}:`;
   }
 
-  /** express-rate-limit calls this with its options. */
+  /**
+   * express-rate-limit calls this with its options.
+   *
+   * @throws TypeError if another middleware with a different window uses this store. express-rate-limit may only log the error, so the
+   * store keeps the longer window, which weakens neither limit.
+   */
   init({ windowMs }: { readonly windowMs: number }): void {
-    this.#initialized = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs });
+    const earlierMs = this.#windowMs ?? windowMs;
+    const longerMs = Math.max(earlierMs, windowMs);
+    this.#initialized = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs: longerMs });
+    this.#windowMs = longerMs;
+    if (earlierMs === windowMs) return;
+    throw new TypeError(
+      `SmaltiRateLimitStore ${this.#name} is used with windows of ${earlierMs} and ${windowMs} ms; give each middleware a store with its own name`,
+    );
   }
 
   async increment(key: string): Promise<Hits> {
-    return hitsOf(await this.#limiter.consume(limiterKey(key)));
+    return hitsOf(await this.#limiter.consume(limiterKey(key), this.#calls.options));
   }
 
   async decrement(key: string): Promise<void> {
-    await this.#limiter.refund(limiterKey(key));
+    await this.#limiter.refund(limiterKey(key), this.#calls.options);
   }
 
   async resetKey(key: string): Promise<void> {
-    await this.#limiter.reset(limiterKey(key));
+    await this.#limiter.reset(limiterKey(key), this.#calls.options);
   }
 
   async get(key: string): Promise<Hits | undefined> {
-    const state = await this.#limiter.get(limiterKey(key));
+    const state = await this.#calls.read((options) => this.#limiter.get(limiterKey(key), options));
     return state.used === 0 ? undefined : hitsOf(state);
   }
 

@@ -6,11 +6,17 @@ export type { SessionStoreOptions };
 
 type Request = Parameters<expressSession.Store['createSession']>[0];
 
+/** The id and the cookie's `maxAge` with which a request has loaded or saved its session. */
+interface Stored {
+  readonly id: string;
+  readonly maxAge: number | null;
+}
+
 /** A store for express-session: `session({ store: new SmaltiSessionStore(smalti), ... })`. */
 export class SmaltiSessionStore extends expressSession.Store {
   readonly #sessions: Sessions<SessionData>;
-  /** The sessions that requests have loaded from this store, with their ids. */
-  readonly #loaded = new WeakMap<SessionData, string>();
+  /** The sessions that requests have loaded from this store, or saved in it. */
+  readonly #stored = new WeakMap<SessionData, Stored>();
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiMaps, options: SessionStoreOptions = {}) {
@@ -20,7 +26,7 @@ export class SmaltiSessionStore extends expressSession.Store {
 
   override createSession(request: Request, data: SessionData): Session & SessionData {
     const session = super.createSession(request, data);
-    this.#loaded.set(session, session.id);
+    this.#stored.set(session, { id: session.id, maxAge: maxAgeOf(session) });
     return session;
   }
 
@@ -28,19 +34,21 @@ export class SmaltiSessionStore extends expressSession.Store {
     settleRead(this.#sessions.get(id), callback);
   }
 
-  /** Stores a session. A session that a request has loaded is written only if it still exists, so a slow request cannot undo a logout. */
+  /**
+   * Stores a session. A session that a request has loaded or saved is written only if it still exists, so a slow request cannot undo a
+   * logout.
+   */
   override set(id: string, session: SessionData, callback?: Callback): void {
-    const condition = this.#loaded.get(session) === id ? ({ if: 'present' } as const) : {};
-    settleWrite(this.#sessions.set(id, session, this.#ttlOf(session), condition), callback);
+    settleWrite(this.#set(id, session), callback);
   }
 
   /** Renews the TTL of a session that exists, and leaves its data as it is. */
   override touch(id: string, session: SessionData, callback?: Callback): void {
-    settleWrite(this.#sessions.map.expire(id, this.#ttlOf(session)), callback);
+    settleWrite(this.#touch(id, session), callback);
   }
 
   override destroy(id: string, callback?: Callback): void {
-    settleWrite(this.#sessions.map.delete(id), callback);
+    settleWrite(this.#sessions.delete(id), callback);
   }
 
   /** Returns all sessions, keyed by session id. */
@@ -49,11 +57,29 @@ export class SmaltiSessionStore extends expressSession.Store {
   }
 
   override length(callback: Callback<number>): void {
-    settleRead(this.#sessions.map.size(), callback);
+    settleRead(this.#sessions.size(), callback);
   }
 
   override clear(callback?: Callback): void {
-    settleWrite(this.#sessions.map.clear(), callback);
+    settleWrite(this.#sessions.clear(), callback);
+  }
+
+  async #set(id: string, session: SessionData): Promise<void> {
+    const condition = this.#stored.get(session)?.id === id ? ({ if: 'present' } as const) : {};
+    const stored = { id, maxAge: maxAgeOf(session) };
+    await this.#sessions.set(id, session, this.#ttlOf(session), condition);
+    // Only the session of a request has `save`. A program may store a plain object again after deleting it.
+    if ('save' in session && (session as Partial<Session>).id === id) this.#stored.set(session, stored);
+  }
+
+  async #touch(id: string, session: SessionData): Promise<void> {
+    const renewal = this.#sessions.expire(id, this.#ttlOf(session));
+    const maxAge = maxAgeOf(session);
+    if (this.#stored.get(session)?.maxAge !== maxAge) return await renewal;
+    // A concurrent request may have saved another `maxAge`, whose TTL the renewal replaces. The read follows the renewal in call order.
+    const [, current] = await Promise.all([renewal, this.#sessions.get(id)]);
+    if (current !== null && maxAgeOf(current) !== maxAge)
+      await this.#sessions.expire(id, maxAgeOf(current) ?? this.#sessions.defaultTtlMs);
   }
 
   /**
@@ -61,7 +87,10 @@ export class SmaltiSessionStore extends expressSession.Store {
    * That date may therefore be in the past until express-session renews it for the response.
    */
   #ttlOf(session: SessionData): number {
-    const maxAge = this.#loaded.has(session) ? session.cookie.originalMaxAge : null;
-    return typeof maxAge === 'number' ? Math.max(0, maxAge) : this.#sessions.ttlOf(session);
+    return (this.#stored.has(session) ? maxAgeOf(session) : null) ?? this.#sessions.ttlOf(session);
   }
+}
+
+function maxAgeOf({ cookie }: Partial<SessionData>): number | null {
+  return typeof cookie?.originalMaxAge === 'number' ? Math.max(0, cookie.originalMaxAge) : null;
 }

@@ -21,6 +21,15 @@ interface Internals extends FastifySession {
   isModified?(): boolean;
 }
 
+/** `originalExpires` is the expiry with which the request has loaded the cookie. */
+type Cookie = FastifySession['cookie'] & { readonly originalExpires?: Date };
+
+/** A renewal can move an expiry back by this much, because the clock of the replica that wrote it was ahead. */
+const MAX_CLOCK_SKEW_MS = 5_000;
+
+/** Ends an update that has nothing to write. */
+const ALREADY_RENEWED = new Error('a concurrent request has renewed the session');
+
 /**
  * A store for @fastify/session: `app.register(fastifySession, { store: new SmaltiSessionStore(smalti), ... })`. Pass Fastify's `Session`
  * as the type argument to type the results of `get` and `all`.
@@ -44,14 +53,14 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
   /**
    * Replaces a session atomically, or fails with the code `ENOENT` if it was destroyed or regenerated. Fastify has no `touch`, and saves
    * a rolling session with every response. If the request has not modified the session, only the cookie is written, so that newer
-   * session data is not overwritten.
+   * session data is not overwritten, and a later expiry from a concurrent request is kept.
    */
   compareAndSet(id: string, expectedGeneration: string, session: Session, callback?: Callback): void {
     settleWrite(this.#replace(id, expectedGeneration, session), callback);
   }
 
   destroy(id: string, callback?: Callback): void {
-    settleWrite(this.#sessions.map.delete(id), callback);
+    settleWrite(this.#sessions.delete(id), callback);
   }
 
   /** Returns all sessions, keyed by session id. */
@@ -60,26 +69,43 @@ export class SmaltiSessionStore<Session extends FastifySession = FastifySession>
   }
 
   length(callback: Callback<number>): void {
-    settleRead(this.#sessions.map.size(), callback);
+    settleRead(this.#sessions.size(), callback);
   }
 
   clear(callback?: Callback): void {
-    settleWrite(this.#sessions.map.clear(), callback);
+    settleWrite(this.#sessions.clear(), callback);
   }
 
   async #replace(id: string, expectedGeneration: string, session: Session & Internals): Promise<void> {
     const isExpected = (each: Internals) =>
       (each.__fastifySessionMetadata?.generation ?? id) === expectedGeneration;
     const isTouch = isExpected(session) && session.isModified?.() === false;
-    const ttlMs = this.#sessions.ttlOf(session);
-    const replace = (stored: Session | undefined): Session | undefined => {
+    const replace = (stored: Session | undefined): Session => {
       if (stored === undefined || !isExpected(stored))
         throw Object.assign(new Error('the session has expired, or was destroyed or regenerated'), {
           code: 'ENOENT',
         });
-      if (ttlMs === 0) return undefined;
-      return isTouch ? { ...stored, cookie: session.cookie } : session;
+      if (!isTouch) return session;
+      if (outlasts(stored.cookie, session.cookie)) throw ALREADY_RENEWED;
+      return { ...stored, cookie: session.cookie };
     };
-    await this.#sessions.map.update(id, replace, ttlMs === 0 ? {} : { ttlMs });
+    try {
+      await this.#sessions.replace(id, this.#sessions.ttlOf(session), replace);
+    } catch (error) {
+      if (error !== ALREADY_RENEWED) throw error;
+    }
   }
+}
+
+/**
+ * Returns true if the stored cookie expires later than a request's cookie, unless the request has shortened or removed the expiry itself.
+ * Fastify computes the expiry when a request begins, so that of a slow request may even have passed.
+ */
+function outlasts(stored: Cookie, { expires, originalExpires, originalMaxAge }: Cookie): boolean {
+  if (!stored.expires) return false;
+  if (!expires) return !originalExpires;
+  const [storedAt, ownAt] = [new Date(stored.expires).getTime(), new Date(expires).getTime()];
+  const loadedAt = originalExpires?.getTime() ?? Number.NEGATIVE_INFINITY;
+  const isShortened = ownAt < loadedAt - MAX_CLOCK_SKEW_MS || (originalMaxAge ?? 1) <= 0;
+  return storedAt !== loadedAt && storedAt > ownAt && !isShortened;
 }

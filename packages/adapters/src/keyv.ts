@@ -1,9 +1,11 @@
 import { EventEmitter } from 'node:events';
-import { checkOptions, checkSmalti, NAME } from './arguments.ts';
+import { inspect } from 'node:util';
+import { checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
+import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of a Keyv store. */
-export interface KeyvStoreOptions {
+export interface KeyvStoreOptions extends TimeoutOption {
   /** The entries are in the map `<name>:<namespace>`, or in `<name>` if Keyv has no namespace. Default `keyv`. */
   readonly name?: string;
 }
@@ -15,34 +17,66 @@ type Listener = (...args: unknown[]) => void;
 
 /** The methods that versions 5 and 6 of Keyv share. Failures are thrown, and Keyv turns them into its `error` event. */
 abstract class KeyvStore extends EventEmitter {
-  /** Keyv sets this field, so each Keyv instance needs its own store. */
-  namespace: string | undefined = undefined;
   /** Node.js declares `Function[]` as the return type of these two methods, and the store type of Keyv 6 rejects that return type. */
   declare listeners: (event: string | symbol) => Listener[];
   declare rawListeners: (event: string | symbol) => Listener[];
   readonly #smalti: SmaltiMaps;
   readonly #name: string;
+  readonly #calls: StoreCalls;
+  #namespace: string | undefined;
+  /** The namespace that the program has assigned itself. A Keyv 6 without a namespace may use it. */
+  #preset: string | undefined;
+  /** The number of Keyv instances that use this store. Each has added a listener for `error` just before it set the namespace. */
+  #keyvs = 0;
+  #errorListeners = 0;
+  /** True while Keyv 6 adopts this store. If that Keyv has no namespace, it only reads the store's. */
+  protected isBeingAdopted = false;
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiMaps, options: KeyvStoreOptions = {}) {
     super();
     checkSmalti(new.target.name, smalti, 'map');
-    checkOptions(new.target.name, options, { name: NAME });
+    checkOptions(new.target.name, options, { name: NAME, timeoutMs: MILLISECONDS });
     this.#smalti = smalti;
     this.#name = options.name ?? 'keyv';
+    this.#calls = new StoreCalls(smalti, options);
+  }
+
+  /**
+   * Keyv keeps its namespace here, and passes none with its calls.
+   *
+   * @throws TypeError if Keyv instances with different namespaces would share this store.
+   */
+  get namespace(): string | undefined {
+    if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListeners)
+      this.namespace = this.#preset;
+    return this.#namespace;
+  }
+
+  set namespace(namespace: string | undefined) {
+    const keyvs = this.#keyvs + Number(this.listenerCount('error') > this.#errorListeners);
+    if (!this.isBeingAdopted) this.#preset = namespace;
+    this.#errorListeners = this.listenerCount('error');
+    this.isBeingAdopted = false;
+    if (keyvs > 1 && (namespace || '') !== (this.#namespace || ''))
+      throw new TypeError(
+        `${this.constructor.name}: Keyv instances with the namespaces ${inspect(this.#namespace)} and ${inspect(namespace)} share one store, and would read and clear each other's entries; create a store for each Keyv`,
+      );
+    this.#keyvs = keyvs;
+    this.#namespace = namespace;
   }
 
   /** Returns the value as Keyv has serialized it. */
   async get<Value = string>(key: string): Promise<Value | undefined> {
-    return (await this.#map.get(key)) as Value | undefined;
+    return await this.#read(key);
   }
 
   async getMany<Value = string>(keys: string[]): Promise<(Value | undefined)[]> {
-    return await Promise.all(keys.map((key) => this.get<Value>(key)));
+    return await Promise.all(keys.map((key) => this.#read<Value>(key)));
   }
 
   async has(key: string): Promise<boolean> {
-    return await this.#map.has(key);
+    return await this.#calls.read((options) => this.#map.has(key, options));
   }
 
   async hasMany(keys: string[]): Promise<boolean[]> {
@@ -50,28 +84,32 @@ abstract class KeyvStore extends EventEmitter {
   }
 
   async delete(key: string): Promise<boolean> {
-    return (await this.#map.delete(key)).changed;
+    return (await this.#map.delete(key, this.#calls.options)).changed;
   }
 
   /** Deletes the entries of this namespace, in one write. */
   async clear(): Promise<void> {
-    await this.#map.clear();
+    await this.#map.clear(this.#calls.options);
   }
 
   /** Yields the keys and values of this namespace, from one snapshot. */
   async *iterator(): AsyncGenerator<[string, string], void> {
-    yield* this.#map.entries() as AsyncIterable<[string, string]>;
+    yield* this.#map.entries(this.#calls.options) as AsyncIterable<[string, string]>;
   }
 
   /** Stores a value, or deletes it if its TTL has passed. */
   protected async write(key: string, value: unknown, ttlMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     if (ttlMs <= 0) await this.delete(key);
-    else await this.#map.set(key, value, ttlMs <= MAX_TTL_MS ? { ttlMs } : {});
+    else await this.#map.set(key, value, { ...this.#calls.options, ...(ttlMs <= MAX_TTL_MS && { ttlMs }) });
     return true;
   }
 
+  async #read<Value>(key: string): Promise<Value | undefined> {
+    return (await this.#calls.read((options) => this.#map.get(key, options))) as Value | undefined;
+  }
+
   get #map(): SmaltiMap<unknown> {
-    return this.#smalti.map(this.namespace ? `${this.#name}:${this.namespace}` : this.#name);
+    return this.#smalti.map(this.#namespace ? `${this.#name}:${this.#namespace}` : this.#name);
   }
 }
 
@@ -79,9 +117,12 @@ abstract class KeyvStore extends EventEmitter {
 export class SmaltiKeyvStore extends KeyvStore {
   /**
    * This capability makes Keyv pass expiry times instead of TTLs. Keyv's type for `capabilities` lists more fields, but Keyv does not
-   * read them.
+   * read them. Keyv reads this property when it adopts a store.
    */
-  readonly capabilities = { expires: true } as never;
+  get capabilities(): never {
+    this.isBeingAdopted = true;
+    return { expires: true } as never;
+  }
 
   /** @param expires the expiry time, in milliseconds since the epoch. */
   async set(key: string, value: unknown, expires?: number): Promise<boolean> {
@@ -109,6 +150,16 @@ export class SmaltiKeyvStore extends KeyvStore {
 export class SmaltiKeyv5Store extends KeyvStore {
   /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */
   readonly opts = { dialect: 'redis' };
+
+  /** Emits a failure before it is thrown, because Keyv 5 would treat it as a miss without any report. */
+  override async get<Value = string>(key: string): Promise<Value | undefined> {
+    try {
+      return await super.get(key);
+    } catch (error) {
+      this.emit('error', error);
+      throw error;
+    }
+  }
 
   async set(key: string, value: unknown, ttlMs?: number): Promise<boolean> {
     return await this.write(key, value, ttlMs ?? undefined);

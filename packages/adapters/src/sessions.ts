@@ -1,8 +1,9 @@
 import { checkOptions, checkSmalti, MILLISECONDS, NAME } from './arguments.ts';
 import type { SmaltiMap, SmaltiMaps } from './smalti.ts';
+import { StoreCalls, type TimeoutOption } from './store-calls.ts';
 
 /** The options of a session store. */
-export interface SessionStoreOptions {
+export interface SessionStoreOptions extends TimeoutOption {
   /** The name of the map that holds the sessions. Default `sessions`. */
   readonly name?: string;
   /** How long a session is kept after its last use if its cookie has no expiry, in milliseconds. Default one day. */
@@ -18,25 +19,26 @@ const DEFAULT_TTL_MS = 24 * 60 * 60 * 1_000;
 
 /** Stores the sessions of Express or Fastify. Each session is one JSON entry in a map, and expires with its cookie. */
 export class Sessions<Session extends SessionWithCookie> {
-  readonly map: SmaltiMap<Session>;
-  readonly #defaultTtlMs: number;
+  /** The TTL of a session whose cookie has no expiry. */
+  readonly defaultTtlMs: number;
+  readonly #map: SmaltiMap<Session>;
+  readonly #calls: StoreCalls;
 
   constructor(smalti: SmaltiMaps, options: SessionStoreOptions) {
     checkSmalti('SmaltiSessionStore', smalti, 'map');
-    checkOptions('SmaltiSessionStore', options, { name: NAME, ttlMs: MILLISECONDS });
-    this.map = smalti.map(options.name ?? 'sessions');
-    this.#defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
+    checkOptions('SmaltiSessionStore', options, { name: NAME, ttlMs: MILLISECONDS, timeoutMs: MILLISECONDS });
+    this.#map = smalti.map(options.name ?? 'sessions');
+    this.#calls = new StoreCalls(smalti, options);
+    this.defaultTtlMs = options.ttlMs ?? DEFAULT_TTL_MS;
   }
 
   /** Returns the milliseconds until the session's cookie expires, or 0 if it has expired. */
   ttlOf({ cookie }: Session): number {
-    return cookie?.expires
-      ? Math.max(0, new Date(cookie.expires).getTime() - Date.now())
-      : this.#defaultTtlMs;
+    return cookie?.expires ? Math.max(0, new Date(cookie.expires).getTime() - Date.now()) : this.defaultTtlMs;
   }
 
   async get(id: string): Promise<Session | null> {
-    return (await this.map.get(id)) ?? null;
+    return (await this.#calls.read((options) => this.#map.get(id, options))) ?? null;
   }
 
   /** Stores a session, or deletes it if it has expired. */
@@ -46,24 +48,55 @@ export class Sessions<Session extends SessionWithCookie> {
     ttlMs = this.ttlOf(session),
     condition: { if?: 'present' } = {},
   ): Promise<void> {
-    await (ttlMs <= 0 ? this.map.delete(id) : this.map.set(id, session, { ttlMs, ...condition }));
+    if (ttlMs <= 0) await this.delete(id);
+    else await this.#map.set(id, session, { ...this.#calls.options, ttlMs, ...condition });
   }
 
-  async all(): Promise<Record<string, Session>> {
-    const entries: [string, Session][] = [];
-    for await (const entry of this.map.entries()) entries.push(entry);
-    return Object.fromEntries(entries);
+  /** Replaces a session atomically with the result of `replace`, or deletes it if `ttlMs` is 0. `replace` throws to write nothing. */
+  async replace(id: string, ttlMs: number, replace: (stored: Session | undefined) => Session): Promise<void> {
+    const update = (stored: Session | undefined): Session | undefined => {
+      const session = replace(stored);
+      return ttlMs === 0 ? undefined : session;
+    };
+    await this.#map.update(id, update, { ...this.#calls.options, ...(ttlMs !== 0 && { ttlMs }) });
+  }
+
+  async expire(id: string, ttlMs: number): Promise<void> {
+    await this.#map.expire(id, ttlMs, this.#calls.options);
+  }
+
+  async delete(id: string): Promise<void> {
+    await this.#map.delete(id, this.#calls.options);
+  }
+
+  async clear(): Promise<void> {
+    await this.#map.clear(this.#calls.options);
+  }
+
+  size(): Promise<number> {
+    return this.#calls.read((options) => this.#map.size(options));
+  }
+
+  all(): Promise<Record<string, Session>> {
+    return this.#calls.read(async (options) => {
+      const entries: [string, Session][] = [];
+      for await (const entry of this.#map.entries(options)) entries.push(entry);
+      return Object.fromEntries(entries);
+    });
   }
 }
 
 /** A callback in the style of Node.js. */
 export type Callback<T = never> = (error: Error | null, value?: T) => void;
 
-/** Passes the outcome of a read to a callback. An exception in the callback is uncaught, as with any callback API. */
+/**
+ * Passes the outcome of a read to a callback. An exception in the callback is uncaught, as with any callback API. A test cluster runs
+ * microtasks, but not `process.nextTick`, before it moves its clock.
+ */
 export function settleRead<T>(read: Promise<T>, callback: Callback<T>): void {
   read.then(
-    (value) => process.nextTick(callback, null, value),
-    (error) => process.nextTick(callback, error),
+    (value) => queueMicrotask(() => callback(null, value)),
+    (error) => queueMicrotask(() => callback(error)),
   );
 }
 

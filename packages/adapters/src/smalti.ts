@@ -3,25 +3,29 @@
  * members, and TypeScript would reject the copies of those classes that are bundled in the all-in-one package `smalti`.
  */
 
+export interface CallOptions {
+  readonly timeoutMs?: number;
+}
+
 /** A member from `openSmalti` or a client from `connectSmalti`, as the session and Keyv stores use it. */
 export interface SmaltiMaps {
   map<V>(name: string): SmaltiMap<V>;
 }
 
 export interface SmaltiMap<V> {
-  get(key: string): Promise<V | undefined>;
-  has(key: string): Promise<boolean>;
-  size(): Promise<number>;
-  entries(): AsyncIterable<[string, V]>;
-  set(key: string, value: V, options: { ttlMs?: number; if?: 'present' }): Promise<unknown>;
+  get(key: string, options?: CallOptions): Promise<V | undefined>;
+  has(key: string, options?: CallOptions): Promise<boolean>;
+  size(options?: CallOptions): Promise<number>;
+  entries(options?: CallOptions): AsyncIterable<[string, V]>;
+  set(key: string, value: V, options: CallOptions & { ttlMs?: number; if?: 'present' }): Promise<unknown>;
   update(
     key: string,
     updater: (current: V | undefined) => V | undefined,
-    options: { ttlMs?: number },
+    options: CallOptions & { ttlMs?: number },
   ): Promise<unknown>;
-  expire(key: string, ttlMs: number): Promise<unknown>;
-  delete(key: string): Promise<{ readonly changed: boolean }>;
-  clear(): Promise<unknown>;
+  expire(key: string, ttlMs: number, options?: CallOptions): Promise<unknown>;
+  delete(key: string, options?: CallOptions): Promise<{ readonly changed: boolean }>;
+  clear(options?: CallOptions): Promise<unknown>;
 }
 
 /** A member or a client, as the rate limit store uses it. */
@@ -30,10 +34,10 @@ export interface SmaltiRateLimiters {
 }
 
 export interface SmaltiRateLimiter {
-  consume(key: string): Promise<RateLimitState>;
-  get(key: string): Promise<RateLimitState>;
-  refund(key: string): Promise<unknown>;
-  reset(key: string): Promise<void>;
+  consume(key: string, options?: CallOptions): Promise<RateLimitState>;
+  get(key: string, options?: CallOptions): Promise<RateLimitState>;
+  refund(key: string, options?: CallOptions): Promise<unknown>;
+  reset(key: string, options?: CallOptions): Promise<void>;
 }
 
 export interface RateLimitState {

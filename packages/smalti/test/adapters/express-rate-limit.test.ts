@@ -89,6 +89,23 @@ it('passes the checks of express-rate-limit with two limiters on one route', asy
   expect([status, log.warn.mock.calls, log.error.mock.calls]).toEqual([200, [], []]);
 });
 
+it.each([
+  [15, 1],
+  [1, 15],
+])('reports a store that serves windows of %i and %i minutes, and keeps the longer', async (...minutes) => {
+  const store = new SmaltiRateLimitStore(sides[0][1], { name: randomUUID() });
+  const log = { warn: vi.fn(), error: vi.fn() };
+  for (const each of minutes) rateLimit({ store, windowMs: each * MINUTE, logger: log, validate: false });
+  expect(log.error.mock.calls).toMatchObject([
+    [
+      { message: expect.stringContaining('give each middleware a store with its own name') },
+      expect.any(String),
+    ],
+  ]);
+  const { resetTime } = await store.increment('ada');
+  expect(Math.round((resetTime.getTime() - Date.now()) / MINUTE)).toBe(15);
+});
+
 it('fails a request that Smalti cannot count', async () => {
   expect(await (await start(await closedSmalti(), 'closed')).statuses(1)).toEqual([500]);
 });

@@ -105,6 +105,59 @@ describe.each([
     });
   });
 
+  it('reports a failed read as one error event, and as a miss', async () => {
+    const [cache, errors] = [open(await closedSmalti(), 'closed'), [] as unknown[]];
+    cache.on('error', (error) => errors.push(error));
+    expect(await cache.get('a')).toBeUndefined();
+    expect(errors).toMatchObject([{ code: 'GROUP_CLOSED' }]);
+  });
+
+  describe('when several Keyv instances are given one store', () => {
+    const [[, smalti]] = sides;
+    function shared() {
+      const name = randomUUID();
+      const store =
+        version === 5 ? new SmaltiKeyv5Store(smalti, { name }) : new SmaltiKeyvStore(smalti, { name });
+      const adopt = (namespace?: string): Cache & { namespace?: string | undefined } => {
+        const options = namespace === undefined ? {} : { namespace };
+        return store instanceof SmaltiKeyv5Store ? new Keyv5(store, options) : new Keyv(store, options);
+      };
+      return { store, adopt, name };
+    }
+
+    it.each([
+      ['tokens', 'profiles'],
+      [undefined, 'profiles'],
+      ['tokens', undefined],
+    ])('the namespace %s refuses the namespace %s, and keeps its entries', async (first, second) => {
+      const { adopt } = shared();
+      const cache = adopt(first);
+      await cache.set('ada', 1);
+      expect(() => adopt(second)).toThrow('create a store for each Keyv');
+      expect(await cache.get('ada')).toBe(1);
+    });
+
+    it.each(['tokens', undefined])(
+      'they may all have the namespace %s, and none may change it',
+      async (namespace) => {
+        const { adopt } = shared();
+        const [one, two] = [adopt(namespace), adopt(namespace)];
+        await one.set('ada', 1);
+        expect(await two.get('ada')).toBe(1);
+        expect(() => Object.assign(two, { namespace: 'other' })).toThrow('create a store for each Keyv');
+      },
+    );
+
+    it("a sole Keyv may change its namespace, and a program's own error listener does not count", async () => {
+      const { adopt, store, name } = shared();
+      store.on('error', () => {});
+      const cache = adopt('first');
+      cache.namespace = 'second';
+      await cache.set('ada', 1);
+      expect(await smalti.map(`${name}:second`).size()).toBe(1);
+    });
+  });
+
   it('reports a failed write as an error event', async () => {
     const [cache, errors] = [open(await closedSmalti(), 'closed'), [] as unknown[]];
     cache.on('error', (error) => errors.push(error));
@@ -122,6 +175,13 @@ describe('SmaltiKeyvStore', () => {
     expect(await smalti.map('pages').has('a')).toBe(true);
     await cache.setRaw('a', { value: 2, expires: Date.now() - 1 });
     expect(await smalti.map('pages').has('a')).toBe(false);
+  });
+
+  it('keeps a namespace that the program has assigned to the store', async () => {
+    const store = new SmaltiKeyvStore(smalti, { name: 'assigned' }).on('error', () => {});
+    store.namespace = 'pages';
+    await new Keyv(store).set('a', 1);
+    expect([await new Keyv(store).get('a'), await smalti.map('assigned:pages').size()]).toEqual([1, 1]);
   });
 
   it('names the right class when Keyv 5 is given it', () => {

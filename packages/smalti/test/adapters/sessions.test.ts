@@ -5,7 +5,7 @@ import fastifySession from '@fastify/session';
 import express from 'express';
 import expressSession from 'express-session';
 import Fastify from 'fastify';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   SmaltiSessionStore as ExpressStore,
   type SessionStoreOptions,
@@ -45,6 +45,8 @@ interface Query {
   user?: string;
   maxAge?: string;
   save?: string;
+  /** Waits like `wait`, and then changes the user. */
+  lateUser?: string;
   destroy?: string;
 }
 
@@ -70,6 +72,7 @@ async function startExpress({ smalti, options, maxAge, gate }: Setup) {
     if (query.user) request.session.user = query.user;
     if (query.maxAge) request.session.cookie.maxAge = Number(query.maxAge);
     if (query.save) await call('save');
+    if (query.lateUser) request.session.user = await gate.pass().then(() => String(query.lateUser));
     if (query.destroy) await call('destroy');
     response.send(request.session?.user ?? 'guest');
   });
@@ -90,6 +93,7 @@ async function startFastify({ smalti, options, maxAge, gate }: Setup) {
     if (query.user) request.session.user = query.user;
     if (query.maxAge) request.session.cookie.maxAge = Number(query.maxAge);
     if (query.save) await request.session.save();
+    if (query.lateUser) request.session.user = await gate.pass().then(() => String(query.lateUser));
     if (query.destroy) await request.session.destroy();
     return request.session?.user ?? 'guest';
   });
@@ -196,6 +200,54 @@ describe.each([
       expect([await map.size(), await here()]).toEqual([0, 'guest']);
     });
 
+    it.each(['user=eve', 'regenerate=1&user=eve'])(
+      'does not bring back a session that was cleared after a request with %s had saved it',
+      async (query) => {
+        const { url, gate, map } = await logIn();
+        const slow = visit(url, `${query}&save=1&lateUser=grace`);
+        await gate.reached;
+        await map.clear();
+        gate.open();
+        expect([(await slow).status, await map.size()]).toEqual([200, 0]);
+      },
+    );
+
+    it.each([{}, { maxAge: 5 * MINUTE }])(
+      'keeps the longer life that a concurrent request has given to a session with the cookie %o',
+      async (cookie) => {
+        const { here, there, gate, ttl } = await logIn({ ...cookie, ttlMs: 5 * MINUTE });
+        const slow = here('wait=1');
+        await gate.reached;
+        await there(`user=remembered&maxAge=${600 * MINUTE}`);
+        gate.open();
+        await slow;
+        expect(ttl()).toBe(600);
+      },
+    );
+
+    it('does not end a session that others have renewed during a request that outlasts its maxAge', async () => {
+      vi.useFakeTimers({ toFake: ['Date'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const { here, there, gate, ttl } = await logIn({ maxAge: 3 * MINUTE });
+      const slow = here('wait=1');
+      await gate.reached;
+      for (let i = 0; i < 2; i++) {
+        vi.setSystemTime(Date.now() + 2 * MINUTE);
+        await there();
+      }
+      gate.open();
+      await slow;
+      expect([await there(), ttl()]).toEqual(['ada', 3]);
+    });
+
+    it('applies a maxAge that a request changes without changing the data', async () => {
+      const { here, ttl, map } = await logIn({ maxAge: 30 * MINUTE });
+      await here(`maxAge=${2 * MINUTE}`);
+      expect(ttl()).toBe(2);
+      await here('maxAge=-1');
+      expect(await map.size()).toBe(0);
+    });
+
     it('does not bring back the old cookie of a regenerated session', async () => {
       const { here, there, gate, store } = await logIn();
       const slow = here('wait=1&user=eve');
@@ -239,11 +291,21 @@ describe.each([
   });
 });
 
+it('stores a plain object again after it was destroyed', async () => {
+  const store = new ExpressStore(sides[0][1], { name: randomUUID() });
+  const session = { user: 'ada', cookie: { originalMaxAge: null } };
+  await promisify(store.set).call(store, 'id', session);
+  await promisify(store.destroy).call(store, 'id');
+  await promisify(store.set).call(store, 'id', session);
+  expect(await promisify(store.get).call(store, 'id')).toEqual(session);
+});
+
 it.each([
   [Promise.resolve(), {}, 'the first argument is a promise; pass the result of await openSmalti()'],
   [undefined, {}, 'the first argument has no method map'],
-  [sides[0][1], { ttl: 60 }, 'unknown option ttl; the options are name, ttlMs'],
+  [sides[0][1], { ttl: 60 }, 'unknown option ttl; the options are name, ttlMs, timeoutMs'],
   [sides[0][1], { ttlMs: 0 }, 'ttlMs is 0, but must be a positive whole number of milliseconds'],
+  [sides[0][1], { timeoutMs: -1 }, 'timeoutMs is -1, but must be a positive whole number of milliseconds'],
   [sides[0][1], 'sessions', "the options are 'sessions', but must be an object"],
 ])('rejects invalid arguments (%#)', (smalti, options, message) => {
   expect(() => new ExpressStore(smalti as never, options as never)).toThrow(message);

@@ -31,11 +31,13 @@ export async function openMemberAndClient() {
     /** Returns the TTL set by the latest write to a key, in whole minutes, or -1 for none. No read returns an entry's TTL. */
     ttlMinutes(key: string): number {
       const writes = spies.flatMap(({ mock }) =>
-        mock.calls.map((args, i) => ({ args, order: mock.invocationCallOrder[i] ?? 0 })),
+        mock.calls
+          .map((args, i) => ({ args, order: mock.invocationCallOrder[i] ?? 0 }))
+          .filter((_, i) => mock.settledResults[i]?.type !== 'rejected'),
       );
       const latest = writes.sort((a, b) => a.order - b.order).findLast(({ args }) => args[0] === key);
       const [, second, options] = latest?.args ?? [];
-      const ttlMs = options === undefined ? second : options.ttlMs;
+      const ttlMs = typeof second === 'number' ? second : options?.ttlMs;
       return ttlMs === undefined ? -1 : Math.round(Number(ttlMs) / MINUTE);
     },
   };

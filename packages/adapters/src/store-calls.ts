@@ -1,0 +1,87 @@
+import type { CallOptions } from './smalti.ts';
+
+/** The option that all stores share. */
+export interface TimeoutOption {
+  /**
+   * How long a call may wait for Smalti, in milliseconds. Once this process has been cut off for that long, calls fail at once. By default
+   * a call fails after ten seconds without progress.
+   */
+  readonly timeoutMs?: number;
+}
+
+/** The members through which a client, or a member of the group, reports whether it can reach a leader. */
+interface Reachability {
+  readonly connection?: { readonly state: string };
+  onConnectionChange?(listener: () => void): unknown;
+  readonly group?: { readonly when: { onlineChanges(): AsyncIterable<boolean> } };
+}
+
+/** The default timeout of Smalti's calls. */
+const DEFAULT_TIMEOUT_MS = 10_000;
+/** A call is still made during an outage, so that its error comes from Smalti and names the cause. */
+const OUTAGE_TIMEOUT_MS = 1;
+const MAX_READ_ATTEMPTS = 3;
+/** A client fails a read with these codes if it has moved to another node, and expects the caller to read again. */
+const INTERRUPTED: readonly unknown[] = ['OVERTAKEN', 'LINK_LOST'];
+
+/** Measures for how long a client or a member has been without a leader. */
+class Outage {
+  #startedAt: number | null = null;
+
+  constructor(smalti: Reachability) {
+    if (smalti.onConnectionChange !== undefined) {
+      const update = () => this.#update(smalti.connection?.state === 'connected');
+      smalti.onConnectionChange(update);
+      update();
+    } else {
+      // The stream fails only when the member has ended, and then its calls fail at once anyway.
+      this.#follow(smalti).catch(() => {});
+    }
+  }
+
+  get durationMs(): number {
+    return this.#startedAt === null ? 0 : performance.now() - this.#startedAt;
+  }
+
+  async #follow({ group }: Reachability): Promise<void> {
+    for await (const isOnline of group?.when.onlineChanges() ?? []) this.#update(isOnline);
+  }
+
+  #update(isOnline: boolean): void {
+    this.#startedAt = isOnline ? null : (this.#startedAt ?? performance.now());
+  }
+}
+
+/** Stores have no `close`, so all stores of one client or member share one listener. */
+const outages = new WeakMap<object, Outage>();
+
+/** Bounds the waits of one store, so that a request with several calls does not wait for each of them during an outage. */
+export class StoreCalls {
+  readonly #outage: Outage;
+  readonly #timeoutMs: number | undefined;
+
+  constructor(smalti: object, { timeoutMs }: TimeoutOption) {
+    this.#outage = outages.get(smalti) ?? new Outage(smalti);
+    outages.set(smalti, this.#outage);
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** The options for a call that starts now. */
+  get options(): CallOptions {
+    const timeoutMs = this.#timeoutMs;
+    if (this.#outage.durationMs >= (timeoutMs ?? DEFAULT_TIMEOUT_MS)) return { timeoutMs: OUTAGE_TIMEOUT_MS };
+    return timeoutMs === undefined ? {} : { timeoutMs };
+  }
+
+  /** Runs a read, and repeats it if a failover has interrupted it. */
+  async read<T>(read: (options: CallOptions) => Promise<T>): Promise<T> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await read(this.options);
+      } catch (error) {
+        if (attempt === MAX_READ_ATTEMPTS || !INTERRUPTED.includes((error as { code?: unknown }).code))
+          throw error;
+      }
+    }
+  }
+}
