@@ -2,7 +2,7 @@ import {
   continuous,
   type FeedChange,
   type FeedSubject,
-  type Mirror,
+  type LocalCopy,
   type MirrorOptions,
   Notifier,
   onAbort,
@@ -25,6 +25,8 @@ class Copy {
   maxBytes = 0;
   /** The last time at which the copy was as up to date as an online node. */
   confirmedAt = Number.NEGATIVE_INFINITY;
+  /** Grows with each change of the content, and when the copy fails. */
+  version = 0;
   readonly changed = new Notifier();
   readonly subject: FeedSubject;
   readonly feed: RemoteFeed;
@@ -52,7 +54,7 @@ class Copy {
   /** Applies the changes that the change feed has received. */
   update(): void {
     if (this.failure !== null) return;
-    const { feed } = this;
+    const { feed, version } = this;
     try {
       for (let event = feed.next(); event !== null; event = feed.next()) {
         if (event === 'content') this.#replace(feed.content());
@@ -67,11 +69,12 @@ class Copy {
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
       this.failure = error;
+      this.version++;
       this.#members = new Map();
       this.#list = [];
       feed.close();
     }
-    this.changed.notify();
+    if (this.version !== version) this.changed.notify();
   }
 
   /** Answers the queries of `peek`. */
@@ -91,6 +94,20 @@ class Copy {
     }
   }
 
+  /** Answers the subject's `content` query, in the byte order that a node uses. */
+  read(): KvResult {
+    const { key, type } = this.subject;
+    // `peek` reports a failure or another type, and returns the content of a string.
+    const result = this.peek({ op: 'get', key });
+    if (type === 'string' || result.kind === 'error') return result;
+    const members = [...this.#members.keys()].sort();
+    const pairOf = (member: string) => [member, this.#members.get(member) ?? null];
+    return {
+      kind: 'values',
+      values: type === 'list' ? this.#list : type === 'set' ? members : members.flatMap(pairOf),
+    };
+  }
+
   #replace({ at, results }: ReturnType<RemoteFeed['content']>): void {
     const texts: string[] = [];
     this.#error = null;
@@ -101,6 +118,7 @@ class Copy {
     }
     const { type } = this.subject;
     this.at = at;
+    this.version++;
     this.#pending = new Fifo();
     this.#members = new Map();
     this.#list = type === 'list' ? texts : [];
@@ -111,6 +129,7 @@ class Copy {
   }
 
   #apply({ member, item }: FeedChange): void {
+    this.version++;
     this.#error = null;
     this.#put(member ?? '', item as string | null);
   }
@@ -142,7 +161,7 @@ export class Mirrors {
     this.#clock = clock;
   }
 
-  async open(subject: FeedSubject, options: MirrorOptions): Promise<Mirror> {
+  async open(subject: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
     const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, maxBytes = DEFAULT_MAX_BYTES } = options;
     const clock = this.#clock;
     const name = `${subject.type} ${subject.key}`;
@@ -179,6 +198,9 @@ export class Mirrors {
       get ageMs() {
         return clock.now() - copy.confirmedAt;
       },
+      version: () => copy.version,
+      changed: copy.changed.listen,
+      read: () => copy.read(),
       close,
       [Symbol.dispose]: close,
     };

@@ -168,7 +168,9 @@ describe('a client with a ticket', PATIENT, () => {
     const job = await client.queue('taken').take();
     const held = await client.lock('held').acquire();
     const { id } = await client.queue('unworked').put(1, { keepResultMs: 60_000 });
+    const mirror = await client.map('quiet').mirror();
     const ends = Promise.allSettled([
+      new Promise<void>((resolve) => mirror.subscribe(resolve)).then(mirror.getSnapshot),
       drain(await client.topic('quiet').subscribe()),
       drain(client.map('quiet').watch()),
       drain(client.queue('quiet').events()),
@@ -181,7 +183,7 @@ describe('a client with a ticket', PATIENT, () => {
     ]);
     await client.cell('all have started').set(true);
     await client.renew(await issue({ all: true }, 2_000));
-    expect(await ends).toMatchObject(Array(9).fill({ status: 'rejected', reason: DENIED }));
+    expect(await ends).toMatchObject(Array(10).fill({ status: 'rejected', reason: DENIED }));
     expect([job?.signal.reason, held.signal.reason.cause]).toMatchObject([DENIED, DENIED]);
     await expect(client.topic('quiet').subscribe()).rejects.toMatchObject(DENIED);
     await held.release();

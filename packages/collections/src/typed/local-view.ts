@@ -20,8 +20,9 @@ import type {
   FeedContent,
   FeedRequest,
   FeedStart,
+  FeedSubject,
+  LocalCopy,
   Looked,
-  Mirror,
   MirrorOptions,
   Observation,
   ObservedQuery,
@@ -118,9 +119,19 @@ class LocalView implements StateView {
   }
 
   /** A member has the data already, so mirroring only waits until the member is up to date. */
-  async mirror(_: unknown, options: MirrorOptions): Promise<Mirror> {
-    await this.#client.query(BARRIER, 'strong', callOf(options));
-    return { ageMs: 0, close() {}, [Symbol.dispose]() {} };
+  async mirror({ key, content }: FeedSubject, options: MirrorOptions): Promise<LocalCopy> {
+    const client = this.#client;
+    await client.query(BARRIER, 'strong', callOf(options));
+    // The change feed drops what `stateOf` has recorded for a key when a follower of that key leaves.
+    const close = (): void => client.changes.follow(key, () => {})();
+    return {
+      ageMs: 0,
+      version: () => client.changes.stateOf(key),
+      changed: (wake) => client.changes.follow(key, wake),
+      read: () => client.peek(content),
+      close,
+      [Symbol.dispose]: close,
+    };
   }
 }
 

@@ -183,9 +183,9 @@ export class ReplicatedCell<V> {
     return this.#read(textIn((await this.#at.query({ op: 'get', key: this.#at.key }, options)).result));
   }
 
-  /** Keeps a live local copy of this cell on a client, so that `peek` works there. Resolves when the copy is complete. */
-  mirror(options: MirrorOptions = {}): Promise<Mirror> {
-    return this.#at.mirror('string', { op: 'get', key: this.#at.key }, options);
+  /** Keeps a live local copy of this cell that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
+    return this.#at.mirror('string', { op: 'get', key: this.#at.key }, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */

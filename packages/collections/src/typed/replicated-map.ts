@@ -209,9 +209,9 @@ export class ReplicatedMap<V> {
     return this.#read(valuesOf((await this.#at.query(query, options)).result)[0] ?? null, query.fields[0]);
   }
 
-  /** Keeps a live local copy of this map on a client, so that `peek` works there. Resolves when the copy is complete. */
-  mirror(options: MirrorOptions = {}): Promise<Mirror> {
-    return this.#at.mirror('hash', this.#all, options);
+  /** Keeps a live local copy of this map that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlyMap<string, V>>> {
+    return this.#at.mirror('hash', this.#all, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */

@@ -54,8 +54,8 @@ export class ReplicatedOnce<V> {
     return this.#cell.get(options);
   }
 
-  /** Keeps a live local copy of the value on a client, so that `peek` works there. Resolves when the copy is complete. */
-  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+  /** Keeps a live local copy of the value that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<V | undefined>> {
     return this.#cell.mirror(options);
   }
 

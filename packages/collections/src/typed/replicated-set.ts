@@ -61,9 +61,9 @@ export class ReplicatedSet<T = string> {
     return valuesOf((await this.#at.query(query, options)).result)[0] != null;
   }
 
-  /** Keeps a live local copy of this set on a client, so that `peek` works there. Resolves when the copy is complete. */
-  mirror(options: MirrorOptions = {}): Promise<Mirror> {
-    return this.#at.mirror('set', this.#union, options);
+  /** Keeps a live local copy of this set that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<ReadonlySet<T>>> {
+    return this.#at.mirror('set', this.#union, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */

@@ -135,9 +135,9 @@ export class ReplicatedVec<V> {
     return this.#read(valuesOf((await this.#at.query(this.#one(index), options)).result)[0], index);
   }
 
-  /** Keeps a live local copy of this vec on a client, so that `peek` works there. Resolves when the copy is complete. Each change transfers the whole vec. */
-  mirror(options: MirrorOptions = {}): Promise<Mirror> {
-    return this.#at.mirror('list', this.#range, options);
+  /** Keeps a live local copy of this vec that can be listed and listened to. A client needs it for `peek`. Resolves when the copy is complete. Each change transfers the whole vec. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror<readonly V[]>> {
+    return this.#at.mirror('list', this.#range, this.#values, options);
   }
 
   /** Reads the local copy synchronously. The result may be stale. A client must call {@link mirror} first. */

@@ -33,7 +33,7 @@ export interface StateView {
   /** Follows the changes of a key, from the moment of this call unless the request gives a start position. */
   feed(request: FeedRequest): Feed;
   /** Resolves once `peek` works on the key. */
-  mirror(request: FeedSubject, options: MirrorOptions): Promise<Mirror>;
+  mirror(request: FeedSubject, options: MirrorOptions): Promise<LocalCopy>;
 }
 
 export interface Looked {
@@ -122,10 +122,34 @@ export interface MirrorOptions extends CallOptions {
   readonly maxBytes?: number;
 }
 
-/** A live local copy of one collection. */
-export interface Mirror extends Disposable {
+/** A backend's copy of one collection. `getSnapshot` and `subscribe` of its {@link Mirror} need the optional members. */
+export interface LocalCopy extends Disposable {
+  readonly ageMs: number;
+  /** Returns a value that stays the same while the content does, and the copy has not failed. */
+  readonly version?: () => unknown;
+  /** Fires after `version` has changed. */
+  readonly changed?: Listen;
+  /** Returns the result of the subject's `content` query. @throws SmaltiError if the copy has failed. */
+  readonly read?: () => KvResult;
+  close(): void;
+}
+
+/** A live local copy of one collection. `subscribe` and `getSnapshot` work unbound, as React's `useSyncExternalStore` calls them. */
+export interface Mirror<Snapshot = unknown> extends Disposable {
   /** The milliseconds since an online node last confirmed that the copy is current. Always 0 on a member. */
   readonly ageMs: number;
+  /**
+   * Returns the whole content, frozen. The result keeps its identity until the content changes, and so does each value in it.
+   *
+   * @throws SmaltiError the reason if the mirror or its client has failed, `GROUP_CLOSED` if either was closed, or `ENCODING` while a value
+   * cannot be decoded.
+   */
+  readonly getSnapshot: () => Snapshot;
+  /**
+   * Calls `listener` after changes, and when the mirror fails or closes. One call can stand for several writes. An error of the listener
+   * is logged. Returns the function that unsubscribes.
+   */
+  readonly subscribe: (listener: () => void) => () => void;
   /** Drops the copy, unless other mirrors of the same collection are open. */
   close(): void;
 }

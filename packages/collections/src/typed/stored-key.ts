@@ -19,9 +19,10 @@ import {
   type ReadOptions,
 } from './keyspace-client.ts';
 import { BARRIER, viewOf } from './local-view.ts';
+import { type Decoder, mirrorOf } from './mirror.ts';
 import { readOptions, toNumber, wholeNumber } from './options.ts';
 import { checked, integerOf } from './results.ts';
-import type { Backend, FeedSubject, Looked, Mirror, MirrorOptions } from './state-view.ts';
+import type { Backend, FeedSubject, LocalCopy, Looked, Mirror, MirrorOptions } from './state-view.ts';
 import { type Name, toStored, toText } from './texts.ts';
 
 const MIRROR_OPTIONS: OptionNames<MirrorOptions> = { ...CALL_OPTIONS, maxBytes: true };
@@ -150,10 +151,16 @@ export class StoredKey {
   }
 
   /** Keeps a local copy of the collection. @param content the query that returns the whole collection. */
-  async mirror(type: FeedSubject['type'], content: KvQuery, options: MirrorOptions): Promise<Mirror> {
+  async mirror<Snapshot>(
+    type: FeedSubject['type'],
+    content: KvQuery,
+    values: Decoder,
+    options: MirrorOptions,
+  ): Promise<Mirror<Snapshot>> {
     const read = this.options(options, MIRROR_OPTIONS);
     if (read.maxBytes !== undefined) this.whole('maxBytes', read.maxBytes, 1);
-    return await viewOf(this.client).mirror({ key: this.key, type, content }, read);
+    const copy = await viewOf(this.client).mirror({ key: this.key, type, content }, read);
+    return mirrorOf(this, type, values, copy as Required<LocalCopy>) as Mirror<Snapshot>;
   }
 
   clear(options: CallOptions): Promise<Changed> {
