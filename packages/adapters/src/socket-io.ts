@@ -1,13 +1,22 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import {
-  type Adapter,
+  Adapter,
+  type BroadcastOptions,
   ClusterAdapterWithHeartbeat,
   type ClusterMessage,
   type ClusterResponse,
+  MessageType,
 } from 'socket.io-adapter';
 import { checkOptions, checkSmalti, MILLISECONDS, NAME, type OptionRules } from './arguments.ts';
-import type { Codec, SmaltiTopic, SmaltiTopics, TopicEvent } from './smalti.ts';
-import { decodeMessage, encodeMessage } from './socket-io-codec.ts';
+import type { SmaltiTopic, SmaltiTopics } from './smalti.ts';
+import { encodeMessage } from './socket-io-codec.ts';
+import {
+  type Envelope,
+  listensToSharedTopic,
+  type Receiver,
+  type Report,
+  Subscription,
+  Topics,
+} from './socket-io-topics.ts';
 
 /** The options of {@link createAdapter}. */
 export interface SocketIoAdapterOptions {
@@ -17,6 +26,11 @@ export interface SocketIoAdapterOptions {
   readonly heartbeatInterval?: number;
   /** A server that has been silent for this many milliseconds is no longer waited for. Default 10,000. */
   readonly heartbeatTimeout?: number;
+  /**
+   * How many namespaces of one client get two subscriptions of their own. The others share two, on which servers of release 0.3.0 do not
+   * reach them. Default 256 on a client, and no limit on a member.
+   */
+  readonly maxOwnTopics?: number;
   /** Receives an error when a message may have been lost. By default it becomes a process warning, at most every ten seconds. */
   readonly onError?: (error: Error) => void;
 }
@@ -26,21 +40,39 @@ interface Namespace {
   readonly name: string;
 }
 
-type Settings = Required<SocketIoAdapterOptions>;
-
 const OPTIONS: OptionRules<SocketIoAdapterOptions> = {
   name: NAME,
   heartbeatInterval: MILLISECONDS,
   heartbeatTimeout: MILLISECONDS,
+  maxOwnTopics: [
+    (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+    'a whole number of at least 0',
+  ],
   onError: [(value) => typeof value === 'function', 'a function'],
 };
-const RESUBSCRIBE_MS = 1_000;
-/** How long a new adapter waits for the other servers to answer its first heartbeat. */
+/** This leaves half of a client's 1,024 subscriptions to the program. */
+const DEFAULT_MAX_OWN_TOPICS = 256;
+/** How long an adapter waits for the other servers to answer its initial heartbeat. */
 const MAX_DISCOVERY_MS = 5_000;
+/** How long `close` waits for the last message to be published. */
+const MAX_CLOSE_MS = 2_000;
 const WARNING_INTERVAL_MS = 10_000;
+/** socket.io-adapter does not count the sender of a message with this uid as a server. */
+const EMITTER_UID = 'emitter';
 
-/** Messages are encoded before they are published, because a publish can be deferred while the application changes the data. */
-const BYTES: Codec<Uint8Array> = { encode: (bytes) => bytes, decode: (bytes) => bytes };
+/** The open adapters with topics of their own, for each client or member. */
+const withOwnTopics = new WeakMap<SmaltiTopics, Set<Receiver>>();
+
+/** What the adapters of one `createAdapter` call have in common. */
+interface Context {
+  readonly topics: Topics;
+  readonly heartbeat: { readonly heartbeatInterval: number; readonly heartbeatTimeout: number };
+  readonly maxOwnTopics: number;
+  readonly withOwnTopics: Set<Receiver>;
+  /** The subscription to the shared topics, for each Socket.IO server. */
+  readonly shared: WeakMap<object, Subscription>;
+  readonly onError: (error: Error) => void;
+}
 
 /**
  * Returns an adapter for Socket.IO: `new Server(httpServer, { adapter: createAdapter(smalti) })`.
@@ -57,15 +89,25 @@ export function createAdapter(
     name = 'socket.io',
     heartbeatInterval = 5_000,
     heartbeatTimeout = 10_000,
+    maxOwnTopics = smalti.connection === undefined ? Number.POSITIVE_INFINITY : DEFAULT_MAX_OWN_TOPICS,
     onError = throttledWarning(),
   } = options;
   if (heartbeatTimeout <= heartbeatInterval)
     throw new TypeError(
       `createAdapter: heartbeatTimeout is ${heartbeatTimeout}, but must be greater than heartbeatInterval (${heartbeatInterval})`,
     );
+  const context: Context = {
+    topics: new Topics(smalti, name),
+    heartbeat: { heartbeatInterval, heartbeatTimeout },
+    maxOwnTopics,
+    withOwnTopics: withOwnTopics.get(smalti) ?? new Set(),
+    shared: new WeakMap(),
+    onError,
+  };
+  withOwnTopics.set(smalti, context.withOwnTopics);
   // Socket.IO calls this with `new`, which an arrow function does not allow.
   return function adapterOf(namespace) {
-    return new SmaltiAdapter(namespace, smalti, { name, heartbeatInterval, heartbeatTimeout, onError });
+    return new SmaltiAdapter(namespace, context);
   };
 }
 
@@ -78,159 +120,277 @@ function throttledWarning(): (error: Error) => void {
   };
 }
 
-/**
- * The adapter of one namespace. All servers subscribe to the topic `<name>#<namespace>`, and each server also subscribes to
- * `<name>#<namespace>#<id>` for responses.
- */
-class SmaltiAdapter extends ClusterAdapterWithHeartbeat {
-  readonly #smalti: SmaltiTopics;
-  readonly #settings: Settings;
-  readonly #closed = new AbortController();
-  /**
-   * Resolves after the first attempt to subscribe. Outgoing messages wait for this promise, because a response that arrived before the
-   * subscription would be lost.
-   */
-  #subscribed: Promise<unknown> = Promise.resolve();
-  /**
-   * Resolves when the servers that were running at the start are known. Requests wait for this promise, or they would miss those
-   * servers.
-   */
-  #discovered: Promise<unknown> = Promise.resolve();
-  /** Resolves with the number of subscribers once the latest message has been published, or with 0 if publishing failed. */
-  #published = Promise.resolve(0);
-  #onReceived = (): void => {};
+function reporter({ onError }: Context, subject: string): Report {
+  return (problem, cause) => {
+    const reason = cause instanceof Error ? `: ${cause.message}` : '';
+    process.nextTick(
+      onError,
+      new Error(`the Socket.IO adapter of ${subject} ${problem}${reason}`, { cause }),
+    );
+  };
+}
 
-  constructor(namespace: Namespace, smalti: SmaltiTopics, settings: Settings) {
-    const { heartbeatInterval, heartbeatTimeout } = settings;
-    super(namespace, { heartbeatInterval, heartbeatTimeout });
-    this.#smalti = smalti;
-    this.#settings = settings;
+/** Resolves when the promise does, or after `ms` at the latest. */
+function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, ms).unref();
+    void promise.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}
+
+/** One wait for the other servers to answer an initial heartbeat. */
+class Discovery {
+  /** The number of subscribers that the heartbeat has reached; null until it has been published. */
+  subscribers: number | null = null;
+  /** The number of subscribers to the shared topic that have answered that the namespace does not listen there. */
+  absent = 0;
+  isOver = false;
+  finish = (): void => {};
+  /** A subscriber need not be a server, so the wait is bounded. */
+  readonly over = atMost(
+    MAX_DISCOVERY_MS,
+    new Promise<void>((resolve) => {
+      this.finish = resolve;
+    }),
+  ).then(() => {
+    this.isOver = true;
+  });
+}
+
+/** The adapter of one namespace. */
+class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
+  protected override readonly uid: string;
+  readonly #context: Context;
+  readonly #report: Report;
+  readonly #subscription: Subscription;
+  #discovery = new Discovery();
+  /** True once a server, which may be this one, is known to receive this namespace on the shared topic. */
+  #hasSharedListeners: boolean;
+  #hasReportedOldServer = false;
+  #isClosed = false;
+  /** True from a local `broadcastWithAck` until Socket.IO calls `serverCount` for it. */
+  #isCountingLocally = false;
+  /** Resolves with the number of subscribers once the latest message has been published, or with null if publishing failed. */
+  #published: Promise<number | null> = Promise.resolve(0);
+
+  constructor(namespace: Namespace, context: Context) {
+    super(namespace, context.heartbeat);
+    this.#context = context;
+    this.#report = reporter(context, `namespace ${namespace.name}`);
+    this.#subscription = this.#subscribe();
+    this.uid = this.#subscription.add(namespace.name, this);
+    this.#hasSharedListeners = listensToSharedTopic(this.uid);
+    this.#announce();
   }
 
-  override init(): void {
-    this.#subscribed = Promise.all([
-      this.#listen(this.#topic(), (message) => this.onMessage(message as ClusterMessage)),
-      this.#listen(this.#topic(this.uid), (response) => this.onResponse(response as ClusterResponse)),
-    ]);
-    super.init();
-    this.#discovered = this.#published.then((subscribers) => this.#discover(subscribers));
-  }
+  /** The constructor starts the adapter, because only recent versions of Socket.IO call this method. */
+  override init(): void {}
 
   /** Announces to the other servers that this server has closed, and unsubscribes. */
   override async close(): Promise<void> {
-    if (this.#closed.signal.aborted) return;
-    super.close();
-    this.#closed.abort();
-    await this.#published;
+    if (!this.#isClosed) {
+      super.close();
+      this.#isClosed = true;
+      this.#discovery.finish();
+      this.#context.withOwnTopics.delete(this);
+      this.#subscription.remove(this.nsp.name, this);
+    }
+    await atMost(MAX_CLOSE_MS, this.#published);
   }
 
-  override async serverCount(): Promise<number> {
-    await this.#discovered;
-    return await super.serverCount();
+  /** Asks all servers for a heartbeat. Requests wait for the answers, or they would miss servers. */
+  discoverServers(): void {
+    const earlier = this.#discovery;
+    this.#discovery = new Discovery();
+    // Requests that wait for the earlier discovery get the result of this one, but wait no longer for it.
+    void this.#discovery.over.then(earlier.finish);
+    this.#announce();
   }
 
-  override async serverSideEmit(packet: unknown[]): Promise<void> {
-    if (typeof packet.at(-1) === 'function') await this.#discovered;
-    await super.serverSideEmit(packet);
+  receive(message: Envelope): void {
+    this.#hasSharedListeners ||= listensToSharedTopic(message.uid);
+    if (message.sharesTopics === undefined) this.#reportOldServer();
+    this.onMessage(message as ClusterMessage);
+    this.#checkDiscovery();
+  }
+
+  receiveResponse(response: Envelope): void {
+    if (response.type === 'absent') {
+      this.#discovery.absent++;
+      this.#checkDiscovery();
+    } else {
+      this.onResponse(response as ClusterResponse);
+    }
+  }
+
+  /*
+   * The base class applies the next four operations to this server's sockets in a later microtask. A `socket.leave()` or `socket.emit()`
+   * that follows a broadcast would then overtake it.
+   */
+
+  override async broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
+    if (!opts.flags?.local)
+      this.publish({ type: MessageType.BROADCAST, data: { packet, opts: encoded(opts) } });
+    Adapter.prototype.broadcast.call(this, packet, opts);
+  }
+
+  override async addSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    if (!opts.flags?.local)
+      this.publish({ type: MessageType.SOCKETS_JOIN, data: { rooms, opts: encoded(opts) } });
+    Adapter.prototype.addSockets.call(this, opts, rooms);
+  }
+
+  override async delSockets(opts: BroadcastOptions, rooms: string[]): Promise<void> {
+    if (!opts.flags?.local)
+      this.publish({ type: MessageType.SOCKETS_LEAVE, data: { rooms, opts: encoded(opts) } });
+    Adapter.prototype.delSockets.call(this, opts, rooms);
+  }
+
+  override async disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
+    if (!opts.flags?.local)
+      this.publish({ type: MessageType.DISCONNECT_SOCKETS, data: { close, opts: encoded(opts) } });
+    Adapter.prototype.disconnectSockets.call(this, opts, close);
+  }
+
+  override broadcastWithAck(...args: Parameters<Adapter['broadcastWithAck']>): void {
+    super.broadcastWithAck(...args);
+    this.#isCountingLocally = args[1].flags?.local === true;
   }
 
   /**
-   * Resolves at once, because the base class delivers to this server's own sockets only after this promise resolves. Topics have no
-   * offsets.
+   * Returns the number of servers from which a broadcast expects acknowledgements. Socket.IO cannot handle a rejection here, so if the
+   * servers are unknown, the count is one that lets the broadcast time out.
    */
+  override async serverCount(): Promise<number> {
+    if (this.#isCountingLocally) {
+      this.#isCountingLocally = false;
+      return 1;
+    }
+    const error = await this.#whenDiscovered();
+    return (await super.serverCount()) + (error === null ? 0 : 1);
+  }
+
+  override async fetchSockets(opts: BroadcastOptions): Promise<unknown[]> {
+    if (opts.flags?.local) return await Adapter.prototype.fetchSockets.call(this, opts);
+    const error = await this.#whenDiscovered();
+    if (error !== null) throw error;
+    return await super.fetchSockets(opts);
+  }
+
+  override async serverSideEmit(packet: unknown[]): Promise<void> {
+    const ack = packet.at(-1);
+    const discovered = typeof ack === 'function' ? this.#whenDiscovered() : null;
+    const error = discovered === null ? null : await discovered;
+    if (error === null) await super.serverSideEmit(packet);
+    else (ack as (error: Error, responses: unknown[]) => void)(error, []);
+  }
+
+  /** Topics have no offsets. */
   protected override async doPublish(message: ClusterMessage): Promise<string> {
-    this.#send(this.#topic(), message);
+    const { topics } = this.#context;
+    const isCopied = this.#hasSharedListeners || this.#isClosed || !this.#discovery.isOver;
+    this.#send(message, topics.own(this.nsp.name), isCopied ? topics.shared : null);
     return '';
   }
 
   protected override async doPublishResponse(requester: string, response: ClusterResponse): Promise<void> {
-    this.#send(this.#topic(requester), response);
+    this.#send(response, this.#context.topics.responses(this.nsp.name, requester), null);
   }
 
-  #topic(...server: string[]): SmaltiTopic<Uint8Array> {
-    return this.#smalti.topic([this.#settings.name, this.nsp.name, ...server].join('#'), { codec: BYTES });
+  #subscribe(): Subscription {
+    const { topics, shared, withOwnTopics, maxOwnTopics } = this.#context;
+    if (withOwnTopics.size < maxOwnTopics) {
+      withOwnTopics.add(this);
+      return new Subscription(topics, this.nsp.name, this.#report);
+    }
+    const known = shared.get(this.nsp.server);
+    if (known?.isClosed === false) return known;
+    const subscription = new Subscription(
+      topics,
+      null,
+      reporter(this.#context, 'the namespaces that share topics'),
+    );
+    shared.set(this.nsp.server, subscription);
+    return subscription;
   }
 
-  #send(topic: SmaltiTopic<Uint8Array>, message: object): void {
+  #send(message: Envelope, topic: SmaltiTopic<Uint8Array>, copy: SmaltiTopic<Uint8Array> | null): void {
     const publish = async (): Promise<number> => {
-      const bytes = encodeMessage(message);
-      await this.#subscribed;
-      return await topic.publish(bytes);
+      // A `disconnect` handler can broadcast after `close`. The other servers must not begin to wait for this one again.
+      const uid = this.#isClosed ? EMITTER_UID : message.uid;
+      const bytes = encodeMessage({ ...message, uid, sharesTopics: true });
+      await this.#subscription.ready;
+      const [subscribers, others = 0] = await Promise.all([
+        topic.publish(bytes),
+        // A ticket may grant only the topics of some namespaces. That matters only if a server needs the copy.
+        copy?.publish(bytes).catch((error) => (this.#hasSharedListeners ? Promise.reject(error) : 0)),
+      ]);
+      return subscribers + others;
     };
     this.#published = publish().catch((cause) => {
       this.#report('could not publish a message', cause);
-      return 0;
+      return null;
     });
   }
 
-  /** Receives a topic's messages until the adapter closes, and subscribes again after a failure. Resolves after the first attempt. */
-  async #listen(topic: SmaltiTopic<Uint8Array>, receive: (message: unknown) => void): Promise<void> {
-    const { signal } = this.#closed;
-    const retry = async (cause: unknown): Promise<void> => {
-      if (signal.aborted) return;
-      if ((cause as { code?: unknown }).code === 'GROUP_CLOSED') return await this.close();
-      if (this.#smalti.connection?.state === 'failed') {
-        this.#report('has stopped, because its client has given up', cause);
-        return await this.close();
-      }
-      this.#report('could not subscribe and will retry', cause);
-      await delay(RESUBSCRIBE_MS, undefined, { signal }).catch(() => {});
-      await this.#listen(topic, receive);
-      if (!signal.aborted) super.init();
-    };
-    try {
-      const events = await topic.subscribe({ signal });
-      // The event stream ends without an error when this adapter or Smalti closes.
-      void this.#consume(events, receive).then(() => this.close(), retry);
-    } catch (cause) {
-      void retry(cause);
-    }
+  /** Publishes the initial heartbeat of the current discovery. */
+  #announce(): void {
+    const discovery = this.#discovery;
+    super.init();
+    void this.#published.then((subscribers) => {
+      discovery.subscribers = subscribers;
+      if (subscribers === null) discovery.finish();
+      else this.#checkDiscovery();
+    });
   }
 
-  async #consume(
-    events: AsyncIterable<TopicEvent<Uint8Array>>,
-    receive: (message: unknown) => void,
-  ): Promise<void> {
-    for await (const event of events) {
-      if (event.type === 'lagged') {
-        this.#report('may have missed messages, because it fell behind or has reconnected');
-        // The missed messages may include heartbeats, so all servers are asked for a new heartbeat.
-        super.init();
-        continue;
-      }
-      try {
-        receive(decodeMessage(event.value));
-      } catch (cause) {
-        this.#report('could not handle a message', cause);
-      }
-      this.#onReceived();
-    }
+  #checkDiscovery(): void {
+    const discovery = this.#discovery;
+    if (discovery.isOver) return;
+    void super.serverCount().then((servers) => {
+      if (discovery.subscribers !== null && servers + discovery.absent >= discovery.subscribers)
+        discovery.finish();
+    });
   }
 
   /**
-   * Waits until the number of known servers reaches the topic's subscriber count. A subscriber need not be a server, so the wait is
-   * bounded.
+   * Returns null if the other servers are known. Otherwise it waits for them, and resolves with an error if Smalti is unreachable. A server
+   * that is cut off takes the others for gone, and would answer a request with its own sockets only.
    */
-  #discover(subscribers: number): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        this.#onReceived = () => {};
-        clearTimeout(timer);
-        resolve();
-      };
-      const timer = setTimeout(finish, MAX_DISCOVERY_MS).unref();
-      this.#onReceived = async () => {
-        if ((await super.serverCount()) >= subscribers) finish();
-      };
-      this.#onReceived();
-    });
+  #whenDiscovered(): Promise<Error | null> | null {
+    const state = this.#context.topics.smalti.connection?.state;
+    const failure = (reason: string) =>
+      new Error(
+        `the Socket.IO adapter of namespace ${this.nsp.name} cannot reach the other servers, because ${reason}`,
+      );
+    if (state === 'failed') return Promise.resolve(failure('its client has given up'));
+    if (this.#isClosed) return null;
+    if (this.#discovery.isOver) {
+      if (this.#discovery.subscribers !== null && state !== 'reconnecting') return null;
+      this.discoverServers();
+    }
+    return this.#discovery.over.then(() =>
+      this.#discovery.subscribers === null && !this.#isClosed
+        ? failure('it could not publish to Smalti in time')
+        : null,
+    );
   }
 
-  #report(problem: string, cause?: unknown): void {
-    const reason = cause instanceof Error ? `: ${cause.message}` : '';
-    const error = new Error(`the Socket.IO adapter of namespace ${this.nsp.name} ${problem}${reason}`, {
-      cause,
-    });
-    process.nextTick(this.#settings.onError, error);
+  #reportOldServer(): void {
+    // Every server has the main namespace, so one report is enough.
+    if (this.nsp.name !== '/' || this.#hasReportedOldServer) return;
+    if (this.#context.shared.get(this.nsp.server)?.isClosed !== false) return;
+    this.#hasReportedOldServer = true;
+    this.#report(
+      `has found a server of release 0.3.0, which cannot reach the namespaces beyond maxOwnTopics (${this.#context.maxOwnTopics}); raise that option until all servers are upgraded`,
+    );
   }
+}
+
+/** Converts the options of an operation to the form that socket.io-adapter sends. */
+function encoded({ rooms, except = new Set(), flags = {} }: BroadcastOptions) {
+  return { rooms: [...rooms], except: [...except], flags };
 }
