@@ -45,7 +45,9 @@ export function mirrorOf(
       if (!dequal(content, builtContent)) {
         const next = new Map<string, unknown>();
         const decode = (text: string, name?: string | number): unknown =>
-          next.set(text, decoded.get(text) ?? frozen(values.fromStored(text, name))).get(text);
+          next
+            .set(text, next.get(text) ?? decoded.get(text) ?? frozen(values.fromStored(text, name)))
+            .get(text);
         const text = textIn(content);
         const texts = valuesOf(content) as readonly string[];
         if (type === 'string') snapshot = text === null ? undefined : decode(text);

@@ -55,6 +55,7 @@ describe('the snapshot of a mirror', () => {
     await map.extend([
       ['a', { n: 1 }],
       ['b', { n: 2 }],
+      ['c', { n: 1 }],
     ]);
     const { getSnapshot } = await map.mirror();
     const first = getSnapshot();
