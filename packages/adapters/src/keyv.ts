@@ -31,6 +31,11 @@ abstract class KeyvStore extends EventEmitter {
   #errorListeners = 0;
   /** True while Keyv 6 adopts this store. If that Keyv has no namespace, it only reads the store's. */
   protected isBeingAdopted = false;
+  /** True if Keyv begins each key with its namespace. Different namespaces can then share this store. */
+  protected readonly hasPrefixedKeys: boolean = false;
+  /** The namespaces that share this store, if they differ. */
+  readonly #sharedBy = new Set<string | undefined>();
+  #hasWritten = false;
 
   /** @throws TypeError for an invalid argument. */
   constructor(smalti: SmaltiMaps, options: KeyvStoreOptions = {}) {
@@ -45,7 +50,7 @@ abstract class KeyvStore extends EventEmitter {
   /**
    * Keyv keeps its namespace here, and passes none with its calls.
    *
-   * @throws TypeError if Keyv instances with different namespaces would share this store.
+   * @throws TypeError if Keyv instances with different namespaces would share this store, and could not be kept apart.
    */
   get namespace(): string | undefined {
     if (this.isBeingAdopted && this.listenerCount('error') > this.#errorListeners)
@@ -58,10 +63,11 @@ abstract class KeyvStore extends EventEmitter {
     if (!this.isBeingAdopted) this.#preset = namespace;
     this.#errorListeners = this.listenerCount('error');
     this.isBeingAdopted = false;
-    if (keyvs > 1 && (namespace || '') !== (this.#namespace || ''))
-      throw new TypeError(
-        `${this.constructor.name}: Keyv instances with the namespaces ${inspect(this.#namespace)} and ${inspect(namespace)} share one store, and would read and clear each other's entries; create a store for each Keyv`,
-      );
+    if (keyvs > 1 && (namespace || '') !== (this.#namespace || '')) {
+      // The map is that of the last namespace, as in release 0.3.0, so entries that were written already would be lost.
+      if (!this.hasPrefixedKeys || this.#hasWritten) throw this.#sharingError([this.#namespace, namespace]);
+      this.#sharedBy.add(this.#namespace).add(namespace);
+    }
     this.#keyvs = keyvs;
     this.#namespace = namespace;
   }
@@ -76,7 +82,7 @@ abstract class KeyvStore extends EventEmitter {
   }
 
   async has(key: string): Promise<boolean> {
-    return await this.#calls.read((options) => this.#map.has(key, options));
+    return await this.#calls.read((options) => this.#mapFor(key).has(key, options));
   }
 
   async hasMany(keys: string[]): Promise<boolean[]> {
@@ -84,32 +90,50 @@ abstract class KeyvStore extends EventEmitter {
   }
 
   async delete(key: string): Promise<boolean> {
-    return (await this.#map.delete(key, this.#calls.options)).changed;
+    return (await this.#mapFor(key).delete(key, this.#calls.options)).changed;
   }
 
   /** Deletes the entries of this namespace, in one write. */
   async clear(): Promise<void> {
-    await this.#map.clear(this.#calls.options);
+    await this.#mapFor(null).clear(this.#calls.options);
   }
 
   /** Yields the keys and values of this namespace, from one snapshot. */
   async *iterator(): AsyncGenerator<[string, string], void> {
-    yield* this.#map.entries(this.#calls.options) as AsyncIterable<[string, string]>;
+    yield* this.#mapFor(null).entries(this.#calls.options) as AsyncIterable<[string, string]>;
   }
 
   /** Stores a value, or deletes it if its TTL has passed. */
   protected async write(key: string, value: unknown, ttlMs = Number.POSITIVE_INFINITY): Promise<boolean> {
+    this.#hasWritten = true;
     if (ttlMs <= 0) await this.delete(key);
-    else await this.#map.set(key, value, { ...this.#calls.options, ...(ttlMs <= MAX_TTL_MS && { ttlMs }) });
+    else
+      await this.#mapFor(key).set(key, value, {
+        ...this.#calls.options,
+        ...(ttlMs <= MAX_TTL_MS && { ttlMs }),
+      });
     return true;
   }
 
   async #read<Value>(key: string): Promise<Value | undefined> {
-    return (await this.#calls.read((options) => this.#map.get(key, options))) as Value | undefined;
+    return (await this.#calls.read((options) => this.#mapFor(key).get(key, options))) as Value | undefined;
   }
 
-  get #map(): SmaltiMap<unknown> {
+  /**
+   * @param key null for a call that covers a whole namespace.
+   * @throws TypeError if namespaces share this store, and the key does not show which of them is meant.
+   */
+  #mapFor(key: string | null): SmaltiMap<unknown> {
+    const shared = [...this.#sharedBy];
+    if (shared.length > 0 && !shared.some((each) => key?.startsWith(each ? `${each}:` : '')))
+      throw this.#sharingError(shared);
     return this.#smalti.map(this.#namespace ? `${this.#name}:${this.#namespace}` : this.#name);
+  }
+
+  #sharingError(namespaces: readonly unknown[]): TypeError {
+    return new TypeError(
+      `${this.constructor.name}: Keyv instances with the namespaces ${namespaces.map((each) => inspect(each)).join(' and ')} share one store, and would read and clear each other's entries; create a store for each Keyv`,
+    );
   }
 }
 
@@ -150,6 +174,7 @@ export class SmaltiKeyvStore extends KeyvStore {
 export class SmaltiKeyv5Store extends KeyvStore {
   /** Keyv 5 offers its iterator only if the store's `dialect` is on a hard-coded list. */
   readonly opts = { dialect: 'redis' };
+  protected override readonly hasPrefixedKeys = true;
 
   /** Emits a failure before it is thrown, because Keyv 5 would treat it as a miss without any report. */
   override async get<Value = string>(key: string): Promise<Value | undefined> {

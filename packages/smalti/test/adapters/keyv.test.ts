@@ -166,6 +166,32 @@ describe.each([
   });
 });
 
+describe('one store for Keyv 5 instances with different namespaces', () => {
+  const [[, smalti]] = sides;
+  function shared(useKeyPrefix: boolean) {
+    const name = randomUUID();
+    const store = new SmaltiKeyv5Store(smalti, { name });
+    const adopt = (namespace: string) => new Keyv5(store, { namespace, useKeyPrefix, throwOnErrors: true });
+    return { name, store, tokens: adopt('tokens'), profiles: adopt('profiles') };
+  }
+
+  it('keeps their entries apart, in the map that release 0.3.0 has used', async () => {
+    const { name, tokens, profiles } = shared(true);
+    await tokens.set('ada', 1);
+    await profiles.set('ada', 2);
+    expect([await tokens.get('ada'), await profiles.get('ada')]).toEqual([1, 2]);
+    expect(await smalti.map(`${name}:profiles`).size()).toBe(2);
+    await profiles.delete('ada');
+    expect([await tokens.has('ada'), await profiles.has('ada')]).toEqual([true, false]);
+  });
+
+  it('fails the calls that do not show their namespace', async () => {
+    const { store, tokens } = shared(false);
+    for (const call of [() => tokens.set('ada', 1), () => store.clear(), () => store.iterator().next()])
+      await expect(call()).rejects.toThrow('create a store for each Keyv');
+  });
+});
+
 describe('SmaltiKeyvStore', () => {
   const [[, smalti]] = sides;
 
