@@ -35,10 +35,9 @@ export class SmaltiClient extends Collections implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. */
-  onConnectionChange(listener: (status: ConnectionStatus) => void): () => void {
-    return listen(this.#connection, listener);
-  }
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
+  readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
+    listen(this.#connection, listener);
 
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {
@@ -100,10 +99,9 @@ export class MachineClient<Command, Query, Result> implements AsyncDisposable {
     return this.#connection.status.current;
   }
 
-  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. */
-  onConnectionChange(listener: (status: ConnectionStatus) => void): () => void {
-    return listen(this.#connection, listener);
-  }
+  /** Calls `listener` after each change of {@link connection}, and returns a function that removes the listener. It needs no `this`. */
+  readonly onConnectionChange = (listener: (status: ConnectionStatus) => void): (() => void) =>
+    listen(this.#connection, listener);
 
   /** Replaces the ticket without reconnecting. The new one must have the same issuer and subject. @throws SmaltiError `DENIED` */
   renew(ticket: string, options: CallOptions = {}): Promise<void> {

@@ -106,7 +106,8 @@ describe('the status of the connection', () => {
     const { client } = nodes;
     const [states, removed] = [[] as string[], vi.fn()];
     const first = client.connection;
-    client.onConnectionChange(({ state }) => states.push(state));
+    const { onConnectionChange } = client;
+    onConnectionChange(({ state }) => states.push(state));
     client.onConnectionChange(removed)();
     await advance(10_000);
     expect(client.connection).toBe(first);

@@ -103,5 +103,5 @@ function adviceFor(status: number): string {
   if (status === 400)
     return 'use wss:// if the node uses TLS, and check that each proxy forwards WebSocket upgrades';
   if (status === 429) return 'a proxy limits the rate of connections';
-  return 'check the path of the address, that this is the HTTP port of a node, and that each proxy allows the request and forwards WebSocket upgrades';
+  return 'check the path of the address, to which the client appends /client, that this is the HTTP port of a node, and that each proxy allows the request and forwards WebSocket upgrades';
 }
