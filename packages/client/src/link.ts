@@ -210,7 +210,7 @@ export class Link {
     this.#errors.set(this.url, error);
     this.#hangUp();
     if (!isRefusal(error)) this.#refusals.reset();
-    else if (this.#isFinal(error, isErrorText)) {
+    else if (/* mark: refusal-is-final */ this.#isFinal(error, isErrorText)) {
       this.close(error);
       return;
     }

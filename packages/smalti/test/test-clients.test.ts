@@ -94,3 +94,11 @@ it('names what is wrong with the arguments of connect and cut', async () => {
   cluster.crash('n1');
   await expect(cluster.connect()).rejects.toMatchObject({ code: 'OFFLINE' });
 });
+
+it('a node refuses clients beyond maxHttpConnections, until one has closed', async () => {
+  await using cluster = await testCluster({ nodes: 1, limits: { maxHttpConnections: 1 } });
+  const first = await cluster.connect();
+  await expect(cluster.connect()).rejects.toMatchObject({ code: 'OFFLINE' });
+  await first.close();
+  expect((await cluster.connect()).connection.state).toBe('connected');
+});

@@ -66,7 +66,7 @@ export class Tenant {
     const used = Object.entries(this.#used) as [Resource, number][];
     for (const [resource, amount] of used) this.add(resource, -amount);
     this.leave();
-    this.#account = ticket.isLimited ? this.#shares.accountOf(ticket.principal) : null;
+    this.#account = /* mark: has-share */ ticket.isLimited ? this.#shares.accountOf(ticket.principal) : null;
     this.#account?.tenants.add(this);
     for (const [resource, amount] of used) this.add(resource, amount);
   }

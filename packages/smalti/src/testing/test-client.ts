@@ -10,6 +10,9 @@ import type { TestNodeOptions } from './test-node.ts';
 
 interface TestClientOptions extends TestNodeOptions {
   readonly password?: string;
+  readonly ticket?: () => Promise<string>;
+  /** Returns the node that a dial reaches, as a load balancer does. Default: the node that is dialled. */
+  readonly route?: () => string;
   /** Returns the client's clock, given that of its host. */
   readonly clock?: (host: Clock) => Clock;
 }
@@ -30,7 +33,7 @@ export class TestClient {
   /** Starts a process, and resolves once one of the nodes has accepted its client. The caller must drive the clock. */
   async start(
     nodes: readonly string[],
-    { machine, logger, password, clock }: TestClientOptions,
+    { machine, logger, password, ticket, route, clock }: TestClientOptions,
   ): Promise<MemberApi> {
     const { time, sockets } = this.#hosts;
     this.crash();
@@ -44,9 +47,9 @@ export class TestClient {
         ...ports,
         clock: clock?.(ports.clock) ?? ports.clock,
         logger: toLogger(logger ?? { error: console.error }).with({ client: this.id }),
-        dial: (node, events) => sockets.dial(this.host, node, events),
+        dial: (node, events) => sockets.dial(this.host, route?.() ?? node, events),
       },
-      { urls: nodes, password, machine: custom?.signature },
+      { urls: nodes, password, ticket, machine: custom?.signature },
     );
     await connection.open({});
     connection.call = calls.driven(connection.call.bind(connection));

@@ -23,7 +23,7 @@ export class TestEndpoint implements ProtocolServer {
 
   readonly accept: Accept = (socket: ClientSocket) => {
     const context = this.#serving();
-    if (context === null) return null;
+    if (context === null || this.#isFull) return null;
     const { nextTurn } = this.#ports.scheduler;
     const connection = new ClientConnection(context, {
       remoteAddress: this.boundTo,
@@ -58,6 +58,11 @@ export class TestEndpoint implements ProtocolServer {
 
   close(): Promise<void> {
     return this.drain();
+  }
+
+  get #isFull(): boolean {
+    const { maxHttpConnections = Number.POSITIVE_INFINITY } = this.#deps.settings.servers;
+    return [...this.#connections].filter(({ hasEnded }) => !hasEnded).length >= maxHttpConnections;
   }
 
   /** Returns null while the node starts or stops. */

@@ -1,6 +1,13 @@
 import { type AnyStateMachine, toPeerId } from '@smalti/core';
 import { KvNode, type Member, type MemberOptions, type MemberSettings } from '@smalti/node';
-import { isKeyspace, keysOf, memberSettings, type NodeParts, type Protocols } from '@smalti/node/internal';
+import {
+  type Access,
+  isKeyspace,
+  keysOf,
+  memberSettings,
+  type NodeParts,
+  type Protocols,
+} from '@smalti/node/internal';
 import { toLogger } from '@smalti/platform-node';
 import type { SimNode } from '@smalti/simulator';
 import { MemorySnapshotStore, type MemoryStore, memoryStore } from '@smalti/storage-memory';
@@ -43,6 +50,8 @@ export class TestNode {
   process: Process | null = null;
   /** A change applies at the next start. */
   config: TestNodeConfig;
+  /** The passwords and tickets that the newest process accepts; null before the first start. */
+  access: Access | null = null;
   readonly #hosts: TestHosts;
   #stores: Stores | null = null;
 
@@ -67,6 +76,7 @@ export class TestNode {
       },
     };
     const http: Protocols['http'] = async (deps) => {
+      this.access = deps.access;
       const endpoint = new TestEndpoint(deps, ports);
       sockets.listen(this.host, this.id, endpoint.accept);
       return endpoint;

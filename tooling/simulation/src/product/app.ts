@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import type { SimNode, SimProcess, SimRandom } from '@smalti/simulator';
-import type { Collections } from 'smalti';
+import type { Collections, SmaltiClient } from 'smalti';
 import type { Cluster } from './cluster.ts';
 
 /** The errors that the manual tells an application to expect during an outage or a shutdown. */
@@ -44,6 +44,11 @@ export class App {
     return this.#process.alive;
   }
 
+  /** The state of a client's connection; undefined on a member. */
+  get state(): string | undefined {
+    return (this.smalti as Partial<SmaltiClient>).connection?.state;
+  }
+
   /** Resolves after `ms` or when the signal aborts. It resolves later if the process is paused, and never if it dies. */
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
@@ -74,7 +79,8 @@ export class App {
       return await call;
     } catch (error) {
       if (error instanceof SmaltiError && OUTAGE_CODES.has(error.code)) world.count(`error ${error.code}`);
-      else if (this.isAlive)
+      // A client's probe judges whether it was right to give up.
+      else if (this.isAlive && this.state !== 'failed')
         world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);
       return undefined;
     }

@@ -6,6 +6,8 @@ import type { SimNode } from '@smalti/simulator';
 import type { Collections, Smalti } from 'smalti';
 import { TestClient, TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
+import { probeOf } from './client-probe.ts';
+import { Credentials, ticketValidator } from './credentials.ts';
 import { FaultyArchive } from './faulty-archive.ts';
 import type { Shape, Workload } from './plan.ts';
 import { redisProtocols } from './redis.ts';
@@ -38,6 +40,9 @@ export class Cluster {
   readonly apps = new Map<string, App>();
   /** For each client host, the time that its monotonic clock has missed. */
   readonly sleptMs = new Map<string, number>();
+  readonly credentials = new Credentials();
+  /** The time in the last write of a client's probe that was acknowledged. */
+  lastProbeAt = 0;
   /** The state machine version of the nodes that start from now on; null for the newest. */
   machineVersion: number | null;
   /** The probability of each kind of fault in a request to the archive. */
@@ -90,6 +95,7 @@ export class Cluster {
       resp: `${id}:6379`,
       ...(shape.ephemeral > 0 && { voters: 3 }),
       ...(shape.hasArchive && { archiveEveryMs: ARCHIVE_EVERY_MS }),
+      ...(shape.hasGreedyHolder && { servers: { maxHttpConnections: 16, ticketSharePercent: 10 } }),
     };
     const protocols = redisProtocols(world.hosts, id);
     const node = new TestNode(id, world.hosts, { options, peers, settings, protocols });
@@ -118,10 +124,12 @@ export class Cluster {
     const { archive, sim } = this.world;
     const connection = new FaultyArchive(sim, archive, () => {});
     Object.defineProperty(connection, 'faults', { get: () => this.archiveFaults });
+    const { hasArchive, credential } = this.shape;
     const settings = {
       ...host.config.settings,
       machine: () => Object.assign(this.newMachine(), version === null ? {} : { version }),
-      ...(this.shape.hasArchive && { plugins: { archive: connection } }),
+      plugins: { ...(hasArchive && { archive: connection }), ...(credential && { ticketValidator }) },
+      ...(credential && { passwords: this.credentials.passwordsOf(host.id) }),
     };
     host.config = { ...host.config, settings };
     await host.start();
@@ -186,10 +194,10 @@ export class Cluster {
     return new KvMachine();
   }
 
-  protected runApp(host: SimNode, smalti: Collections, isMember: boolean): void {
+  protected runApp(host: SimNode, smalti: Collections, isMember: boolean, isIdle = false): void {
     const app = new App(this, host, smalti, isMember);
     this.apps.set(host.name, app);
-    for (const workload of this.workloads) void app.attempt(workload.run(app));
+    for (const workload of isIdle ? [] : this.workloads) void app.attempt(workload.run(app));
   }
 
   async #close(host: TestNode | TestClient): Promise<void> {
@@ -244,21 +252,26 @@ export class Cluster {
     });
   }
 
-  /** A client that finds no node exits, and is started again. */
+  /** A client that no node accepts exits, and is started again. */
   async #startClient(client: TestClient): Promise<void> {
     const nodes = this.world.random.shuffle(this.durable.map(({ id }) => id));
-    const started = client.start(nodes, {
+    const probe = probeOf(this, client);
+    const isProbed = this.shape.hasBalancer || this.shape.credential !== undefined;
+    // A client without calls notices trouble more slowly.
+    const onlyWatches = isProbed && client === this.clients[0];
+    const started = client.start(this.shape.hasBalancer ? ['balancer'] : nodes, {
+      ...probe.options,
       logger: this.world.loggerOf(client.id),
       clock: (clock) => this.#clockOf(client, clock),
     });
     const { process } = client.host;
     try {
       const api = await started;
-      if (process.alive) this.runApp(client.host, api as unknown as Collections, false);
+      if (process.alive) this.runApp(client.host, api as unknown as Collections, false, onlyWatches);
+      if (process.alive && isProbed) probe.run(this.apps.get(client.id) as App, onlyWatches);
     } catch (error) {
-      if ((error as { code?: string }).code !== 'OFFLINE')
-        this.world.fail('no-unexpected-error', describe(error));
-      else if (process.alive) await this.#startClient(client);
+      if ((error as { code?: string }).code !== 'OFFLINE') probe.gaveUp(error, 1_000);
+      if (process.alive) await this.#startClient(client);
     }
   }
 }

@@ -18,6 +18,12 @@ export interface Shape {
   readonly hasSmallLimits: boolean;
   readonly hasArchive: boolean;
   readonly maxDelayMs: number;
+  /** True if the clients know one address, behind which each dial reaches some node. */
+  readonly hasBalancer?: boolean;
+  /** What the clients present. Without a credential, the nodes admit every client. */
+  readonly credential?: 'password' | 'ticket' | undefined;
+  /** True if a ticket holder uses all that it may, on nodes with few connections. It needs a `credential`. */
+  readonly hasGreedyHolder?: boolean;
   /** Further options of every node. */
   readonly options?: TestNodeConfig['options'];
 }
@@ -39,7 +45,7 @@ export interface Workload {
 export interface Fault {
   /** Returns false for a shape in which the fault is impossible, or loses data by design. Default: all shapes. */
   suits?(shape: Shape): boolean;
-  /** Returns true for a shape that is so exposed to the fault that every plan has it. */
+  /** Returns true for a shape that is so exposed to the fault that every plan has it, whatever `suits` returns. */
   threatens?(shape: Shape): boolean;
   /** Injects the fault, waits with `cluster.hold`, and ends it. */
   inject(cluster: Cluster): Promise<void>;
@@ -79,15 +85,22 @@ export function drawPlan(seed: number): Plan {
   const ephemeral = durable === 0 ? 3 + random.below(3) : durable === 3 ? random.pick([0, 2, 4]) : 0;
   // Clients know fixed addresses, which ephemeral members do not have.
   const clients = durable === 0 ? 0 : random.pick([0, 2, 3, 4]) || (durable === 1 ? 2 : 0);
+  const access = new SimRandom(`access ${seed}`);
+  const hasBalancer = clients > 0 && access.chance(0.35);
+  const credential = clients > 0 ? access.pick([undefined, 'password', 'ticket'] as const) : undefined;
   const shape: Shape = {
     durable,
     ephemeral,
-    clients,
+    // One more client then only watches.
+    clients: hasBalancer || credential !== undefined ? clients + 1 : clients,
     isEmbedded: clients === 0 || random.chance(0.5),
     machineVersion: random.chance(0.15) ? 4 : null,
     hasSmallLimits: random.chance(0.6),
     hasArchive: random.chance(0.4),
     maxDelayMs: random.pick([1, 1, 10, 40]),
+    hasBalancer,
+    credential,
+    hasGreedyHolder: credential !== undefined && access.chance(0.3),
   };
   const workloads: string[] = [];
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
@@ -95,7 +108,7 @@ export function drawPlan(seed: number): Plan {
     if (!workloads.some((other) => excludes(name, other) || excludes(other, name))) workloads.push(name);
   const suitable = [...FAULTS].flatMap(([name, { suits }]) => (suits?.(shape) === false ? [] : [name]));
   const drawn = random.shuffle(suitable).slice(0, 1 + random.below(4));
-  const threats = suitable.filter((name) => FAULTS.get(name)?.threatens?.(shape));
+  const threats = [...FAULTS.keys()].filter((name) => FAULTS.get(name)?.threatens?.(shape));
   return {
     seed,
     shape,

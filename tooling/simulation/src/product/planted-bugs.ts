@@ -53,7 +53,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'sole-voter-logs-no-jump',
-    seed: 74,
+    seed: 357,
     ...seedsWith(({ shape, workloads }) => shape.durable === 1 && workloads.includes('locks')),
     what: 'a sole voter that restarts with a wrong clock ends the leases of its clients',
     marks: { 'leases-are-orphaned': 'true' },
@@ -68,5 +68,29 @@ export const BUGS: readonly Bug[] = [
     what: 'schedules stay ahead after wrong clocks were corrected',
     marks: { 'logged-lead': 'undefined' },
     symptom: /^schedules-follow-clocks:/,
+  },
+  {
+    id: 'client-stays-without-leader',
+    seed: 19,
+    ...seedsWith(({ shape }) => shape.hasBalancer === true),
+    what: 'a client behind a balancer stays on a node without a leader',
+    marks: { 'drops-leaderless-node': 'null' },
+    symptom: /^clients-move-on:/,
+  },
+  {
+    id: 'one-refusal-is-final',
+    seed: 13,
+    ...seedsWith(({ shape }) => shape.credential !== undefined),
+    what: 'a running client gives up at the first refusal',
+    marks: { 'refusal-is-final': "this.cluster !== ''" },
+    symptom: /^clients-keep-trying:/,
+  },
+  {
+    id: 'holders-have-no-share',
+    seed: 5,
+    ...seedsWith(({ shape }) => shape.hasGreedyHolder === true),
+    what: 'a ticket holder may use as much as a client with a password',
+    marks: { 'has-share': 'false' },
+    symptom: /^shares-hold:/,
   },
 ];

@@ -25,6 +25,12 @@ export const PROMISES = {
   'majority-makes-progress':
     'A connected majority of the voters commits writes, whatever happens to the other members.',
   'members-recover': 'After the faults end, every member catches up, and every client is served.',
+  'clients-move-on':
+    'A client leaves a node that stops, is silent or has no leader, and dials a single address again.',
+  'clients-keep-trying':
+    'A client gives up only when the nodes have refused every attempt for the stated time.',
+  'tickets-expire': "At the expiry of a ticket, by the node's clock, the node ends the connection.",
+  'shares-hold': 'Ticket holders cannot take what members and clients with a password need.',
   'close-ends': '`close()` ends, with or without a majority.',
   'no-unexpected-error': 'A fault causes only the documented errors of an outage, and stops no node.',
 } as const;

@@ -30,12 +30,7 @@ export async function demandProgressOfMajority(cluster: Cluster): Promise<void> 
     waiting.delete(node);
   });
   // A member uses only its own link to the leader, which need not belong to the healed majority.
-  const reachesLeader = ({ id }: TestNode): boolean => {
-    const leader = cluster.leader?.id ?? id;
-    const isWhole = (from: string, to: string) =>
-      !network.isCut(from, to) && network.conditionsOf(from, to).loss === 0;
-    return isWhole(id, leader) && isWhole(leader, id);
-  };
+  const reachesLeader = ({ id }: TestNode) => world.isWhole(id, cluster.leader?.id ?? id);
   await world.demand('majority-makes-progress', MAX_PROGRESS_MS, () => {
     const stuck = [...waiting].filter((node) => waiting.size === majority.length || reachesLeader(node));
     return stuck.length === 0 ? null : `no write has succeeded on ${stuck.map(({ id }) => id).join(', ')}`;
@@ -70,6 +65,7 @@ export async function healAll(cluster: Cluster): Promise<void> {
   world.note('operator', 'ends all faults');
   world.sim.network.heal();
   cluster.archiveFaults = 0;
+  cluster.credentials.issuer = 'healthy';
   for (const { id, host } of hosts) {
     host.wall.offset = 0;
     for (const other of hosts) world.sim.network.setDirection(id, other.id, {});

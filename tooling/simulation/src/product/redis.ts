@@ -9,6 +9,7 @@ import type { RespServer } from '@smalti/server/internal';
 import type { TestHosts } from 'smalti/internal';
 import type { App } from './app.ts';
 import type { Cluster } from './cluster.ts';
+import { SERVICE_PASSWORD } from './credentials.ts';
 import { preload } from './virtual-globals.ts';
 
 const REPLY_TIMEOUT_MS = 15_000;
@@ -121,6 +122,10 @@ export class RedisClient {
    * @throws SmaltiError `OFFLINE` if the connection breaks or stays silent.
    */
   async send(...commands: readonly (readonly (string | number)[])[]): Promise<Reply[]> {
+    if (this.#socket === null && this.#cluster.shape.credential !== undefined) {
+      this.#dial();
+      return (await this.send(['AUTH', SERVICE_PASSWORD], ...commands)).slice(1);
+    }
     const socket = this.#socket ?? this.#dial();
     const bulk = (word: string | number) => `$${String(word).length}\r\n${word}\r\n`;
     socket.send(

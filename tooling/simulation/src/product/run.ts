@@ -4,6 +4,7 @@ import type { TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
 import { demandBackup, restore, verifiedBackups } from './backups.ts';
 import { Cluster, statusOf } from './cluster.ts';
+import { withstandGreedyHolder } from './greedy-holder.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
 import { demandProgressOfMajority, demandWholeGroup, healAll, MAX_RECOVERY_MS } from './recovery.ts';
 import { preload, withVirtualGlobals } from './virtual-globals.ts';
@@ -72,6 +73,7 @@ async function runCluster(cluster: Cluster): Promise<void> {
   const { world, shape } = cluster;
   for (const node of cluster.nodes) await cluster.start(node);
   await demandWholeGroup(cluster);
+  if (shape.hasGreedyHolder) await withstandGreedyHolder(cluster);
   for (let i = 1; i <= shape.clients; i++) await cluster.start(cluster.addClient(`${cluster.prefix}c${i}`));
 
   await injectFaults(cluster);
@@ -111,7 +113,8 @@ async function checkWorkloads(cluster: Cluster): Promise<void> {
   const { world } = cluster;
   cluster.isChecking = true;
   await world.demand('members-recover', MAX_RECOVERY_MS, () => {
-    const unserved = cluster.clients.find(({ id }) => cluster.apps.get(id)?.isAlive !== true);
+    const isServed = (app?: App) => app?.isAlive && app.state === 'connected';
+    const unserved = cluster.clients.find(({ id }) => !isServed(cluster.apps.get(id)));
     if (unserved !== undefined) return `${unserved.id} is not connected`;
     const stuck = [...cluster.apps.values()].find(({ isAlive, loops }) => isAlive && loops > 0);
     return stuck === undefined ? null : `a call of ${stuck.id} is still pending`;

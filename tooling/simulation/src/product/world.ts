@@ -47,6 +47,16 @@ export class World {
     return new Promise((resolve) => this.sim.node('operator').process.post(ms, 'waits', resolve));
   }
 
+  /** Returns true if the link between two hosts loses nothing, in either direction. */
+  isWhole(a: string, b: string): boolean {
+    const { network } = this.sim;
+    return (
+      !network.isCut(a, b) &&
+      !network.isCut(b, a) &&
+      network.conditionsOf(a, b).loss + network.conditionsOf(b, a).loss === 0
+    );
+  }
+
   /** Kills every process, including the operator's, so that the clock stops. */
   end(): void {
     for (const host of this.sim.nodes) host.kill();

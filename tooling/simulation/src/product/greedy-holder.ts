@@ -1,0 +1,73 @@
+import type { Member } from '@smalti/node';
+import type { SmaltiClient } from 'smalti';
+import { TestClient } from 'smalti/internal';
+import { describe } from './app.ts';
+import { type Cluster, statusOf } from './cluster.ts';
+import { SERVICE_PASSWORD } from './credentials.ts';
+
+const LARGE = 'v'.repeat(100_000);
+const WIDE = Array.from({ length: 500 }, (_, i): [string, number] => [`${i}`, i]);
+/** Each kind of call, with the number of such calls that a connection keeps in flight. */
+const CALLS: Record<string, readonly [number, (client: SmaltiClient, n: number) => Promise<unknown>]> = {
+  'small write': [20, (client) => client.cell('small').increment()],
+  'wide write': [1, (client) => client.map('wide').extend(WIDE)],
+  transaction: [2, (client) => client.map<number>('shared').update('total', (total = 0) => total + 1)],
+  lock: [5, (client, n) => client.lock(`greed ${n}`, { ttlMs: 1_000 }).tryAcquire()],
+  job: [5, (client, n) => client.queue('greed').put(n)],
+  message: [1, (client) => client.topic('greed').publish(LARGE)],
+  'abandoned loop': [1, (client) => client.map('wide').entries()[Symbol.asyncIterator]().next()],
+  'unread watch': [1, (client) => client.map('files').watch({ from: 0 })[Symbol.asyncIterator]().next()],
+  'large read': [5, (client) => client.map('files').get('0')],
+  'large write': [40, (client, n) => client.map('files').set(`${n % 30}`, LARGE)],
+};
+
+/** Lets one subject take all that it can from a healthy cluster for a few seconds. A backend with a password must still be served. */
+export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
+  const [{ world, durable }, { sim, hosts, random }] = [cluster, cluster.world];
+  const ids = durable.map(({ id }) => id);
+  const constrain = (links: { bytesPerMs?: number }, limit: number): void => {
+    for (const a of ids) for (const b of ids) sim.network.setDirection(a, b, links);
+    for (const { group, machine } of durable.map(({ process }) => process?.member as Member))
+      group.memory.report({ used: 14e6 + machine.memory, limit });
+  };
+  const clients = new Set<TestClient>();
+  const connect = async (name: string, nodes: string[], options: Parameters<TestClient['start']>[1]) => {
+    const client = new TestClient(cluster.prefix + name, hosts);
+    clients.add(client);
+    return (await client.start(nodes, options)) as unknown as SmaltiClient;
+  };
+  const hog = (client: SmaltiClient): void => {
+    for (const [name, [inFlight, call]] of Object.entries(CALLS)) {
+      const attempt = () => call(client, random.uint32()).then(() => world.count(`greedy ${name}`));
+      const repeat = (): unknown =>
+        clients.size > 0 && attempt().then(repeat, () => world.sleep(100).then(repeat));
+      for (let i = 0; i < inFlight; i++) repeat();
+    }
+  };
+  const ticket = async () => `greedy@${2 ** 50}`;
+  const terms = () => durable.map((node) => statusOf(node)?.term).join();
+  const termsBefore = terms();
+  const admitted: SmaltiClient[] = [];
+  let rounds = 0;
+  const serveBackend = async (): Promise<void> => {
+    for (; rounds < 4; rounds++) {
+      await world.sleep(500);
+      const backend = await connect('backend', ids, { password: SERVICE_PASSWORD });
+      await Promise.all([backend.map('files').set('0', LARGE), backend.map('wide').extend(WIDE)]);
+      await backend.map('files').get('0');
+      await backend.close();
+      for (const client of admitted.splice(0)) hog(client);
+    }
+  };
+  // The lower limit leaves only the eighth that ticket holders must not take. An import would need more.
+  const limit = world.plan.workloads.includes('imports') ? 1e9 : random.pick([16e6, 1e9]);
+  for (const id of ids)
+    for (let i = 0; i < 16; i++)
+      connect(`g${i}${id}`, [id], { ticket }).then(admitted.push.bind(admitted), () => {});
+  serveBackend().catch((error) => world.fail('shares-hold', `the backend got ${describe(error)}`));
+  for (; rounds < 4; await world.sleep(50)) constrain({ bytesPerMs: 600 * ids.length }, limit);
+  if (terms() !== termsBefore) world.fail('shares-hold', `the terms were ${termsBefore}, and are ${terms()}`);
+  for (const client of clients) client.crash();
+  clients.clear();
+  constrain({}, 1e9);
+}
