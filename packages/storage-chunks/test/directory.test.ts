@@ -1,4 +1,13 @@
-import { type Clock, type PartName, type SmaltiError, toPeerId } from '@smalti/core';
+import {
+  type Clock,
+  type DiskFile,
+  type PartName,
+  type SmaltiError,
+  toGroupId,
+  toPeerId,
+} from '@smalti/core';
+import { encodeText } from '@smalti/core/steps';
+import { nodeHasher } from '@smalti/platform-node';
 import { describe, expect, it } from 'vitest';
 import { type ChunksOptions, findChunksOwner, openChunks } from '../src/index.ts';
 import { checkpoint, OWNER, SMALL, World } from './world.ts';
@@ -12,6 +21,12 @@ function refusal(work: () => unknown): SmaltiError {
   throw new Error('it was not refused');
 }
 
+/** Creates a file with checksummed lines, as another program would. */
+function writeLines({ sim, node }: World, path: string, lines: readonly string[]): void {
+  const file = sim.call<DiskFile>((done) => node.disk.open(path, 'create', done));
+  sim.call<void>((done) => file.writeAndSync(0, encodeText(lines, nodeHasher), done));
+}
+
 describe('a directory', () => {
   it('of another owner is refused, naming both owners, and is left unchanged', () => {
     const world = new World();
@@ -20,6 +35,8 @@ describe('a directory', () => {
     const error = refusal(() => world.open(SMALL, { owner: { ...OWNER, node: toPeerId('n2') } }));
     expect(error.code).toBe('STORAGE_FOREIGN');
     expect(error.message).toMatch(/node n1.*node n2/);
+    const owner = { ...OWNER, group: toGroupId('b2'.repeat(32)) };
+    expect(refusal(() => world.open(SMALL, { owner })).code).toBe('STORAGE_FOREIGN');
     expect(world.node.disk.paths().map((path) => [path, world.node.disk.contents(path)])).toEqual(before);
     world.open();
   });
@@ -64,6 +81,17 @@ describe('a directory', () => {
     expect(refusal(() => world.open()).code).toBe('STORAGE_CORRUPT');
   });
 
+  it.each([
+    ['smalti chunks 2', 'STORAGE_VERSION', 'STORAGE_VERSION'],
+    ['smalti chunks 1', 'STORAGE_FOREIGN', 'STORAGE_CORRUPT'],
+  ])('whose identity is "%s" without an owner is refused', async (format, ofOpening, code) => {
+    const world = new World();
+    writeLines(world, 'identity', [format, 'node']);
+    expect(refusal(() => world.open()).code).toBe(ofOpening);
+    await expect(world.sim.complete(findChunksOwner(world.node.ports))).rejects.toMatchObject({ code });
+    expect(world.node.disk.paths()).toEqual(['identity']);
+  });
+
   it('with checkpoints but no identity file is refused as corrupt', () => {
     const world = new World();
     const store = world.open();
@@ -88,13 +116,21 @@ describe('a directory', () => {
     for (const options of wrong) expect(refusal(() => new World().open(options)).code).toBe('BAD_OPTION');
   });
 
-  it('is refused if access to a manifest is denied, which is not treated as damage', () => {
+  it.each([
+    { kind: 'list' },
+    { kind: 'lock' },
+    { kind: 'open', path: 'identity' },
+    { kind: 'read', path: 'manifest-0000000000000001' },
+  ] as const)('is refused if access is denied, which is not treated as damage: %o', (fault) => {
     const world = new World();
     const store = world.open();
     world.keep(store, checkpoint(1));
     world.call((done) => store.close(done));
-    world.node.disk.fail({ kind: 'read', code: 'denied', path: 'manifest-0000000000000001' });
-    expect(() => world.open()).toThrow('denied');
+    world.node.disk.fail({ ...fault, code: 'denied' });
+    expect(refusal(() => world.open())).toMatchObject({
+      code: 'STORAGE_ACCESS',
+      message: expect.stringContaining('denied'),
+    });
     expect(world.open().manifests()).toEqual([checkpoint(1).manifest]);
   });
 
@@ -137,13 +173,35 @@ describe('corruption', () => {
     expect(lost.size).toBeGreaterThan(kept.parts.size / 3);
   });
 
+  it.each([0, 10, 512 + 10, 1_500, null])(
+    'that cuts a pack to %s bytes loses parts that can be put again',
+    (length) => {
+      const world = new World();
+      const { sim, node } = world;
+      const first = world.open();
+      world.keep(first, checkpoint(1));
+      world.call((done) => first.close(done));
+      const file = sim.call<DiskFile>((done) => node.disk.open('pack-0000000001', 'existing', done));
+      if (length === null) node.disk.remove(file.path);
+      else sim.call<void>((done) => file.truncate(length, done));
+      const store = world.open();
+      expect(world.missing(store, checkpoint(1))).not.toEqual([]);
+      world.keep(store, checkpoint(1));
+      expect(world.missing(store, checkpoint(1))).toEqual([]);
+    },
+  );
+
   it('of a manifest loses only that checkpoint', () => {
     const world = new World();
     const store = world.open();
     world.keep(store, checkpoint(1));
     world.keep(store, checkpoint(2));
     world.call((done) => store.close(done));
-    world.node.disk.corrupt('manifest-0000000000000001', 40);
+    world.node.disk.corrupt('manifest-0000000000000001', 40, 0x80);
+    // This manifest is well formed, but its index is impossibly high.
+    const index = '9'.repeat(16);
+    const rest = ['term 1', `root ${'ab'.repeat(32)}`, 'format 1', 'bytes 1', 'agreed no'];
+    writeLines(world, `manifest-${index}`, ['smalti manifest 1', `index ${index}`, ...rest]);
     const next = world.open();
     expect(next.manifests()).toEqual([checkpoint(2).manifest]);
     expect(world.missing(next, checkpoint(2))).toEqual([]);
@@ -365,6 +423,44 @@ it.each(['before', 'after'])('reports a collector fault that occurs %s a listene
   if (when === 'before') listen();
   world.collect();
   expect(reported).toEqual(['STORAGE_FAILED']);
+});
+
+it('knows no part by a similar name, and commits no part that is not a root', () => {
+  const world = new World();
+  const store = world.open();
+  const { manifest, parts } = checkpoint(1);
+  world.keep(store, { manifest, parts });
+  const { root } = manifest;
+  for (const name of [root.slice(0, 12).padEnd(64, '0'), root.toUpperCase(), root.slice(1)])
+    expect(store.has(name as PartName)).toBe(false);
+  const next = checkpoint(2);
+  const leaf = {
+    ...next.manifest,
+    root: [...next.parts.keys()].find((name) => !parts.has(name)) as PartName,
+  };
+  store.lease(null, Number.POSITIVE_INFINITY);
+  world.call((done) => store.put(next.parts, done));
+  expect(refusal(() => world.call((done) => store.commit(leaf, done))).code).toBe('STORAGE_RANGE');
+  world.call((done) => store.drop(leaf.anchor, done));
+  expect(store.manifests()).toEqual([manifest]);
+});
+
+it.each(['STORAGE_CLOSED', 'STORAGE_FAILED'])('refuses every call after %s', (code) => {
+  const world = new World();
+  const store = world.open();
+  const { manifest, parts } = checkpoint(1);
+  world.keep(store, { manifest, parts });
+  world.node.disk.fail({ kind: 'write' });
+  if (code === 'STORAGE_FAILED') expect(refusal(() => world.keep(store, checkpoint(2))).code).toBe(code);
+  else for (let i = 0; i < 2; i++) world.call((done) => store.close(done));
+  for (const call of [
+    () => world.missing(store, { manifest, parts }),
+    () => world.call((done) => store.put(parts, done)),
+    () => world.call((done) => store.commit(manifest, done)),
+    () => world.call((done) => store.drop(manifest.anchor, done)),
+  ])
+    expect(refusal(call).code).toBe(code);
+  expect(store.manifests()).toEqual([manifest]);
 });
 
 it('opens with a promise or with a callback', async () => {

@@ -324,6 +324,6 @@ describe('a damaged directory', () => {
     expect(error.code).toBe('STORAGE_CORRUPT');
     expect(error.message).toMatch(/wal-0000000001.log, byte \d+/);
     expect(fault).toBe(error);
-    expect(world.waitError<void>((done) => log.write({}, done)).code).toBe('STORAGE_CORRUPT');
+    world.expectRefusals(store, log, 'STORAGE_CORRUPT');
   });
 });

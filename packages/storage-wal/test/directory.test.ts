@@ -74,7 +74,7 @@ describe('a directory', () => {
     expect(error.message).toContain('Two nodes cannot share a directory');
   });
 
-  it('of another format is refused, and one with a damaged identity (H35)', () => {
+  it('of another format is refused, and one with a damaged identity (H35)', async () => {
     for (const [text, code] of [
       ['smalti wal 2\n', 'STORAGE_VERSION'],
       ['smalti wal 1\nnode n1\n', 'STORAGE_CORRUPT'],
@@ -86,18 +86,26 @@ describe('a directory', () => {
       const file = world.wait<DiskFile>((done) => disk.open('identity', 'create', done as never));
       world.wait<void>((done) => file.writeAndSync(0, bytes, done as never));
       expect(world.waitError(world.opening()).code).toBe(code);
+      await expect(world.sim.complete(findWalOwner(world.node.ports))).rejects.toMatchObject({ code });
       expect(world.node.disk.paths()).toEqual(['identity']);
     }
   });
 
-  it.each(['list', 'lock'] as const)(
-    'that cannot be read or locked is refused with the reason: %s',
-    (kind) => {
-      const world = new World();
-      world.node.disk.fail({ kind, code: 'denied' });
-      expect(world.waitError(world.opening()).code).toBe('STORAGE_ACCESS');
-    },
-  );
+  it.each([
+    { kind: 'list' },
+    { kind: 'lock' },
+    { kind: 'open', path: 'identity' },
+    { kind: 'read', path: 'hard-state' },
+    { kind: 'read', path: 'node-record' },
+  ] as const)('that cannot be read or locked is refused with the reason: %o', (fault) => {
+    const world = new World();
+    const store = world.open();
+    world.wait<void>((done) => store.record?.replace(Uint8Array.of(1), done));
+    world.wait<void>((done) => store.close(done));
+    world.node.disk.fail({ ...fault, code: 'denied' });
+    expect(world.waitError(world.opening()).code).toBe('STORAGE_ACCESS');
+    expect(world.open().record?.bytes).toEqual(Uint8Array.of(1));
+  });
 
   it('keeps its incarnation, and a new one has another', () => {
     const world = new World();
@@ -278,17 +286,28 @@ describe('a disk that fails', () => {
     log.write({ entries: entries(1, 2) }, (error) => reported.push(`write ${error?.code}`));
     world.sim.runSync(world.sim.now + 100);
     expect(reported).toEqual(['write STORAGE_FAILED', 'fault STORAGE_FAILED']);
-    expect(world.waitError<void>((done) => log.write({}, done)).code).toBe('STORAGE_FAILED');
+    world.expectRefusals(store, log, 'STORAGE_FAILED');
+    world.wait<void>((done) => log.close(done));
     world.wait<void>((done) => store.close(done));
+  });
+
+  it('while a segment is added is not mistaken for a full one', () => {
+    const world = new World();
+    const log = world.openLog(world.open());
+    world.node.disk.fail({ kind: 'sync', times: Number.POSITIVE_INFINITY });
+    const long = { entries: entries(1, 1, 1, 20_000) };
+    expect(world.waitError<void>((done) => log.write(long, done)).code).toBe('STORAGE_FAILED');
   });
 });
 
-it('checks its options', () => {
-  const world = new World();
-  const open = openWal.bind(null, {
-    ...world.node.ports,
-    node: toPeerId('n1'),
-    options: { segmentBytes: 1 },
-  });
-  expect(world.waitError((done) => open(done)).code).toBe('BAD_OPTION');
+it.each([
+  { segmentBytes: 4_096 },
+  { segmentBytes: 2 ** 30 },
+  { segmentBytes: 8_192.5 },
+  { maxBatchBytes: 0 },
+  { maxBatchBytes: Number.NaN },
+])('refuses the options %o, and creates nothing', (options) => {
+  const world = new World(1, options);
+  expect(world.waitError(world.opening()).code).toBe('BAD_OPTION');
+  expect(world.node.disk.paths()).toEqual([]);
 });

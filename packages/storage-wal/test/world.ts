@@ -20,6 +20,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { type SimNode, Simulation, simHasher } from '@smalti/simulator';
+import { expect } from 'vitest';
 import { openWal, type WalOptions } from '../src/index.ts';
 
 export const NODE = toPeerId('n1');
@@ -129,6 +130,23 @@ export class World {
     bytes = 1e9,
   ): readonly Entry[] {
     return this.wait((done) => log.read(first as Index, last as Index, bytes, done));
+  }
+
+  /** Expects every call of a store and its log to fail with this code, and to change nothing. */
+  expectRefusals(store: LogStore, log: GroupLog, code: string): void {
+    const { base, last, hardState, bytes } = log;
+    const errors = [
+      this.waitError<void>((done) =>
+        log.write({ entries: entries(last.index + 1, last.index + 1, 99) }, done),
+      ),
+      this.waitError<void>((done) => log.prunePrefix(last.index, done)),
+      this.waitError<void>((done) => log.resetTo(last, hardState, null, done)),
+      this.waitError<void>((done) => log.probe(100, done)),
+      this.waitError((done) => log.read(last.index, last.index, 100, done)),
+      this.waitError((done) => store.openGroup(toGroupId('c3'.repeat(32)), done)),
+    ];
+    expect(errors.map((error) => error.code)).toEqual(errors.map(() => code));
+    expect([log.base, log.last, log.hardState, log.bytes]).toEqual([base, last, hardState, bytes]);
   }
 
   /** Ends the process, and opens the store again. */

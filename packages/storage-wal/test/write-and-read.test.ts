@@ -1,4 +1,4 @@
-import type { Index, SmaltiError } from '@smalti/core';
+import { type Index, InvariantError, type SmaltiError } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import {
   configuration,
@@ -226,10 +226,20 @@ describe('a log', () => {
     const log = world.openLog(store);
     const order: string[] = [];
     log.write({ entries: entries(1, 3) }, (error) => order.push(`write ${error?.code ?? 'ok'}`));
-    store.close(() => order.push('closed'));
+    for (let i = 0; i < 2; i++) store.close(() => order.push('closed'));
     log.write({ entries: entries(4, 4) }, (error) => order.push(`late ${(error as SmaltiError).code}`));
     world.sim.runSync(world.sim.now + 1000);
-    expect(order.sort()).toEqual(['closed', 'late STORAGE_CLOSED', 'write ok']);
+    expect(order.sort()).toEqual(['closed', 'closed', 'late STORAGE_CLOSED', 'write ok']);
+    world.expectRefusals(store, log, 'STORAGE_CLOSED');
+    world.wait<void>((done) => store.close(done));
     expect(show(world.read(world.openLog(world.open()))).length).toBe(3);
+  });
+
+  it('cannot be opened twice, but can be closed twice', () => {
+    const world = new World();
+    const store = world.open();
+    const log = world.openLog(store);
+    expect(() => world.openLog(store)).toThrow(InvariantError);
+    for (let i = 0; i < 2; i++) world.wait<void>((done) => log.close(done));
   });
 });

@@ -154,6 +154,7 @@ class Run {
     );
     await this.#close();
     if (successor !== undefined && this.#plan.settings.succeeds === true) await this.#succeed(successor);
+    for (const name of this.#plan.workloads) await workloadOf(name).finish?.(this.#world);
     return this.#outcome();
   }
 

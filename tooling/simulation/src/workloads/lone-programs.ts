@@ -1,22 +1,56 @@
+import {
+  failuresOf,
+  logStoreSuite,
+  simulatedLogStore,
+  simulatedSnapshotStore,
+  snapshotStoreSuite,
+} from '@smalti/compliance';
+import { toGroupId, toIncarnation } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
-import { drawComponentScenario } from '../parts/catalogue.ts';
-import { StandaloneProgram } from '../parts/standalone-program.ts';
+import { openChunks } from '@smalti/storage-chunks';
+import { openWal } from '@smalti/storage-wal';
+import { LOG_SCENARIOS } from '../parts/logs/catalogue.ts';
+import { OWNER, SMALL } from '../parts/logs/kept-logs.ts';
+import { StandaloneProgram } from '../parts/logs/standalone-program.ts';
+import { SMALL_PACKS } from '../world/open-stores.ts';
 import type { Workload } from './workload.ts';
 
 /** The fraction of runs with this workload. */
 const SHARE = 1 / 3;
+/** The number of compliance cases in such a run. */
+const CASES = 12;
+const INVARIANT = 'a standalone component keeps its contract';
 
-/** Programs outside the cluster that use one product component on its own, each with its own machine and clock. */
-export const lonePrograms: Workload = {
+const owner = { node: OWNER, incarnation: toIncarnation('0f'.repeat(16)), group: toGroupId('a1'.repeat(32)) };
+const logs = simulatedLogStore({ open: (ports, node) => openWal({ ...ports, node, options: SMALL }) });
+const checkpoints = simulatedSnapshotStore({
+  open: (ports) => openChunks({ ...ports, owner, options: SMALL_PACKS }),
+});
+
+/**
+ * Programs outside the cluster use a store on its own, each with its own machine and clock. They corrupt logs, and run cases of the
+ * compliance suites under the limits that the run has drawn.
+ */
+export const lonePrograms = {
   name: 'lone programs',
   onlyIf: ({ seed }) => new SimRandom(`lone programs ${seed}`).chance(SHARE),
   everyMs: [1_000, 4_000],
   act: ({ world: { settings, sim, truth } }) => {
     const program = new StandaloneProgram(`lone program ${settings.seed} ${sim.now}`);
-    const { name, run } = drawComponentScenario(program.random);
-    const work = async (): Promise<void> => run(program);
-    work().catch((error: Error) =>
-      truth.violate('a standalone component keeps its contract', `${name}: ${error.message}`),
-    );
+    const { name, run } = program.random.pick(LOG_SCENARIOS);
+    try {
+      run(program);
+    } catch (error) {
+      truth.violate(INVARIANT, `${name}: ${(error as Error).message}`);
+    }
   },
-};
+  async finish({ settings, truth }) {
+    const random = new SimRandom(`compliance ${settings.seed}`);
+    const options = { seeds: 1, firstSeed: 1 + random.below(1e9) };
+    const cases = random.shuffle([
+      ...logStoreSuite(logs, options),
+      ...snapshotStoreSuite(checkpoints, options),
+    ]);
+    for (const { error } of await failuresOf(cases.slice(0, CASES))) truth.violate(INVARIANT, String(error));
+  },
+} satisfies Workload;

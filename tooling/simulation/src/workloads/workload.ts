@@ -1,4 +1,5 @@
 import type { Settings } from '../world/settings.ts';
+import type { World } from '../world/world.ts';
 import type { Clients } from './clients.ts';
 
 /** A kind of client activity. Each has its own file. */
@@ -10,6 +11,8 @@ export interface Workload {
   readonly onlyIf?: (settings: Settings) => boolean;
   /** Performs the activity once. */
   readonly act: (clients: Clients) => void;
+  /** Runs once after the cluster has closed, while the run's limits still apply. */
+  readonly finish?: (world: World) => Promise<void>;
   /** The range of the pause between two calls of `act`, in milliseconds. */
   readonly everyMs: readonly [min: number, max: number];
 }

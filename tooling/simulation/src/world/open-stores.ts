@@ -72,4 +72,4 @@ export function openStores(node: string, ports: Ports, settings: Settings, place
 }
 
 /** Small packs, so that a run has many and triggers garbage collection. */
-const SMALL_PACKS = { packBytes: 64 * 1024, batchBytes: 4096, collectAfterMs: 200 };
+export const SMALL_PACKS = { packBytes: 64 * 1024, batchBytes: 4096, collectAfterMs: 200 };

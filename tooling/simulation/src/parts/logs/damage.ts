@@ -1,10 +1,6 @@
-import type { Entry, GroupLog } from '@smalti/core';
-import type { ComponentScenario } from '../component-scenario.ts';
-import { shorten } from '../disks.ts';
-import { check, type StandaloneProgram } from '../standalone-program.ts';
-import { refusesAll } from './every-call.ts';
 import { KeptLogs } from './kept-logs.ts';
 import { endOfLog, type LogEnd, SECTOR, segmentPath } from './log-bytes.ts';
+import { check, type LogScenario, type StandaloneProgram } from './standalone-program.ts';
 
 const PROMISES = 'hard-state';
 const RECORD = 'node-record';
@@ -57,15 +53,15 @@ const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
     return 'refused';
   },
   'the length of the promises': (program) => {
-    shorten(program, PROMISES, program.random.below(2 * COPY_HEAD));
+    program.shorten(PROMISES, program.random.below(2 * COPY_HEAD));
     return 'refused';
   },
   'the length of the record': (program) => {
-    shorten(program, RECORD, program.random.below(20));
+    program.shorten(RECORD, program.random.below(20));
     return 'kept';
   },
   'the length of the identity': (program) => {
-    shorten(program, IDENTITY, program.random.pick([0, 10, 60]));
+    program.shorten(IDENTITY, program.random.pick([0, 10, 60]));
     return 'refused';
   },
   'a letter of the identity': (program) => {
@@ -74,7 +70,7 @@ const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
     return 'refused';
   },
   'the length of the last segment': (program, { segment, at }) => {
-    shorten(program, segmentPath(segment), SECTOR * at);
+    program.shorten(segmentPath(segment), SECTOR * at);
     return 'refused';
   },
   'a whole file': (program, { segment }) => {
@@ -84,9 +80,8 @@ const CORRUPTIONS: Readonly<Record<string, Corruption>> = {
 };
 
 /** Corrupts a closed log directory. The store must reject it, or return only data that was acknowledged. */
-export const damagedLogs: ComponentScenario = {
+export const damagedLogs: LogScenario = {
   name: 'logs that are damaged',
-  weight: 3,
   run: (program) => {
     const { random, node } = program;
     const logs = new KeptLogs(program);
@@ -101,23 +96,5 @@ export const damagedLogs: ComponentScenario = {
     const became = refusal === null ? 'kept' : 'refused';
     const isRight = outcome === 'either' || outcome === became;
     check(isRight, `a log is ${became}, but should be ${outcome}, after damage to: ${what}`);
-  },
-};
-
-/** Corrupts entries while the store is open. A read of those entries detects the corruption, and the store then fails all requests. */
-export const rottenLogs: ComponentScenario = {
-  name: 'logs that rot while they are open',
-  run: (program) => {
-    const { random, node } = program;
-    const logs = new KeptLogs(program);
-    logs.append(1_500);
-    const [log] = logs.logs as readonly [GroupLog];
-    const { segment, at } = endOfLog(node.disk);
-    node.disk.corrupt(segmentPath(segment), SECTOR * (at - 2) + random.below(SECTOR), 1);
-    program.refused<readonly Entry[]>('rotten entries', 'STORAGE_CORRUPT', (done) =>
-      log.read(log.last.index, log.last.index, 1e9, done),
-    );
-    refusesAll(program, log, 'STORAGE_CORRUPT');
-    program.call((done) => logs.store.close(done));
   },
 };

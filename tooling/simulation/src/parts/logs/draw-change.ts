@@ -17,7 +17,7 @@ const framer = new Framer(toClusterId('c3'.repeat(16)), nodeHasher);
 const SIZES = [8, 40, 200, 1_500] as const;
 
 /** The members that a generated hard state may vote for. */
-export const VOTES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
+const VOTES = ['n1', 'n2', 'n3'].map((id) => `${id}@${'0f'.repeat(16)}` as MemberKey);
 
 /** Generates consecutive, distinct entries. */
 export function drawEntries(

@@ -10,7 +10,6 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { openWal, type WalOptions } from '@smalti/storage-wal';
-import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { drawChange, drawEntries, next } from './draw-change.ts';
 import {
   type Change,
@@ -21,8 +20,8 @@ import {
   NOTHING,
   promisesText,
   submit,
-  textOf,
 } from './log-model.ts';
+import { check, type StandaloneProgram } from './standalone-program.ts';
 
 /** The owner of the store. */
 export const OWNER = toPeerId('alone');
@@ -37,61 +36,25 @@ export function groupOf(number: number): GroupId {
 }
 
 /** Opens the program's log store. */
-export function opening(
-  { ports }: StandaloneProgram,
-  options = SMALL,
-): (done: StoreCallback<LogStore | null>) => void {
-  return (done) => openWal({ ...ports, node: OWNER, options }, done);
+export function opening({ ports }: StandaloneProgram): (done: StoreCallback<LogStore | null>) => void {
+  return (done) => openWal({ ...ports, node: OWNER, options: SMALL }, done);
 }
 
 /** A store with several logs, together with a model of their expected contents. */
 export class KeptLogs {
   readonly #program: StandaloneProgram;
-  #store: LogStore | null = null;
-  #logs: readonly GroupLog[] = [];
+  readonly store: LogStore;
+  readonly logs: readonly GroupLog[];
   /** The acknowledged contents. */
   #kept: readonly Content[] = Array.from({ length: GROUPS }, () => NOTHING);
   /** The contents before the last write. */
   #before = this.#kept;
-  /** The contents after each in-flight change. */
-  #underWay: (readonly Content[])[] = [];
-  /**
-   * The contents after each change that the disk rejected. Until a later change is durable, a restart may find a rejected change on disk
-   * anyway.
-   */
-  #doubtful: (readonly Content[])[] = [];
 
-  /** Opens the store. */
+  /** Opens a new store. */
   constructor(program: StandaloneProgram) {
     this.#program = program;
-    this.open();
-  }
-
-  get store(): LogStore {
-    check(this.#store !== null, 'the store is open');
-    return this.#store;
-  }
-
-  get logs(): readonly GroupLog[] {
-    return this.#logs;
-  }
-
-  /** Opens the store and compares it with the model. */
-  open(): void {
-    this.#store = this.#program.call(opening(this.#program)) as LogStore;
-    this.#logs = openLogs(this.#program, this.#store);
-    const found = contentsOf(this.#program, this.#logs);
-    const text = allText(found);
-    const allowed = [this.#kept, ...this.#underWay, ...this.#doubtful];
-    const match = allowed.find((contents) => allText(contents) === text);
-    const words = allowed.map(allText).join('\n-- or --\n');
-    check(
-      match !== undefined,
-      `after a start, a standalone log is\n${text}\nbut the allowed contents are\n${words}`,
-    );
-    this.#kept = match;
-    this.#underWay = [];
-    this.#doubtful = [];
+    this.store = program.call(opening(program)) as LogStore;
+    this.logs = openLogs(program, this.store);
   }
 
   /**
@@ -110,46 +73,26 @@ export class KeptLogs {
       check(this.#program.files === before, 'a damaged log that is refused is unchanged');
       return error;
     }
-    this.#store = value as LogStore;
-    this.#logs = openLogs(this.#program, this.#store);
-    const found = contentsOf(this.#program, this.#logs);
+    const found = contentsOf(this.#program, openLogs(this.#program, value as LogStore));
     const text = found.map(entriesText).join('\n');
     const isWhole = text === this.#kept.map(entriesText).join('\n');
     const isDoubted = found.some(({ hardState }) => hardState.doubt);
     const isCut = isDoubted && text === this.#before.map(entriesText).join('\n');
-    check(isWhole || isCut, `a damaged log is read as\n${text}\nbut was\n${allText(this.#kept)}`);
+    check(
+      isWhole || isCut,
+      `a damaged log is read as\n${text}\nbut was\n${this.#kept.map(entriesText).join('\n')}`,
+    );
     const promises = found.map(promisesText).join();
     check(promises === this.#kept.map(promisesText).join(), `a damaged log has the hard state ${promises}`);
-    this.#kept = found;
-    this.#before = found;
     return null;
-  }
-
-  /** Submits a change to one of the logs. */
-  change(): void {
-    const { random } = this.#program;
-    const now = this.#underWay.at(-1) ?? this.#kept;
-    const number = random.below(GROUPS);
-    const content = now[number] as Content;
-    const change = drawChange(random, content);
-    const after = now.with(number, changed(content, change));
-    this.#underWay.push(after);
-    submit(this.#logs[number] as GroupLog, change, (error) => {
-      check(error === null, `a ${change.kind} is refused: ${error?.message}`);
-      check(this.#underWay.shift() === after, `a ${change.kind} completes out of order`);
-      if (isWritten(change, content)) this.#before = this.#kept;
-      if (isWritten(change, content) && change.kind !== 'prune') this.#doubtful = [];
-      this.#kept = after;
-    });
   }
 
   /**
    * Appends an entry of this size to the first log. With `commits`, the same write starts a new term and commits the entry, as a
-   * sole voter may. Returns the disk's error, or null.
+   * sole voter may.
    */
-  append(bytes: number, commits = false): SmaltiError | null {
+  append(bytes: number, commits: boolean): void {
     const [content] = this.#kept as readonly [Content];
-    const [log] = this.#logs as readonly [GroupLog];
     const { hardState } = content;
     const { index, term } = lastOf(content);
     const entries = drawEntries(this.#program.random, index + 1, 1, term, bytes);
@@ -159,36 +102,28 @@ export class KeptLogs {
       commit: offset(index, 1),
       doubt: false,
     };
-    const write = commits ? { entries, hardState: promise } : { entries };
-    const after = this.#kept.with(0, changed(content, { kind: 'write', write }));
-    const { error } = this.#program.ask((done) => log.write(write, done));
-    if (error === null) {
-      this.#before = this.#kept;
-      this.#kept = after;
-      this.#doubtful = [];
-      return null;
-    }
-    this.#doubtful.push(after);
-    return error;
+    this.#make(0, { kind: 'write', write: commits ? { entries, hardState: promise } : { entries } });
   }
 
-  /** Waits until every change is durable. */
-  complete(): void {
-    const isDone = this.#program.sim.runUntilSync(() => this.#underWay.length === 0, 60_000);
-    check(isDone, 'every change of a log completes');
-  }
-
-  /** Makes changes one at a time, waiting for each to be durable. */
+  /** Makes random changes one at a time. */
   grow(changes: number): void {
+    const { random } = this.#program;
     for (let i = 0; i < changes; i++) {
-      this.change();
-      this.complete();
+      const number = random.below(GROUPS);
+      this.#make(number, drawChange(random, this.#kept[number] as Content));
     }
   }
 
   close(): void {
     this.#program.call((done) => this.store.close(done));
-    this.#store = null;
+  }
+
+  /** Changes one of the logs, and waits until the change is durable. */
+  #make(number: number, change: Change): void {
+    const content = this.#kept[number] as Content;
+    this.#program.call((done) => submit(this.logs[number] as GroupLog, change, done));
+    if (isWritten(change, content)) this.#before = this.#kept;
+    this.#kept = this.#kept.with(number, changed(content, change));
   }
 }
 
@@ -213,8 +148,4 @@ function contentsOf(program: StandaloneProgram, logs: readonly GroupLog[]): read
     );
     return { base, entries, hardState };
   });
-}
-
-function allText(contents: readonly Content[]): string {
-  return contents.map(textOf).join('\n');
 }

@@ -66,9 +66,3 @@ export function entriesText({ base, entries }: Pick<Content, 'base' | 'entries'>
 export function promisesText({ hardState: { term, vote } }: Pick<Content, 'hardState'>): string {
   return `term ${term}, vote for ${vote}`;
 }
-
-/** Formats the whole contents as a string. */
-export function textOf(content: Content): string {
-  const { commit, doubt } = content.hardState;
-  return `${entriesText(content)} ${promisesText(content)}, commit ${commit}${doubt ? ', in doubt' : ''}`;
-}

@@ -1,12 +1,10 @@
 import { ByteWriter, fromHex } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import type { SimRandom } from '@smalti/simulator';
-import type { ComponentScenario } from '../component-scenario.ts';
-import { overwrite } from '../disks.ts';
-import { check, type StandaloneProgram } from '../standalone-program.ts';
 import { drawEntries } from './draw-change.ts';
 import { groupOf, KeptLogs, opening } from './kept-logs.ts';
 import { batchBytes, type Claims, endOfLog, SECTOR, segmentPath } from './log-bytes.ts';
+import { check, type LogScenario, type StandaloneProgram } from './standalone-program.ts';
 
 const PROMISES = 'hard-state';
 const KINDS = { segment: 1, group: 2, open: 3, write: 4, prune: 5, reset: 6, copy: 7 } as const;
@@ -83,19 +81,19 @@ function refuses(program: StandaloneProgram, segment: number, at: number): void 
 }
 
 /** A buggy program has appended invalid records with valid checksums. */
-export const logNonsense: ComponentScenario = {
+export const logNonsense: LogScenario = {
   name: 'a log that makes no sense',
   run: (program) => {
     const { identity, end } = closedLogs(program);
     const nonsense = program.random.pick(INVALID_BATCHES)(program.random);
     const bytes = batchBytes(identity, end, end.segment, nonsense);
-    overwrite(program, segmentPath(end.segment), SECTOR * end.at, bytes);
+    program.overwrite(segmentPath(end.segment), SECTOR * end.at, bytes);
     refuses(program, end.segment, end.at);
   },
 };
 
 /** A segment claims to continue the previous one, but does not. */
-export const strangeSegment: ComponentScenario = {
+export const strangeSegment: LogScenario = {
   name: 'a segment that does not go on from the one before',
   run: (program) => {
     const { logs, identity, end } = closedLogs(program);
@@ -113,9 +111,9 @@ export const strangeSegment: ComponentScenario = {
         .varint(index + 1);
       table.raw(record('group').raw(bases.finish()).raw(new Uint8Array(5)).finish());
     }
-    overwrite(program, segmentPath(segment), 0, new Uint8Array(length));
+    program.overwrite(segmentPath(segment), 0, new Uint8Array(length));
     const bytes = batchBytes(identity, end, segment, { table: table.finish() });
-    overwrite(program, segmentPath(segment), 0, bytes);
+    program.overwrite(segmentPath(segment), 0, bytes);
     refuses(program, segment, 0);
   },
 };
@@ -130,7 +128,7 @@ const CLAIMS: readonly ((sequence: number) => Claims)[] = [
  * The last batch is invalid or truncated. It may have been acknowledged, so the logs keep the earlier batches and report that entries
  * may be lost (doubt).
  */
-export const doubtfulEnd: ComponentScenario = {
+export const doubtfulEnd: LogScenario = {
   name: 'a log whose end is in doubt',
   run: (program) => {
     const { random } = program;
@@ -145,13 +143,13 @@ export const doubtfulEnd: ComponentScenario = {
     const batch = { table: random.pick(tables), frames: random.bytes(900) };
     const bytes = batchBytes(identity, end, end.segment, batch, claims);
     if (!isWhole) bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1;
-    overwrite(program, segmentPath(end.segment), SECTOR * end.at, bytes);
+    program.overwrite(segmentPath(end.segment), SECTOR * end.at, bytes);
     check(logs.openDamaged() === null, 'a log whose last batch alone is damaged is opened');
   },
 };
 
 /** A hard state is invalid but has a valid checksum. The store uses the other copy, and trusts neither if both are bad. */
-export const strangePromises: ComponentScenario = {
+export const strangePromises: LogScenario = {
   name: 'promises that make no sense',
   run: (program) => {
     const { logs } = closedLogs(program);
@@ -161,7 +159,7 @@ export const strangePromises: ComponentScenario = {
     const bytes = new ByteWriter().raw(head).u32(sum).raw(body).finish();
     const copies = [0, program.node.disk.contents(PROMISES).length / 2];
     const changed = program.random.pick([copies, copies.slice(0, 1), copies.slice(1)]);
-    for (const at of changed) overwrite(program, PROMISES, at, bytes);
+    for (const at of changed) program.overwrite(PROMISES, at, bytes);
     const refusal = logs.openDamaged();
     const isRight = changed.length === 2 ? refusal?.details.file === PROMISES : refusal === null;
     check(isRight, `with ${changed.length} invalid copies of its hard state a log gets ${refusal?.message}`);

@@ -1,9 +1,13 @@
-import type { ErrorCode, SmaltiError, StoreCallback } from '@smalti/core';
+import type { DiskFile, ErrorCode, SmaltiError, StoreCallback } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
 import { type SimNode, type SimPorts, SimRandom, Simulation } from '@smalti/simulator';
 
-/** Longer than any background work of a store, in milliseconds. */
-const REST_MS = 1_000;
+/** A scenario in which a program uses a log store on its own. */
+export interface LogScenario {
+  readonly name: string;
+  /** @throws Error if the store violates its contract. */
+  readonly run: (program: StandaloneProgram) => void;
+}
 
 /** The result of a call. */
 export interface CallResult<T> {
@@ -45,26 +49,23 @@ export class StandaloneProgram {
     return error as SmaltiError;
   }
 
-  /** Lets the store's background work finish. */
-  rest(): void {
-    this.sim.runSync(this.sim.now + REST_MS);
-  }
-
-  /** Waits for a promise and returns its result, whether it resolves or rejects. */
-  async promised<T>(work: Promise<T>): Promise<CallResult<T | null>> {
-    const reported = work.then(
-      (value) => ({ error: null, value }),
-      (error: SmaltiError) => ({ error, value: null }),
+  /** Writes bytes at an offset as another program would, creating the file if needed and keeping the surrounding data. */
+  overwrite(path: string, offset: number, bytes: Uint8Array): void {
+    const { disk } = this.node;
+    const file = this.sim.call<DiskFile>((done) =>
+      disk.open(path, disk.paths().includes(path) ? 'existing' : 'create', done),
     );
-    this.rest();
-    return reported;
+    this.sim.call<void>((done) => file.writeAndSync(offset, bytes, done));
+    this.sim.call<void>((done) => file.close(done));
+    this.sim.call<void>((done) => disk.syncDirectory('', done));
   }
 
-  /** Ends the process by a kill or a power loss, and starts a new one. */
-  restart(how: 'kill' | 'power loss'): void {
-    if (how === 'kill') this.node.kill();
-    else this.node.crash({ random: this.random });
-    this.node.restart();
+  /** Truncates a file to this length. */
+  shorten(path: string, length: number): void {
+    const file = this.sim.call<DiskFile>((done) => this.node.disk.open(path, 'existing', done));
+    this.sim.call<void>((done) => file.truncate(length, done));
+    this.sim.call<void>((done) => file.sync(done));
+    this.sim.call<void>((done) => file.close(done));
   }
 
   /** A fingerprint of all files on the disk except the lock, for detecting changes. */
