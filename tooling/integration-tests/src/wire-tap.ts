@@ -1,5 +1,4 @@
 import {
-  type Bond,
   type BondCredentials,
   type BondEvents,
   FRAME_HEADER_BYTES,
@@ -8,6 +7,7 @@ import {
   type Transport,
   type TransportGroup,
 } from '@smalti/core';
+import { tappedGroup } from '@smalti/simulation/tapped-group';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 
 /** The bytes that each entry takes in a leader's in-memory log window, in addition to the entry's encoded frame. */
@@ -92,47 +92,18 @@ export class WireTap {
     events: BondEvents,
     from: string,
   ): TransportGroup {
-    const tapped = new WeakMap<Bond, Bond>();
-    const tap = (bond: Bond): Bond => {
-      const known = tapped.get(bond) ?? this.#tap(bond, from);
-      tapped.set(bond, known);
-      return known;
-    };
     const local = () => ({ ...credentials.local(), protocol: { min: 1, max: 2 } });
-    const group = transport.attach(this.older.has(from) ? { ...credentials, local } : credentials, {
-      bonded: (bond) => events.bonded(tap(bond)),
-      message: (bond, lane, bytes) => this.arrive(() => events.message(tap(bond), lane, bytes), lane, bytes),
-      writable: (bond, lane) => events.writable(tap(bond), lane),
-      objected: (bond) => events.objected?.(tap(bond)),
-      unbonded: (bond, reason) => events.unbonded(tap(bond), reason),
-      refused: (refusal) => events.refused(refusal),
-    });
-    return {
-      get bonds() {
-        return group.bonds.map(tap);
-      },
-      dial: (address) => group.dial(address),
-      undial: (address) => group.undial(address),
-      close: () => group.close(),
-    };
-  }
-
-  #tap(bond: Bond, from: string): Bond {
-    return {
-      peer: bond.peer,
-      group: bond.group,
-      protocol: bond.protocol,
-      pulse: bond.pulse,
-      send: (lane, bytes, topic) => {
+    const shown = this.older.has(from) ? { ...credentials, local } : credentials;
+    return tappedGroup((tapped) => transport.attach(shown, tapped), events, {
+      arrive: (_, lane, bytes, deliver) => this.arrive(() => deliver(bytes), lane, bytes),
+      send: (bond, lane, bytes, topic) => {
         const { body } = decodeMessage(bytes);
         const sent = bond.send(lane, bytes, topic);
         this.most[lane] = Math.max(this.most[lane], bond.queued(lane));
         if (sent) this.#saw({ at: this.#clock.now, from, to: bond.peer.id, lane, body });
         return sent;
       },
-      queued: (lane) => bond.queued(lane),
-      close: (reason, detail) => bond.close(reason, detail),
-    };
+    });
   }
 
   #saw(sent: Sent): void {

@@ -143,26 +143,18 @@ export const EXCLUSIVE_FAULTS: readonly Fault[] = [
   removedFile,
 ];
 
-/** Faults for runs with a rolling upgrade. */
-export const OF_UPGRADES: readonly Fault[] = [oldProgram];
-
-/** Faults that simulate buggy nodes, which get their own runs: see `plan.ts`. */
-export const OF_BUGS: readonly Fault[] = [confusedNode];
-
-/** Faults for runs with third-party sync strategies. */
-export const OF_PLUGINS: readonly Fault[] = [unrulyWay, wrongWays];
+/** The faults that only runs with a certain feature have: a rolling upgrade, buggy nodes, third-party sync strategies. See `plan.ts`. */
+const SPECIAL_FAULTS: readonly Fault[] = [
+  oldProgram,
+  confusedNode,
+  unrulyWay,
+  wrongWays,
+  otherStrategies,
+  slowLeader,
+];
 
 export function faultOf(name: string): Fault {
-  const fault = [
-    ...FAULTS,
-    ...LONG_FAULTS,
-    ...STAGED,
-    ...OF_UPGRADES,
-    ...OF_BUGS,
-    ...OF_PLUGINS,
-    otherStrategies,
-    slowLeader,
-  ].find((each) => each.name === name);
+  const fault = [...FAULTS, ...LONG_FAULTS, ...STAGED, ...SPECIAL_FAULTS].find((each) => each.name === name);
   if (fault === undefined) throw new Error(`fault not found: ${name}`);
   return fault;
 }

@@ -1,4 +1,4 @@
-import type { Fault } from './fault.ts';
+import { type Fault, repeat } from './fault.ts';
 
 const POLL_INTERVAL_MS = 50;
 /** The probability that a connection is dropped between two checks. */
@@ -34,9 +34,8 @@ export const crowdedLines: Fault = {
       thin.add(id);
       set(id, { bytesPerMs: Number(bytesPerMs) });
     };
-    let over = false;
-    const look = (): void => {
-      if (over) return;
+    crowd(String(target));
+    const stop = repeat(world, POLL_INTERVAL_MS, 'who catches up', () => {
       for (const { id, live } of world.members) {
         if (!thin.has(id) && live?.status().sync?.session) crowd(id);
       }
@@ -44,12 +43,9 @@ export const crowdedLines: Fault = {
         const other = world.random.pick(world.ids);
         if (other !== id && world.random.chance(GIVEN_UP)) network.reset(other, id);
       }
-      world.sim.schedule(POLL_INTERVAL_MS, 'who catches up', look);
-    };
-    crowd(String(target));
-    look();
+    });
     return () => {
-      over = true;
+      stop();
       for (const id of thin) {
         set(id, {});
         // Reset the connections, or data already in flight would still arrive at the slow rate.

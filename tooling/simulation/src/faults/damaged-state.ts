@@ -1,7 +1,7 @@
 import { StateSection } from '@smalti/core';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';
 import { bitsOfPart, rot } from './rotten-part.ts';
 
 const POLL_INTERVAL_MS = 100;
@@ -17,16 +17,9 @@ export const damagedState: Fault = {
   inject: (world, params) => {
     const member = targetOf(world, params);
     if (world.settings.checkpoints === undefined || member.lost) return null;
-    let over = false;
-    const look = (): void => {
-      if (over) return;
-      if (!damage(world, member, Number(params.bit)))
-        world.sim.schedule(POLL_INTERVAL_MS, 'look for a state', look);
-    };
-    look();
-    return () => {
-      over = true;
-    };
+    return repeat(world, POLL_INTERVAL_MS, 'look for a state', () =>
+      damage(world, member, Number(params.bit)),
+    );
   },
 };
 

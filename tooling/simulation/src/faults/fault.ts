@@ -44,5 +44,17 @@ export function restartAfter(world: World, member: Member, downMs: FaultParams[s
   });
 }
 
+/** Calls `step` now and then every `everyMs`, until it returns true or the returned function is called. */
+export function repeat(world: World, everyMs: number, label: string, step: () => unknown): () => void {
+  let isOver = false;
+  const again = (): void => {
+    if (!isOver && step() !== true) world.sim.schedule(everyMs, label, again);
+  };
+  again();
+  return () => {
+    isOver = true;
+  };
+}
+
 /** The undo function of faults that need none. */
 export const nothing = (): void => {};

@@ -1,4 +1,4 @@
-import { drawTarget, type Fault, targetOf } from './fault.ts';
+import { drawTarget, type Fault, repeat, targetOf } from './fault.ts';
 
 /** A node is repeatedly disconnected and reconnected. */
 export const flapping: Fault = {
@@ -11,7 +11,6 @@ export const flapping: Fault = {
   inject: (world, params) => {
     const { id } = targetOf(world, params);
     const { network } = world.sim;
-    let over = false;
     let cut = false;
     const set = (to: boolean): void => {
       cut = to;
@@ -21,14 +20,9 @@ export const flapping: Fault = {
         else network.heal(id, other);
       }
     };
-    const flap = (): void => {
-      if (over) return;
-      set(!cut);
-      world.sim.schedule(Number(params.everyMs), 'flap', flap);
-    };
-    flap();
+    const stop = repeat(world, Number(params.everyMs), 'flap', () => set(!cut));
     return () => {
-      over = true;
+      stop();
       set(false);
     };
   },

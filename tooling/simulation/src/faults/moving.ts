@@ -1,4 +1,4 @@
-import type { Fault } from './fault.ts';
+import { type Fault, repeat } from './fault.ts';
 
 const POLL_INTERVAL_MS = 100;
 
@@ -12,10 +12,8 @@ export const moving: Fault = {
   draw: (random, nodes) => ({ order: random.shuffle(nodes), pauseMs: random.between(0, 1_000) }),
   inject: (world, { order, pauseMs }) => {
     const waiting = (order as readonly string[]).map((id) => world.member(id));
-    let over = false;
     let rested = 0;
-    const look = (): void => {
-      if (over) return;
+    return repeat(world, POLL_INTERVAL_MS, 'look who moves next', () => {
       const { now } = world.sim;
       const isFound = !world.members.some((member) => world.isLookedForElsewhere(member));
       const next = isFound && now >= rested ? waiting.findIndex((member) => world.isListed(member)) : -1;
@@ -24,11 +22,7 @@ export const moving: Fault = {
         world.move(member);
         rested = now + Number(pauseMs);
       }
-      if (waiting.length > 0) world.sim.schedule(POLL_INTERVAL_MS, 'look who moves next', look);
-    };
-    look();
-    return () => {
-      over = true;
-    };
+      return waiting.length === 0;
+    });
   },
 };

@@ -1,4 +1,4 @@
-import type { Fault } from './fault.ts';
+import { type Fault, repeat } from './fault.ts';
 
 const POLL_INTERVAL_MS = 50;
 
@@ -12,15 +12,10 @@ export const noRoomToCatchUp: Fault = {
     fullMs: Math.round(random.between(100, 3_000)),
   }),
   inject: (world, { spare, copyOnWrite, fullMs }) => {
-    let over = false;
     let free = (): void => {};
-    const look = (): void => {
-      if (over) return;
+    const stop = repeat(world, POLL_INTERVAL_MS, 'look who catches up', () => {
       const member = world.members.find(({ live }) => live?.status().sync?.session != null);
-      if (member === undefined) {
-        world.sim.schedule(POLL_INTERVAL_MS, 'look who catches up', look);
-        return;
-      }
+      if (member === undefined) return false;
       const { disk } = member.sim;
       member.wasFull = true;
       disk.capacity = disk.used + Number(spare);
@@ -31,10 +26,10 @@ export const noRoomToCatchUp: Fault = {
         disk.capacity = Number.POSITIVE_INFINITY;
       };
       world.sim.schedule(Number(fullMs), `room for ${member.id}`, () => free());
-    };
-    look();
+      return true;
+    });
     return () => {
-      over = true;
+      stop();
       free();
     };
   },

@@ -1,4 +1,4 @@
-import type { Fault } from './fault.ts';
+import { type Fault, repeat } from './fault.ts';
 
 /** The leader pauses repeatedly, too briefly to lose leadership, like an overloaded process. */
 export const stutter: Fault = {
@@ -10,9 +10,7 @@ export const stutter: Fault = {
   }),
   inject: (world, { forMs, everyMs }) => {
     const { sim } = world;
-    let over = false;
-    const stand = (): void => {
-      if (over) return;
+    return repeat(world, Number(everyMs), 'stands still', () => {
       const process = world.leader?.sim.process;
       if (process?.alive && !process.paused) {
         process.pause();
@@ -20,11 +18,6 @@ export const stutter: Fault = {
           if (process.paused) process.resume();
         });
       }
-      sim.schedule(Number(everyMs), 'stands still', stand);
-    };
-    stand();
-    return () => {
-      over = true;
-    };
+    });
   },
 };

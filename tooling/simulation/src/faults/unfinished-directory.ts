@@ -1,5 +1,5 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
+import { drawTarget, type Fault, nothing, restartAfter, targetOf } from './fault.ts';
 
 /** Roughly the number of disk operations that the stores need to create their directories. */
 const STEPS = 60;
@@ -18,11 +18,9 @@ export const unfinishedDirectory: Fault = {
     if (member.lost || member.heldDown || !world.budget.spend(member.id)) return null;
     world.wipe(member);
     const { after, stage, ending } = params;
-    world.traps.atDisk(member.id, Number(after), stage as DiskStage, ending as 'kill', () => {
-      world.sim.schedule(20, 'restart', () => {
-        if (!member.heldDown) world.boot(member);
-      });
-    });
+    world.traps.atDisk(member.id, Number(after), stage as DiskStage, ending as 'kill', () =>
+      restartAfter(world, member, 20),
+    );
     return nothing;
   },
 };

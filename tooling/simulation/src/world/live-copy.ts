@@ -1,31 +1,19 @@
 import {
   type BondEvents,
   type BootNonce,
+  type Logger,
   memberKey,
   type SmaltiError,
   silentLogger,
-  silentMeter,
   type Transport,
   toBootNonce,
   toHex,
 } from '@smalti/core';
-import { nodeHasher } from '@smalti/platform-node';
-import { createNode, type JoinOptions, type Platform } from '@smalti/raft';
-import { type SimPorts, SimProcess, SimRandom } from '@smalti/simulator';
-import type { Hub } from '@smalti/transport-memory';
-import type { KvCommand, KvResult } from './kv-machine.ts';
+import type { SimProcess } from '@smalti/simulator';
 import type { Member } from './member.ts';
-import { openStores, type Place } from './open-stores.ts';
-import { CountingKv } from './programs.ts';
-import { TIMING } from './settings.ts';
+import { openStores } from './open-stores.ts';
+import { SideProcess } from './side-process.ts';
 import type { World } from './world.ts';
-
-/** The dependencies that a copy of a node needs to join the group. They are the same as the original node's. */
-export interface CopyDeps {
-  readonly hub: Hub;
-  readonly place: Place;
-  readonly sync: JoinOptions<KvCommand, string, KvResult>['sync'];
-}
 
 /**
  * A copy of a running node's directory, started elsewhere under the same id. The peers keep their connections to the original, and the
@@ -45,53 +33,32 @@ export class LiveCopy {
   #stops = false;
   #over = false;
 
-  constructor(world: World, of: Member, number: number, { hub, place, sync }: CopyDeps) {
+  constructor(world: World, of: Member, number: number) {
+    const { hub } = world;
     const { id, sim } = of;
     this.#world = world;
     this.#of = of;
     this.#address = `${id}-copy-${number}`;
-    this.#process = new SimProcess(world.sim, this.#address, 1, sim.wall);
+    const side = new SideProcess(world, of, this.#address);
+    this.#process = side.process;
     const unlisten = sim.onCrash(() => this.end());
     this.#end = () => {
       unlisten();
       this.#process.kill();
       hub.kill(this.#address);
     };
-    const { clock, scheduler } = this.#process;
-    const disk = sim.disk.clone(world.sim, { name: `${this.#address}:` }).forProcess(this.#process);
-    const random = new SimRandom(`${this.#address} of ${world.settings.seed}`);
-    this.#boot = toBootNonce(toHex(random.bytes(8)));
-    const ports: SimPorts = { clock, scheduler, random, hasher: nodeHasher, disk };
-    openStores(id, ports, world.settings, place, (error, stores) => {
+    const ports = side.portsOn(sim.disk.clone(world.sim, { name: `${this.#address}:` }));
+    this.#boot = toBootNonce(toHex(side.random.bytes(8)));
+    openStores(id, ports, world.settings, side.place, (error, stores) => {
       if (stores === null) {
         world.tell(`the copy of ${id} does not open: ${error?.message}`);
         this.end();
         return;
       }
-      const platform: Platform = { ...ports, logger: this.#logger, meter: silentMeter };
       const transport = this.#observed(hub.transport(this.#address, ports));
-      const node = createNode({
-        network: place.network,
-        platform,
-        store: stores.log,
-        transport,
-        boot: this.#boot,
-      });
-      const machine = new CountingKv({ applied: () => {}, restored: () => {} }, null, {
-        atOnce: false,
-        inForce: () => {},
-      });
-      const { checkpoints: store } = stores;
-      node
-        .join({
-          keys: [place.key],
-          machine,
-          sync,
-          join: world.members.map(({ address }) => address),
-          timing: TIMING,
-          ...(store === null ? {} : { checkpoints: { store } }),
-        })
-        .catch(() => this.end());
+      const join = world.members.map(({ address }) => address);
+      const node = { transport, join, logger: this.#logger, boot: this.#boot };
+      side.join(ports, stores, node).joining.catch(() => this.end());
     });
   }
 
@@ -107,7 +74,7 @@ export class LiveCopy {
   }
 
   /** A node that stops logs the reason immediately. */
-  get #logger(): Platform['logger'] {
+  get #logger(): Logger {
     return {
       ...silentLogger,
       error: (message, fields) => {

@@ -25,8 +25,9 @@ import {
 import { nodeHasher } from '@smalti/platform-node';
 import { foundFrom } from '@smalti/raft';
 import type { SimRandom } from '@smalti/simulator';
-import { type CopiedStores, FORGED, settled } from './directory-copy.ts';
+import { type CopiedStores, FORGED } from './directory-copy.ts';
 import { KvSnapshot, noValues } from './kv-snapshot.ts';
+import { settled } from './side-process.ts';
 
 type Parts = Map<PartName, Uint8Array>;
 

@@ -1,8 +1,9 @@
-import type { Bond, BondEvents, GroupId, Lane, Transport, TransportGroup } from '@smalti/core';
+import type { Bond, GroupId, Transport, TransportGroup } from '@smalti/core';
 import { decodeMessage, type GroupMessage } from '@smalti/wire';
 import type { Truth } from '../observe/truth.ts';
 import type { Confusion } from './confusion.ts';
 import type { Disorder } from './disorder.ts';
+import { type Tap, tappedGroup } from './tapped-group.ts';
 
 /** The hooks and settings of an observed transport, other than `truth`. */
 export interface TransportWatch {
@@ -53,102 +54,50 @@ export function observedTransport(
     ...(transport.reachedWithinMs === undefined ? {} : { reachedWithinMs: transport.reachedWithinMs }),
     attach: (credentials, events): TransportGroup => {
       if (!credentials.groups().includes(watch.of)) return transport.attach(credentials, events);
-      const bonds = new Map<Bond, ObservedBond>();
-      const group = transport.attach(credentials, observedEvents(events, node, bonds, watch));
+      const group = tappedGroup(
+        (tapped) => transport.attach(credentials, tapped),
+        events,
+        tapOf(node, watch),
+      );
       groups.add(group);
-      return {
-        get bonds() {
-          return group.bonds.map((bond) => bonds.get(bond) ?? bond);
-        },
-        dial: (address) => group.dial(address),
-        undial: (address) => group.undial(address),
-        close: () => {
-          groups.delete(group);
-          group.close();
-        },
-      };
+      return group;
     },
     close: () => transport.close(),
   };
 }
 
-function observedEvents(
-  events: BondEvents,
-  node: string,
-  bonds: Map<Bond, ObservedBond>,
-  watch: TransportWatch,
-): BondEvents {
-  const known = (bond: Bond): ObservedBond => {
-    const seen = bonds.get(bond);
-    if (seen !== undefined) return seen;
-    const observed = new ObservedBond(bond, node, watch);
-    bonds.set(bond, observed);
-    return observed;
-  };
+function tapOf(node: string, watch: TransportWatch): Tap {
+  const { truth, disorder, confusion } = watch;
+  const ended = new WeakSet<Bond>();
   return {
-    bonded: (bond) => events.bonded(known(bond)),
-    message: (bond, lane, bytes) => {
-      const observed = known(bond);
-      const deliver = (copy: Uint8Array): void => {
-        if (bonds.has(bond)) events.message(observed, lane, copy);
-      };
-      if (lane === 'control' && watch.disorder.active) watch.disorder.arrived(node, bytes, deliver);
-      else deliver(bytes);
+    send(bond, lane, bytes, topic) {
+      if (!watch.alive() || watch.leaving()) return false;
+      for (const wrong of confusion.before(bytes)) bond.send(lane, wrong);
+      const sent = bond.send(lane, bytes, topic);
+      const queued = bond.queued(lane);
+      if (sent)
+        truth.sent({
+          from: node,
+          to: bond.peer.id,
+          lane,
+          body: decodeMessage(bytes).body,
+          bytes: bytes.length,
+          queued,
+        });
+      else if (queued > 0) truth.withoutRoom += 1;
+      return sent;
     },
-    writable: (bond, lane) => events.writable(known(bond), lane),
-    objected: (bond) => events.objected?.(known(bond)),
-    unbonded: (bond, reason) => {
-      const observed = known(bond);
-      bonds.delete(bond);
-      events.unbonded(observed, reason);
+    arrive(bond, lane, bytes, deliver) {
+      if (lane !== 'control' || !disorder.active) return deliver(bytes);
+      disorder.arrived(node, bytes, (copy) => {
+        if (!ended.has(bond)) deliver(copy);
+      });
     },
-    refused: (refusal) => events.refused(refusal),
+    unbonded: (bond) => ended.add(bond),
   };
 }
 
 /** True if a message may arrive twice, or after one that was sent later. */
 export function isReorderable(bytes: Uint8Array): boolean {
   return REORDERABLE_TYPES.has(decodeMessage(bytes).body.type);
-}
-
-class ObservedBond implements Bond {
-  readonly peer: Bond['peer'];
-  readonly group: Bond['group'];
-  readonly protocol: Bond['protocol'];
-  readonly pulse: Bond['pulse'];
-  readonly #bond: Bond;
-  readonly #node: string;
-  readonly #watch: TransportWatch;
-
-  constructor(bond: Bond, node: string, watch: TransportWatch) {
-    this.peer = bond.peer;
-    this.group = bond.group;
-    this.protocol = bond.protocol;
-    this.pulse = bond.pulse;
-    this.#bond = bond;
-    this.#node = node;
-    this.#watch = watch;
-  }
-
-  send(lane: Lane, bytes: Uint8Array, topic?: string): boolean {
-    if (!this.#watch.alive() || this.#watch.leaving()) return false;
-    for (const wrong of this.#watch.confusion.before(bytes)) this.#bond.send(lane, wrong);
-    const sent = this.#bond.send(lane, bytes, topic);
-    if (!sent) {
-      if (this.#bond.queued(lane) > 0) this.#watch.truth.withoutRoom += 1;
-      return false;
-    }
-    const { body } = decodeMessage(bytes);
-    const queued = this.#bond.queued(lane);
-    this.#watch.truth.sent({ from: this.#node, to: this.peer.id, lane, body, bytes: bytes.length, queued });
-    return true;
-  }
-
-  queued(lane: Lane): number {
-    return this.#bond.queued(lane);
-  }
-
-  close(reason: Parameters<Bond['close']>[0], detail: string): void {
-    this.#bond.close(reason, detail);
-  }
 }

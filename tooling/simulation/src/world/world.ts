@@ -28,7 +28,7 @@ import { Confusion } from './confusion.ts';
 import { Disorder } from './disorder.ts';
 import { HealthTracker } from './health-tracker.ts';
 import { Liar } from './liar.ts';
-import { type CopyDeps, LiveCopy } from './live-copy.ts';
+import { LiveCopy } from './live-copy.ts';
 import { Member } from './member.ts';
 import { observedSnapshots } from './observed-snapshots.ts';
 import { observedStore } from './observed-store.ts';
@@ -96,7 +96,7 @@ export class World {
     'room refused, and no power': 0,
     'leader back at a joint step': 0,
   };
-  readonly #hub: Hub;
+  readonly hub: Hub;
   readonly programs: Programs;
   /** The latency of an operation on a healthy disk, in milliseconds. */
   readonly latency = ({ kind }: DiskOperation): number =>
@@ -130,7 +130,7 @@ export class World {
       this.sim.network,
       (id) => this.members.find((member) => member.id === id)?.address ?? id,
     );
-    this.#hub = memoryHub({ ...this.sim.node('world').ports, medium, limits });
+    this.hub = memoryHub({ ...this.sim.node('world').ports, medium, limits });
     this.members = ids.map((id, i) => {
       const { latency } = this;
       const observer = settings.others > 0 && i === ids.length - 1;
@@ -225,7 +225,7 @@ export class World {
       unlisten();
       if (member.condition === 'starting' && sim.process === process) this.starting -= 1;
     });
-    openStores(id, ports, this.settings, this.#place, (error, stores) => {
+    openStores(id, ports, this.settings, this.place, (error, stores) => {
       if (!current()) this.starting -= 1;
       else if (stores === null) this.#gaveUp(member, error as SmaltiError);
       else this.#join(member, stores, ports, current);
@@ -234,26 +234,26 @@ export class World {
 
   /** Starts a copy of a running node's directory under the same id. */
   copy(member: Member): void {
-    this.copies.push(new LiveCopy(this, member, this.copies.length + 1, this.means));
+    this.copies.push(new LiveCopy(this, member, this.copies.length + 1));
   }
 
   /** Recovers a new cluster from this node's data. @returns the contents of the new cluster's state machine. */
   async succeed(member: Member): Promise<readonly [string, string][]> {
     this.starting += 1;
     try {
-      return await succeed(this, member, this.means);
+      return await succeed(this, member);
     } finally {
       this.starting -= 1;
     }
   }
 
-  /** What a process needs to join the group, besides its stores and state machine. */
-  get means(): CopyDeps {
-    return { hub: this.#hub, place: this.#place, sync: this.#waysOf(new Liar(), null) };
+  /** Returns new sync strategies for a process that is not one of the members. */
+  strategies(): readonly SyncStrategy[] {
+    return this.#waysOf(new Liar(), null);
   }
 
-  get #place(): Place {
-    const strategies = this.#waysOf(new Liar(), null).map(({ signature }) => signature);
+  get place(): Place {
+    const strategies = this.strategies().map(({ signature }) => signature);
     const count = (name: string): void => {
       if (name === 'chunks.collected_bytes') this.truth.checkpoints.counts.collected += 1;
     };
@@ -277,7 +277,7 @@ export class World {
       alive: current,
       leaving: () => this.traps.leaving(id),
     };
-    const transport = observedTransport(this.#hub.transport(member.address, ports), id, watch);
+    const transport = observedTransport(this.hub.transport(member.address, ports), id, watch);
     member.queued = () => transport.queued;
     const scheduler = { ...ports.scheduler, pacer: busyPacer(ports.clock) };
     const platform: Platform = {
@@ -553,7 +553,7 @@ export class World {
       this.tell(`${id} is down`);
     }
     how();
-    this.#hub.kill(member.address);
+    this.hub.kill(member.address);
     Object.assign(member, { condition: 'down', group: null, machine: null, node: null, checkpoints: null });
     member.readiness = null;
     this.truth.ended(id);

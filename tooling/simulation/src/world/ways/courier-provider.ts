@@ -6,10 +6,10 @@ import {
   type PartName,
   type PeerId,
   type Settled,
-  type StoreCallback,
   type SyncProvider,
   type SyncProviderContext,
 } from '@smalti/core';
+import { settled } from '../side-process.ts';
 import type { CourierMessage, Delivery, EntriesRequest, PartsRequest } from './courier-messages.ts';
 
 type Context = SyncProviderContext<AnyStateMachine, CourierMessage>;
@@ -30,20 +30,13 @@ export class CourierProvider implements SyncProvider<AnyStateMachine, CourierMes
   }
 }
 
-/** Converts a callback-style call into a promise. */
-function given<T>(ask: (done: StoreCallback<T>) => void): Promise<T> {
-  return new Promise((resolve, reject) => {
-    ask((error, value) => (error === null ? resolve(value) : reject(error)));
-  });
-}
-
 /** Returns only committed entries. */
 async function entriesFor({ nonce, first, last, maxBytes }: EntriesRequest, cx: Context): Promise<Delivery> {
   const { available } = cx.log;
   const end = Math.min(last, available?.last ?? 0, cx.committed.index);
   if (available === null || first < available.first || end < first)
     return { kind: 'delivery', nonce, pieces: [] };
-  const entries = await given<readonly Entry[]>((done) =>
+  const entries = await settled<readonly Entry[]>((done) =>
     cx.log.read(first as Index, end as Index, maxBytes, done),
   );
   return { kind: 'delivery', nonce, pieces: [joinFrames(entries)] };
@@ -56,7 +49,7 @@ async function partsFor({ nonce, root, names }: PartsRequest, cx: Context): Prom
   if (snapshots === null || !snapshots.manifests().some((each) => each.root === root)) return none;
   const lease = snapshots.lease(root, cx.clock.now() + READ_MS);
   try {
-    const get = (name: PartName) => given<Uint8Array | null>((done) => snapshots.get(name, done));
+    const get = (name: PartName) => settled<Uint8Array | null>((done) => snapshots.get(name, done));
     const parts = await Promise.all(names.map(get));
     const pieces = parts.filter((part) => part !== null);
     return pieces.length < names.length ? none : { kind: 'delivery', nonce, pieces };
