@@ -19,7 +19,7 @@ describe('sim', () => {
     [['--hours', '0'], '--hours must be a number above 0'],
     [['--trace'], '--trace needs --seed or --plan'],
     [['--seed', '1', '--seeds', '2'], 'exclude each other'],
-    [['--keep'], '--entered and --keep need --coverage'],
+    [['--keep'], '--keep needs --coverage'],
     [['--sedes', '3'], 'sedes'],
   ])('refuses %j', async (args, why) => {
     const { code, text } = await run(sim, ...args);

@@ -26,7 +26,6 @@ Without flags other than --seeds, --first and --hours, the simulation of the who
   --trace        with --seed or --plan: print the events of the run
   --no-shrink    do not shrink a failing plan
   --coverage     list the branches of the product that no seed has covered
-  --entered FILE with --coverage: write the lines that each seed has covered, as JSON
   --keep         with --coverage: save this coverage as the baseline
 
 Exits with 0 if no invariant was violated, with 1 after a violation or a drop in coverage, and with 2 if a flag is invalid.
@@ -58,13 +57,11 @@ export function parseFlags(args: readonly string[]) {
     'no-shrink': SWITCH,
     coverage: SWITCH,
     keep: SWITCH,
-    entered: TEXT,
   });
   const { seed, plan } = values;
   if (values.trace && seed === undefined && plan === undefined)
     throw new RangeError('--trace needs --seed or --plan: it prints one run');
-  if (!values.coverage && (values.entered !== undefined || values.keep))
-    throw new RangeError('--entered and --keep need --coverage');
+  if (values.keep && !values.coverage) throw new RangeError('--keep needs --coverage');
   if (plan !== undefined && (seed ?? values.hours ?? values.seeds) !== undefined)
     throw new RangeError('--seed, --plan, --hours and --seeds exclude each other');
   return { ...values, seeds: seedsOf(values, ENOUGH_SEEDS), jobs: whole('--jobs', values.jobs ?? 1) };
@@ -88,8 +85,7 @@ async function run(flags: Flags, print: Print, coverage: Coverage | null): Promi
   }
   const { user, system } = process.cpuUsage(began);
   for (const line of totals.lines((user + system) / 1000)) print(line);
-  const { first = 1, coverage: lists = false, keep: keeps = false, entered } = flags;
-  if (entered !== undefined) coverage?.write(entered);
+  const { first = 1, coverage: lists = false, keep: keeps = false } = flags;
   if (coverage?.tell(print, { first: Number(first), lists, keeps })) return 1;
   if (totals.seeds >= ENOUGH_SEEDS && totals.missing.length > 0) {
     print(`never happened: ${totals.missing.join(', ')}`);

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { enteredOf, hasFallen, type Kept, percentOf } from './kept.ts';
 import type { Marks } from './marks.ts';
-import { type Lines, Reach } from './reach.ts';
+import { Reach } from './reach.ts';
 import { reasonsOf } from './reasons.ts';
 import { type Missed, reportOf, type Share, totalOf } from './report.ts';
 import { loadMarked, measuredSources } from './sources.ts';
@@ -17,7 +17,6 @@ const TEXT = 160;
 /** Measures which branches of the product a run of `sim` covers. */
 export class Coverage {
   readonly #reach: Reach;
-  readonly #lines: Record<string, Readonly<Record<string, readonly Lines[]>>> = {};
 
   /** Must be created before any product module is loaded. */
   constructor() {
@@ -28,12 +27,7 @@ export class Coverage {
 
   /** Records the coverage of one run. */
   ran(seed: number | string, marks: Marks): void {
-    this.#lines[seed] = this.#reach.add(seed, marks);
-  }
-
-  /** Writes the lines that each seed covered. */
-  write(file: string): void {
-    writeFileSync(file, `${JSON.stringify(this.#lines)}\n`);
+    this.#reach.add(seed, marks);
   }
 
   /**
