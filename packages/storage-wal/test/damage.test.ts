@@ -105,6 +105,16 @@ function checkRefusal(error: SmaltiError, path: string): void {
 }
 
 describe('a damaged directory', () => {
+  it('is refused if a later batch of the same segment shows that the damaged one was synced (H42)', () => {
+    const world = new World();
+    const log = world.openLog(world.open());
+    world.write(log, { entries: entries(1, 2) });
+    const { path, from } = lastBatch(world);
+    world.write(log, { entries: entries(3, 4) });
+    const opened = openCopy(world.node.disk, (copy) => copy.corrupt(path, from + 100));
+    expect(opened).toMatchObject({ error: { code: 'STORAGE_CORRUPT' } });
+  });
+
   it('either is refused or loses only its last batch and is in doubt, with any byte flipped (H42)', () => {
     const { world, before, all } = scripted();
     const last = lastBatch(world);
