@@ -8,11 +8,14 @@ import { BUGS, findInChild } from './planted-bugs.ts';
 
 const DEFAULT_MAX_SEEDS = 40;
 
+const problemsOf = async (bug: Bug, seed: number) =>
+  (await bug.run(seed).catch((error: Error) => [error.message])) ?? [];
+
 async function find(name: string, bug: Bug, first = bug.seed ?? 1): Promise<boolean> {
   plant(bug);
   const { maxSeeds = DEFAULT_MAX_SEEDS } = bug;
   for (let seed = first; seed < first + maxSeeds; seed++) {
-    const problems = (await bug.run(seed).catch((error: Error) => [error.message])) ?? [];
+    const problems = await problemsOf(bug, seed);
     const found = problems.find((problem) => bug.symptom.test(problem));
     const [line] = (found ?? problems[0])?.split('\n') ?? [];
     if (line !== undefined)
@@ -25,7 +28,7 @@ async function find(name: string, bug: Bug, first = bug.seed ?? 1): Promise<bool
 
 const { values, positionals: words } = parseArgs({
   args: process.argv.slice(2).filter((arg) => arg !== '--'),
-  options: { first: { type: 'string' } },
+  options: { first: { type: 'string' }, control: { type: 'string' } },
   allowPositionals: true,
 });
 const selects = (word: string, name: string) => word === name || name.split('/').includes(word);
@@ -39,6 +42,12 @@ const selected = [...BUGS].filter(
 );
 let foundCount = 0;
 for (const [name, bug] of selected) {
+  if (values.control !== undefined) {
+    const [problem] = await problemsOf(bug, Number(values.control));
+    if (problem !== undefined)
+      console.log(`${name}: seed ${values.control} fails without the bug: ${problem}`);
+    process.exit(problem === undefined ? 0 : 1);
+  }
   if (selected.length === 1) process.exit((await find(name, bug, Number(values.first) || undefined)) ? 0 : 1);
   const { isFound, output } = await findInChild(name, ...(values.first ? ['--first', values.first] : []));
   console.log(output);

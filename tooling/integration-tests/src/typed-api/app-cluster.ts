@@ -120,7 +120,7 @@ export class App extends ProductApp {
    */
   get appliedFrom(): number {
     const nodes = this.isMember ? [this.node] : this.#cluster.nodes;
-    const machines = nodes.map((node) => memberOf(node)?.machine as ObservedMachine | undefined);
+    const machines = nodes.map(({ id }) => this.#cluster.machines.get(id));
     return Math.max(...machines.map((machine) => machine?.appliedFrom ?? Number.POSITIVE_INFINITY));
   }
 
@@ -209,6 +209,8 @@ export class AppCluster extends Cluster {
   readonly sessions = new Map<ClientSessionId, number>();
   /** The node that each client has last dialled. */
   readonly dialled = new Map<string, string>();
+  /** The newest state machine of each node, even if the node is down. */
+  readonly machines = new Map<string, ObservedMachine>();
   readonly workload: Workload;
   #lastIndex = 0;
   /** How far the leader's group time was ahead of the true time at the last check. */
@@ -377,8 +379,10 @@ export class AppCluster extends Cluster {
     if (!app.isMember) this.kill(app.node);
   }
 
-  protected override newMachine(): KvMachine {
-    return Object.assign(new ObservedMachine(), { observe: (entry: Entry) => this.#observe(entry) });
+  protected override newMachine(node: string): KvMachine {
+    const machine = Object.assign(new ObservedMachine(), { observe: (entry: Entry) => this.#observe(entry) });
+    this.machines.set(node, machine);
+    return machine;
   }
 
   protected override runApp(host: SimNode, smalti: Collections, isMember: boolean): void {

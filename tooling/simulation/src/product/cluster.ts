@@ -127,7 +127,7 @@ export class Cluster {
     const { hasArchive, credential } = this.shape;
     const settings = {
       ...host.config.settings,
-      machine: () => Object.assign(this.newMachine(), version === null ? {} : { version }),
+      machine: () => Object.assign(this.newMachine(host.id), version === null ? {} : { version }),
       plugins: { ...(hasArchive && { archive: connection }), ...(credential && { ticketValidator }) },
       ...(credential && { passwords: this.credentials.passwordsOf(host.id) }),
     };
@@ -190,7 +190,7 @@ export class Cluster {
     for (const { id } of chosen) this.busy.delete(id);
   }
 
-  protected newMachine(): KvMachine {
+  protected newMachine(_node: string): KvMachine {
     return new KvMachine();
   }
 
