@@ -7,6 +7,8 @@ export const fault: Fault = {
   async inject(cluster) {
     cluster.machineVersion = null;
     for (const old of cluster.ephemeral) {
+      // Overlapping rollouts each add a replacement for the same member, so the cluster would grow without bound.
+      if (cluster.nodes.length >= 16) return;
       const node = await cluster.addEphemeral();
       await cluster.holdUntil(
         60_000,
