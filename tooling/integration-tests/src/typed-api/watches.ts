@@ -135,7 +135,11 @@ export class WatchWorkload implements Workload {
       const calledAt = this.#cluster.sim.now;
       await random
         .pick(writes)()
-        .catch((error) => this.#cluster.checkFailure(app, 'a write', calledAt, error));
+        .catch((error) => {
+          // A transaction's timeout also runs while it waits behind a burst of its own process.
+          if (app.backlogUntil < calledAt || !/timed out after/.test(error.message))
+            this.#cluster.checkFailure(app, 'a write', calledAt, error);
+        });
     }
   }
 
