@@ -150,6 +150,17 @@ describe('a majority has reported each agreed root', () => {
     expect(after(agreedByAMajority, happens)).toContain('no majority has it');
   });
 
+  it('counts a node that keeps its root with a lease, beside another root of an earlier process', () => {
+    const happens = (scene: Scene): void => {
+      const marker = scene.marker() as Index;
+      scene.keeps('n1', marker, rootOf(2));
+      scene.keeps('n2', marker, rootOf(3));
+      scene.truth.pins('n2', rootOf(2));
+      scene.outcome({ verdict: 'agreed', marker, root: rootOf(2) });
+    };
+    expect(after(agreedByAMajority, happens)).toBeNull();
+  });
+
   it('rejects a checkpoint that a node treats as agreed on its own', () => {
     const happens = (scene: Scene): void => scene.keeps('n2', scene.marker(), rootOf(2), true);
     expect(after(agreedByAMajority, happens)).toContain('but the log does not');

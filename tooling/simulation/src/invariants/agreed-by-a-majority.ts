@@ -9,20 +9,19 @@ import type { WatchMaker } from '../observe/watch.ts';
  */
 export const agreedByAMajority: WatchMaker = (truth) => {
   const name = 'a majority has reported each agreed root';
-  /** For each pair of checkpoint marker entry and root hash, the members that reported that root hash. */
-  const reports = new Map<string, Set<MemberKey>>();
+  /** The members that have stored each root chunk, which contains the position of its checkpoint marker entry. */
+  const reports = new Map<PartName, Set<MemberKey | null>>();
   /** For each pair of checkpoint marker entry and root hash, the log positions at which any node recorded that root hash as agreed. */
   const agreed = new Map<string, { readonly index: number; readonly term: number }[]>();
-  const noted = (marker: number, root: PartName): Set<MemberKey> => {
-    const those = reports.get(`${marker} ${root}`) ?? new Set<MemberKey>();
-    reports.set(`${marker} ${root}`, those);
-    return those;
+  const record = (node: string, root: PartName): void => {
+    reports.set(root, (reports.get(root) ?? new Set<MemberKey | null>()).add(truth.mirror(node).key));
   };
   return {
     name,
+    // If an earlier process stored another root at the same position, the node keeps its new root with a lease instead of a manifest.
+    pinned: record,
     kept: (node, { anchor, root, agreed: isAgreed }) => {
-      const { key } = truth.mirror(node);
-      if (key !== null) noted(anchor.index, root).add(key);
+      record(node, root);
       if (!isAgreed) return;
       const output = agreed.get(`${anchor.index} ${root}`) ?? [];
       if (
@@ -40,7 +39,7 @@ export const agreedByAMajority: WatchMaker = (truth) => {
         agreed.set(`${marker} ${root}`, [...(agreed.get(`${marker} ${root}`) ?? []), { index, term }]);
         if (term !== mirror.hard.term || truth.leaders.get(term) !== node) continue;
         const inForce = mirror.configurationAt(marker);
-        if (inForce !== null && isMajority(inForce, (key) => noted(marker, root).has(key))) continue;
+        if (inForce !== null && isMajority(inForce, (key) => reports.get(root)?.has(key) === true)) continue;
         truth.violate(name, `${node} declares ${root} at ${marker} agreed, but no majority has it`);
       }
     },

@@ -21,6 +21,7 @@ export function hooksOf(watches: readonly Watch[]): Hooks {
     kept: of('kept'),
     dropping: of('dropping'),
     restored: of('restored'),
+    pinned: of('pinned'),
     looked: of('looked'),
     stands: of('stands'),
     online: of('online'),

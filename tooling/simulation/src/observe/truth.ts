@@ -223,6 +223,10 @@ export class Truth {
     for (const hook of this.#hooks.kept) hook(node, manifest);
   }
 
+  pins(node: string, root: PartName): void {
+    for (const hook of this.#hooks.pinned) hook(node, root);
+  }
+
   drops(node: string, anchor: Cursor): void {
     for (const hook of this.#hooks.dropping) hook(node, anchor);
     this.checkpoints.dropped(node, anchor);

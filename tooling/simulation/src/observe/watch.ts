@@ -78,6 +78,8 @@ export interface Watch {
   reset?(node: string, reset: Reset): void;
   /** A checkpoint was durably committed. `truth.checkpoints` already includes it. */
   kept?(node: string, manifest: Manifest): void;
+  /** A checkpoint in the node's store was leased. It may have no manifest. */
+  pinned?(node: string, root: PartName): void;
   /** A checkpoint is about to be dropped. */
   dropping?(node: string, anchor: Cursor): void;
   /** A state machine's state was restored from a checkpoint. */

@@ -54,6 +54,7 @@ export function observedSnapshots(
     lease: (root, untilMs) => {
       const lease = store.lease(root, untilMs);
       leases.set(lease, untilMs);
+      if (root !== null && store.has(root)) truth.pins(node, root);
       return {
         root: lease.root,
         renew: (until) => {
