@@ -15,6 +15,8 @@ export class TestEndpoint implements ProtocolServer {
   readonly #connections = new Set<ClientConnection>();
   #context: ClientContext | null = null;
   #isDraining = false;
+  /** Ends the wait of `drain`. */
+  #drained: (() => void) | null = null;
 
   constructor(deps: ProtocolDeps, ports: NonNullable<NodeParts['ports']>) {
     this.#deps = deps;
@@ -41,6 +43,7 @@ export class TestEndpoint implements ProtocolServer {
       closed: () => {
         this.#connections.delete(connection);
         connection.closed();
+        if (this.#connections.size === 0) this.#drained?.();
       },
     };
   };
@@ -49,15 +52,23 @@ export class TestEndpoint implements ProtocolServer {
     return 0;
   }
 
-  /** Asks all clients to move to another node. */
-  async drain(): Promise<void> {
+  /** Asks all clients to move to another node. Resolves when they have disconnected, or after `mostMs`. */
+  async drain(mostMs: number): Promise<void> {
+    await this.close();
+    if (this.#connections.size === 0) return;
+    await new Promise<void>((resolve) => {
+      const timer = this.#ports.clock.setTimer(mostMs, resolve);
+      this.#drained = () => {
+        timer.cancel();
+        resolve();
+      };
+    });
+  }
+
+  async close(): Promise<void> {
     this.#isDraining = true;
     for (const connection of this.#connections)
       connection.end(new SmaltiError('OFFLINE', 'the node is stopping'));
-  }
-
-  close(): Promise<void> {
-    return this.drain();
   }
 
   get #isFull(): boolean {
@@ -82,7 +93,7 @@ export class TestEndpoint implements ProtocolServer {
         clock,
         random,
       });
-      this.#context.renewals.ended.addEventListener('abort', () => void this.drain());
+      this.#context.renewals.ended.addEventListener('abort', () => void this.close());
     }
     return this.#context;
   }
