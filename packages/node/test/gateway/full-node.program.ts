@@ -133,7 +133,7 @@ function usedShare(): number {
 
 /** Uncollected garbage counts as used memory, so the node's memory is measured after a collection. */
 async function fill(): Promise<void> {
-  for (let rounds = 0; rounds < 3; rounds++) {
+  for (let rounds = 0; rounds < 3 || (rounds < 10 && usedShare() < plan.share - 0.05); rounds++) {
     while (usedShare() < plan.share) {
       const result = await send(FILLERS[plan.type](filled));
       if (result === null || result.kind === 'error') break;
