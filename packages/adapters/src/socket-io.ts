@@ -63,7 +63,7 @@ const EMITTER_UID = 'emitter';
 /** The open adapters with topics of their own, for each client or member. */
 const withOwnTopics = new WeakMap<SmaltiTopics, Set<Receiver>>();
 
-/** What the adapters of one `createAdapter` call have in common. */
+/** The adapters of one `createAdapter` call share this state. */
 interface Context {
   readonly topics: Topics;
   readonly heartbeat: { readonly heartbeatInterval: number; readonly heartbeatTimeout: number };

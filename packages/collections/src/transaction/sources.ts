@@ -10,7 +10,7 @@ export interface Source {
   readonly make: (client: Backend) => object;
 }
 
-/** Programs make a handle for each call. A `WeakMap` of so many short-lived objects would slow the garbage collector. */
+/** This symbol replaces a `WeakMap`, which would slow the garbage collector, because programs make a handle for each call. */
 const SOURCE = Symbol('source');
 
 /** Makes a collection that can take part in transactions. */

@@ -50,7 +50,7 @@ export interface ShareLimits {
   readonly ticketSharePercent?: number | undefined;
 }
 
-/** What one subject, or all subjects together, may use and do use. */
+/** An account holds the limits and the current usage of one subject, or of all subjects together. */
 export class Account {
   readonly limits: Readonly<Record<Resource, number>>;
   readonly used = amountsOf(() => 0);

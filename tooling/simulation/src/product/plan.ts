@@ -20,7 +20,7 @@ export interface Shape {
   readonly maxDelayMs: number;
   /** True if the clients know one address, behind which each dial reaches some node. */
   readonly hasBalancer?: boolean;
-  /** What the clients present. Without a credential, the nodes admit every client. */
+  /** The clients present this kind of credential. Without one, the nodes admit every client. */
   readonly credential?: 'password' | 'ticket' | undefined;
   /** True if a ticket holder uses all that it may, on nodes with few connections. It needs a `credential`. */
   readonly hasGreedyHolder?: boolean;

@@ -24,7 +24,7 @@ export function settled<T = void>(submit: (done: StoreCallback<T>) => void): Pro
   });
 }
 
-/** What distinguishes the node of a {@link SideProcess}. */
+/** These options configure the node of a {@link SideProcess}. */
 interface SideNode extends Pick<JoinOptions<KvCommand, string, KvResult>, 'join' | 'peers' | 'bootstrap'> {
   readonly transport: Transport;
   readonly logger?: Logger;
