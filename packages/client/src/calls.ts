@@ -28,8 +28,9 @@ const RENEWAL_PATIENCE_SHARE = 1 / 5;
 /**
  * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
  * `renewal` may overtake them. A `page` continues a read on the same connection. A `publish` keeps call order too, and is never resent.
+ * A `ticket` call replaces the ticket, and is sent when the previous one has been answered.
  */
-export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page' | 'publish';
+export type CallKind = 'write' | 'strong' | 'weak' | 'renewal' | 'page' | 'publish' | 'ticket';
 
 export interface CallSpec {
   readonly kind: CallKind;
@@ -74,6 +75,11 @@ class Lane {
   inFlight = 0;
   inFlightBytes = 0;
   progressAt = Number.NEGATIVE_INFINITY;
+  readonly maxInFlight: number;
+
+  constructor(maxInFlight = MAX_CALLS_PER_LANE) {
+    this.maxInFlight = maxInFlight;
+  }
 }
 
 interface Session {
@@ -104,6 +110,17 @@ export class Calls {
   readonly #ordered = new Lane();
   readonly #weak = new Lane();
   readonly #renewals = new Lane();
+  /** A node validates one ticket at a time, and refuses the others. */
+  readonly #tickets = new Lane(1);
+  readonly #lanes: Record<CallKind, Lane> = {
+    write: this.#ordered,
+    strong: this.#ordered,
+    publish: this.#ordered,
+    weak: this.#weak,
+    page: this.#weak,
+    renewal: this.#renewals,
+    ticket: this.#tickets,
+  };
   /** The calls in flight, in the order in which they were first sent. */
   readonly #sent = new InFlightMap<number, Call>();
   /** The calls whose callers are waiting. */
@@ -141,12 +158,7 @@ export class Calls {
   call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
     const { link, clock, nextId } = this.#deps;
     const { kind, payload } = spec;
-    const lane =
-      kind === 'renewal'
-        ? this.#renewals
-        : kind === 'write' || kind === 'strong' || kind === 'publish'
-          ? this.#ordered
-          : this.#weak;
+    const lane = this.#lanes[kind];
     return new Promise((resolve, reject) => {
       const call: Call = {
         id: nextId(),
@@ -249,6 +261,7 @@ export class Calls {
     this.#pump(this.#renewals);
     this.#pump(this.#ordered);
     this.#pump(this.#weak);
+    this.#pump(this.#tickets);
   }
 
   /** Ends the calls whose default timeout has passed. */
@@ -272,7 +285,7 @@ export class Calls {
       const { kind, payload } = call.spec;
       if (!call.isTold) {
         if (link.welcome === null) return;
-        if (lane.inFlight >= MAX_CALLS_PER_LANE || lane.inFlightBytes >= MAX_LANE_BYTES) return;
+        if (lane.inFlight >= lane.maxInFlight || lane.inFlightBytes >= MAX_LANE_BYTES) return;
         const { maxCommandBytes } = link.welcome;
         if (payload.length > maxCommandBytes) this.#fail(call, tooLarge(call, maxCommandBytes));
         else if (kind === 'write' && !this.#number(call)) return;

@@ -31,8 +31,6 @@ export class Connection {
   epoch = 0;
   readonly #calls: Calls;
   readonly #changed = new Notifier();
-  /** Resolves when the ticket renewals so far have ended. */
-  #renewals: Promise<void> = Promise.resolve();
 
   constructor(platform: ClientPlatform, options: LinkOptions) {
     const { clock } = platform;
@@ -128,16 +126,19 @@ export class Connection {
   }
 
   /** Replaces the ticket of the open connection, and of later ones. If the call times out, a later connection can still use the ticket. */
-  renew(ticket: string, options?: CallOptions): Promise<void> {
-    const earlier = this.#renewals;
-    const renewal = this.#install(ticket, options).catch(async (error: SmaltiError) => {
-      // A node validates one ticket at a time, and the renewals of an outage reach it together. The last one must win.
-      if (error.code !== 'OVERLOADED') throw error;
-      await earlier;
-      await this.#install(ticket, options);
-    });
-    this.#renewals = renewal.catch(() => earlier);
-    return renewal;
+  async renew(ticket: string, options?: CallOptions): Promise<void> {
+    const { credentials } = this.link;
+    const payload = new Uint8Array(ticket.length);
+    credentials.offer(ticket);
+    this.link.retryNow();
+    try {
+      await this.call({ kind: 'ticket', payload, request: { renew: ticket }, operation: null }, options);
+      credentials.accepted(ticket);
+    } catch (error) {
+      if (!(error instanceof SmaltiError && (error.retryable || error.code === 'OFFLINE')))
+        credentials.withdraw(ticket);
+      throw error;
+    }
   }
 
   /** Waits for the pending writes, and ends all other calls. */
@@ -145,21 +146,6 @@ export class Connection {
     if (this.link.ended.aborted) return;
     await this.#calls.flush();
     this.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client'));
-  }
-
-  async #install(ticket: string, options?: CallOptions): Promise<void> {
-    const { credentials } = this.link;
-    const payload = new Uint8Array(ticket.length);
-    credentials.offer(ticket);
-    this.link.retryNow();
-    try {
-      await this.call({ kind: 'weak', payload, request: { renew: ticket }, operation: null }, options);
-      credentials.accepted(ticket);
-    } catch (error) {
-      if (!(error instanceof SmaltiError && (error.retryable || error.code === 'OFFLINE')))
-        credentials.withdraw(ticket);
-      throw error;
-    }
   }
 
   async #until(holds: () => boolean, { signal, timeoutMs }: CallOptions): Promise<void> {

@@ -231,3 +231,54 @@ describe('a fixed ticket', () => {
     expect(nodes.hellos.map((hello) => hello.ticket)).toEqual(['old', 'old', 'wrong', 'old']);
   });
 });
+
+describe('renewals that overlap', () => {
+  async function slowToValidate(): Promise<ScriptedNodes> {
+    const nodes = new ScriptedNodes({ ticket: 'old' });
+    await nodes.open();
+    nodes.validationMs = 1_000;
+    return nodes;
+  }
+
+  it('take effect in call order, also if one begins while the reply to the first is in transit', async () => {
+    const nodes = await slowToValidate();
+    nodes.roundTripMs = 100;
+    const renewals = [nodes.client.renew('a'), nodes.client.renew('b')];
+    await advance(1_010);
+    nodes.validationMs = 10;
+    const results = Promise.allSettled([...renewals, nodes.client.renew('c')]);
+    await advance(1_000);
+    expect(nodes.renewals).toEqual(['a', 'b', 'c']);
+    expect(await results).toMatchObject(Array(3).fill({ status: 'fulfilled' }));
+  });
+
+  it.each([
+    ['TIMEOUT', 500, () => ({ timeoutMs: 500 })],
+    ['TIMEOUT', 1_500, () => ({ timeoutMs: 1_500 })],
+    ['ABORTED', 500, (signal: AbortSignal) => ({ signal })],
+  ])('end with %s after %i ms, including the wait for an earlier one', async (code, ms, optionsOf) => {
+    const nodes = await slowToValidate();
+    const [controller, failed] = [new AbortController(), vi.fn()];
+    void nodes.client.renew('a');
+    nodes.client.renew('b', optionsOf(controller.signal)).catch(failed);
+    await advance(ms - 1);
+    expect(failed).not.toHaveBeenCalled();
+    controller.abort();
+    await advance(2);
+    expect(failed.mock.calls).toMatchObject([[{ code }]]);
+  });
+
+  it('leave the last ticket for the next connection if they time out offline', async () => {
+    const nodes = await slowToValidate();
+    nodes.isReachable = () => false;
+    nodes.judge = (hello) => (hello.ticket === 'b' ? undefined : 'DENIED');
+    nodes.disconnect();
+    const failed = vi.fn();
+    for (const ticket of ['a', 'b']) nodes.client.renew(ticket).catch(failed);
+    await advance(11_000);
+    expect(failed.mock.calls).toMatchObject([[{ code: 'OFFLINE' }], [{ code: 'OFFLINE' }]]);
+    nodes.isReachable = () => true;
+    await advance(5_000);
+    expect(nodes.state).toBe('connected');
+  });
+});

@@ -24,9 +24,13 @@ export class ScriptedNodes {
   isSilent = false;
   roundTripMs = 2;
   ticketLifeMs = 0;
+  /** How long a node validates the ticket of a renewal. It refuses other renewals during that time. */
+  validationMs = 0;
   /** If set, the client's timers fire only at multiples of this, as in a hidden tab. */
   timerStepMs = 0;
   readonly hellos: Hello[] = [];
+  /** The tickets of the renewals that a node has accepted. */
+  readonly renewals: string[] = [];
   readonly pingedAt: number[] = [];
   readonly warnings: string[] = [];
   readonly sockets: SocketEvents[] = [];
@@ -82,6 +86,21 @@ export class ScriptedNodes {
     const welcome = () => ({
       welcome: { version: 1, cluster: 'c', maxCommandBytes: 1e6, expiresInMs: this.ticketLifeMs },
     });
+    let isValidating = false;
+    const validate = (id: number, ticket: string): void => {
+      const accept = (): void => {
+        isValidating = false;
+        this.renewals.push(ticket);
+        reply(welcome(), { id, answer: {} });
+      };
+      if (isValidating)
+        reply({ id, failure: failureOf(new SmaltiError('OVERLOADED', 'busy', { retryable: true })) });
+      else if (this.validationMs === 0) accept();
+      else {
+        isValidating = true;
+        setTimeout(accept, this.validationMs);
+      }
+    };
     const serve = ({ id, hello, ping, renew }: Request): boolean => {
       if (hello != null) {
         this.hellos.push(hello);
@@ -90,7 +109,7 @@ export class ScriptedNodes {
       } else if (ping != null) {
         this.pingedAt.push(Date.now());
         reply();
-      } else if (renew != null) reply(welcome(), { id, answer: {} });
+      } else if (renew != null) validate(id, renew);
       return true;
     };
     setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);
