@@ -137,8 +137,11 @@ export class JobLease {
         });
         expire();
       });
-      // If `close` gives up waiting for the handler, the timer must not keep the process alive.
-      this.#unregister.push(() => timer.cancel());
+      // If `close` gives up waiting for the handler, the timer must not keep the process alive, and `work` must still resolve.
+      this.#unregister.push(() => {
+        timer.cancel();
+        reject(this.#lostReason);
+      });
       const ended = timed(clock, handler).then(({ outcome, elapsedMs }) => {
         timer.cancel();
         // Synchronous work keeps the timer from firing.

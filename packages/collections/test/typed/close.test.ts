@@ -230,13 +230,18 @@ describe('close, with jobs', () => {
   });
 });
 
-it('close leaves no timer for the time limit of a job that it has given up', async () => {
+it('close ends the worker, and leaves no timer, when it gives up a job with a time limit', async () => {
   const { sim, a } = three();
   const queue = a.collections.queue('q', { leaseMs: TTL });
   await sim.complete(queue.put(1, { timeLimitMs: 5 * TTL }));
-  void queue.work(never);
+  let hasEnded = false;
+  void queue.work(never).then(() => {
+    hasEnded = true;
+  });
   await sim.runFor(100);
   await sim.complete(a.collections.close({ timeoutMs: 100 }));
+  await sim.runFor(100);
+  expect(hasEnded).toBe(true);
   await sim.runFor(10 * TTL);
   expect(a.warnings.length).toBe(1);
   expect(warningsOf(a)).toContain('close() timed out');
