@@ -145,8 +145,11 @@ function atMost(ms: number, promise: Promise<unknown>): Promise<void> {
 class Discovery {
   /** The number of subscribers that the heartbeat has reached; null until it has been published. */
   subscribers: number | null = null;
-  /** The number of subscribers to the shared topic that have answered that the namespace does not listen there. */
-  absent = 0;
+  /**
+   * The ids of the subscribers to the shared topic that have answered that the namespace does not listen there. A subscriber can also answer
+   * an earlier heartbeat during this wait, and must count once.
+   */
+  readonly absent = new Set<string>();
   isOver = false;
   finish = (): void => {};
   /** A subscriber need not be a server, so the wait is bounded. */
@@ -219,7 +222,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
 
   receiveResponse(response: Envelope): void {
     if (response.type === 'absent') {
-      this.#discovery.absent++;
+      this.#discovery.absent.add(response.uid);
       this.#checkDiscovery();
     } else {
       this.onResponse(response as ClusterResponse);
@@ -351,7 +354,7 @@ class SmaltiAdapter extends ClusterAdapterWithHeartbeat implements Receiver {
     const discovery = this.#discovery;
     if (discovery.isOver) return;
     void super.serverCount().then((servers) => {
-      if (discovery.subscribers !== null && servers + discovery.absent >= discovery.subscribers)
+      if (discovery.subscribers !== null && servers + discovery.absent.size >= discovery.subscribers)
         discovery.finish();
     });
   }

@@ -332,6 +332,23 @@ describe('the Socket.IO adapter with many namespaces', () => {
     expect(await alone.fetchSockets()).toEqual([]);
   });
 
+  it('waits for a slow server although another has answered twice that it lacks the namespace', async () => {
+    const name = randomUUID();
+    const topic = (path: string) => first.topic(`${name}#${path}`, { codec: textCodec });
+    const send = (path: string, message: object) =>
+      topic(path).publish(`null\n${JSON.stringify({ nsp: '/', ...message })}\n`);
+    using slow = await topic('/').subscribe();
+    using _lacking = await topic('/,shared').subscribe();
+    const { io } = serverOn(first, { name });
+    const count = io.of('/').adapter.serverCount();
+    const { uid } = JSON.parse((await slow.next()).value.value.replace('null', ''));
+    // After a reconnection, a server announces itself once for each of its two topics.
+    for (let i = 0; i < 2; i++) await send(`/#${uid}`, { type: 'absent', uid: 'lacking' });
+    await first.cell('a round trip').set(true);
+    await send('/', { type: 2, uid: 'slow' });
+    expect(await count).toBe(2);
+  });
+
   it('keeps the topics of release 0.3.0, and reports such a server if it cannot reach every namespace', async () => {
     const name = randomUUID();
     const { io, errors } = serverOn(client, { name, maxOwnTopics: 2 });
