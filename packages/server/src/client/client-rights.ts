@@ -105,7 +105,8 @@ export class ClientRights {
 
   /** Ends the connection if its ticket has expired. Timers can be late, so this check runs before each frame is sent or handled. */
   checkExpiry(): void {
-    if (this.#ticket !== null && !this.#isClosed && this.expiresInMs <= 0) this.#outbox.end(ticketExpired());
+    if (this.#ticket !== null && !this.#isClosed && /* mark: ticket-life */ this.expiresInMs <= 0)
+      this.#outbox.end(ticketExpired());
   }
 
   close(): void {

@@ -78,9 +78,10 @@ export class App {
     try {
       return await call;
     } catch (error) {
-      if (error instanceof SmaltiError && OUTAGE_CODES.has(error.code)) world.count(`error ${error.code}`);
+      const code = error instanceof SmaltiError ? error.code : '';
+      if (OUTAGE_CODES.has(code)) world.count(`error ${code}`);
       // A client's probe judges whether it was right to give up.
-      else if (this.isAlive && this.state !== 'failed')
+      else if (this.isAlive && !(code === 'DENIED' && this.state === 'failed'))
         world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);
       return undefined;
     }

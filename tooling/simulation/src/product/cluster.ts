@@ -3,7 +3,7 @@ import type { Clock, Timer } from '@smalti/core';
 import { KvMachine, type MemberSettings } from '@smalti/node';
 import type { GroupStatus } from '@smalti/raft';
 import type { SimNode } from '@smalti/simulator';
-import type { Collections, Smalti } from 'smalti';
+import type { Collections, Smalti, SmaltiClient } from 'smalti';
 import { TestClient, TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
 import { probeOf } from './client-probe.ts';
@@ -269,6 +269,7 @@ export class Cluster {
       const api = await started;
       if (process.alive) this.runApp(client.host, api as unknown as Collections, false, onlyWatches);
       if (process.alive && isProbed) probe.run(this.apps.get(client.id) as App, onlyWatches);
+      else void (api as unknown as SmaltiClient).failed.then((error) => probe.gaveUp(error, 30_000));
     } catch (error) {
       if ((error as { code?: string }).code !== 'OFFLINE') probe.gaveUp(error, 1_000);
       if (process.alive) await this.#startClient(client);

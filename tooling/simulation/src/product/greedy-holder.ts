@@ -31,6 +31,7 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
       group.memory.report({ used: 14e6 + machine.memory, limit });
   };
   const clients = new Set<TestClient>();
+  let served = 0;
   const connect = async (name: string, nodes: string[], options: Parameters<TestClient['start']>[1]) => {
     const client = new TestClient(cluster.prefix + name, hosts);
     clients.add(client);
@@ -38,7 +39,11 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
   };
   const hog = (client: SmaltiClient): void => {
     for (const [name, [inFlight, call]] of Object.entries(CALLS)) {
-      const attempt = () => call(client, random.uint32()).then(() => world.count(`greedy ${name}`));
+      const attempt = () =>
+        call(client, random.uint32()).then(() => {
+          served++;
+          world.count(`greedy ${name}`);
+        });
       const repeat = (): unknown =>
         clients.size > 0 && attempt().then(repeat, () => world.sleep(100).then(repeat));
       for (let i = 0; i < inFlight; i++) repeat();
@@ -67,6 +72,7 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
   serveBackend().catch((error) => world.fail('shares-hold', `the backend got ${describe(error)}`));
   for (; rounds < 4; await world.sleep(50)) constrain({ bytesPerMs: 600 * ids.length }, limit);
   if (terms() !== termsBefore) world.fail('shares-hold', `the terms were ${termsBefore}, and are ${terms()}`);
+  if (served === 0) world.fail('shares-hold', 'no call of the ticket holder was served');
   for (const client of clients) client.crash();
   clients.clear();
   constrain({}, 1e9);

@@ -86,6 +86,14 @@ export const BUGS: readonly Bug[] = [
     symptom: /^clients-keep-trying:/,
   },
   {
+    id: 'ticket-never-expires',
+    seed: 2,
+    ...seedsWith(({ shape }) => shape.credential === 'ticket'),
+    what: 'a node keeps serving a connection whose ticket has expired',
+    marks: { 'ticket-life': '1' },
+    symptom: /^tickets-expire:/,
+  },
+  {
     id: 'holders-have-no-share',
     seed: 5,
     ...seedsWith(({ shape }) => shape.hasGreedyHolder === true),
