@@ -52,6 +52,13 @@ const TABLE = {
   // The docker-compose of Debian 12 is too old for the test's `!override`.
   compose: { what: 'docker-compose 2', isMet: () => isOnPath('docker-compose') },
   podman: { ...program('podman', 'podman'), thorough: true },
+  runc: { ...program('runc', 'runc'), thorough: true },
+  containerDns: {
+    what: "podman's DNS for containers",
+    debian: 'golang-github-containernetworking-plugin-dnsname',
+    thorough: true,
+    isMet: () => ['/usr/lib/cni/dnsname', '/usr/lib/podman/netavark'].some((path) => existsSync(path)),
+  },
   mmdebstrap: { ...program('mmdebstrap', 'mmdebstrap'), thorough: true },
   spin: { ...program('spin', 'spin'), thorough: true },
   compiler: { ...program('gcc', 'build-essential'), thorough: true },

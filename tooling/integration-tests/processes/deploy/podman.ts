@@ -1,10 +1,11 @@
 import { execFile, spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 const ENOUGH_BYTES = 2 ** 26;
 
-/** Container limits. Podman's defaults exceed what root may grant on some machines. */
-export const ULIMITS = ['--ulimit=nofile=8192:8192', '--ulimit=nproc=4096:4096'];
+// Every podman process of the tests inherits these settings.
+process.env.CONTAINERS_CONF ??= join(import.meta.dirname, 'containers.conf');
 
 /**
  * Runs podman, which needs no daemon, and returns its output.

@@ -5,7 +5,7 @@ import { http } from '../http.ts';
 import { Namespaces } from '../namespaces.ts';
 import { until } from '../until.ts';
 import type { Container, StatefulSetManifest } from './manifests.ts';
-import { podman, run, ULIMITS } from './podman.ts';
+import { podman, run } from './podman.ts';
 
 /** The total number of pods that can be started. Each gets an unused address. */
 const PLACES = 16;
@@ -136,7 +136,6 @@ export class Pods implements AsyncDisposable {
     return [
       ...[`--user=${runAsUser}:${runAsGroup}`, '--read-only', '--read-only-tmpfs=false'],
       ...['--cap-drop=all', '--security-opt=no-new-privileges', `--memory=${memory}`],
-      ...ULIMITS,
     ];
   }
 

@@ -11,8 +11,9 @@ import { RespClient } from '../../processes/resp-client.ts';
 import { until } from '../../processes/until.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
+const NEEDS = needsIfThorough('compose', 'containerDns', 'podman', 'runc', 'mmdebstrap', 'namespaces');
 
-describe('the Docker Compose file', needsIfThorough('compose', 'podman', 'mmdebstrap', 'namespaces'), () => {
+describe('the Docker Compose file', NEEDS, () => {
   it('starts a new group, and restarts it with its data', { timeout: 600_000 }, async () => {
     await buildImage();
     const place = mkdtempSync(join(tmpdir(), 'smalti-compose-'));

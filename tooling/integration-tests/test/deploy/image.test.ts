@@ -1,7 +1,7 @@
 import { needsIfThorough } from '@smalti/config/requirements';
 import { describe, expect, it } from 'vitest';
 import { buildImage, DEBIAN, IMAGE } from '../../processes/deploy/image.ts';
-import { podman, ULIMITS } from '../../processes/deploy/podman.ts';
+import { podman } from '../../processes/deploy/podman.ts';
 import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
@@ -16,7 +16,7 @@ const ALONE = [
   '--key-file=/tmp/key',
 ];
 
-describe('the image', needsIfThorough('podman', 'mmdebstrap', 'namespaces'), () => {
+describe('the image', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('is small, and runs a non-root node that has a health check and stops cleanly', {
     timeout: 600_000,
   }, async () => {
@@ -25,8 +25,8 @@ describe('the image', needsIfThorough('podman', 'mmdebstrap', 'namespaces'), () 
       Number(await podman('image', 'inspect', '--format={{.Size}}', image));
     // Most of the size is the Node.js binary.
     expect((await sizeOf(IMAGE)) - (await sizeOf(DEBIAN))).toBeLessThan(150 * MIB);
-    expect(await podman('run', '--rm', '--network=none', ...ULIMITS, IMAGE, '--version')).toMatch(
-      /^\d+\.\d+\.\d+$/,
+    expect(await podman('run', '--rm', '--network=none', IMAGE, '--version')).toMatch(
+      /^\d+\.\d+\.\d+(-dev)?$/,
     );
 
     const name = `smalti-image-${process.pid}`;
@@ -37,7 +37,6 @@ describe('the image', needsIfThorough('podman', 'mmdebstrap', 'namespaces'), () 
       '--network=none',
       `--name=${name}`,
       '--read-only',
-      ...ULIMITS,
       '--entrypoint=["sh","-c"]',
       IMAGE,
       script,

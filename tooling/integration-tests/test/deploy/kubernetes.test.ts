@@ -18,7 +18,7 @@ async function membersOf(pods: Pods, id: string): Promise<string> {
   return members.map((member) => `${member.id} ${member.role}`).join(', ');
 }
 
-describe('the StatefulSet', needsIfThorough('podman', 'mmdebstrap', 'namespaces'), () => {
+describe('the StatefulSet', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('starts a new group, is updated under writes, survives the loss of all pods, and scales up', {
     timeout: 900_000,
   }, async () => {

@@ -37,7 +37,7 @@ async function buildMachine(): Promise<void> {
   rmSync(place, { recursive: true });
 }
 
-describe('the systemd unit', needsIfThorough('podman', 'mmdebstrap', 'namespaces'), () => {
+describe('the systemd unit', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('starts a node at boot, restarts it after a kill, and stops it cleanly', {
     timeout: 600_000,
   }, async () => {
