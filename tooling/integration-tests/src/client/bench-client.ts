@@ -1,10 +1,10 @@
-import { Connection, remoteBackend } from '@smalti/client/internal';
+import { type ClientSocket, Connection, remoteBackend, type SocketEvents } from '@smalti/client/internal';
 import type { KeyspaceClient, KvCommand, KvMachine, KvQuery } from '@smalti/collections';
 import type { RemoteBackend } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
-import type { ClientContext } from '@smalti/server/internal';
+import { Access, type NodeService } from '@smalti/node/internal';
+import { ClientConnection, type ClientContext, Shares } from '@smalti/server/internal';
 import type { SimNode } from '@smalti/simulator';
-import { endpointOf, MemorySocket } from './memory-socket.ts';
 
 /** A member from the tests of `@smalti/collections`. Its group is simulated by a single state machine, without Raft. */
 interface BenchMember {
@@ -16,6 +16,7 @@ interface BenchMember {
 
 /** This is longer than any outage in the tests, so only the client's own timeouts end a call. */
 const LONG_TIMEOUT = { timeoutMs: 50_000 };
+const MAX_COMMAND_BYTES = 4 * 1024 * 1024;
 
 type Callback = (error: unknown, value: unknown) => void;
 
@@ -28,33 +29,34 @@ export function clientOn(member: BenchMember): RemoteBackend {
   const { clock, random, logger, ended } = client;
   const soon = (work: () => void): void => void Promise.resolve().then(() => process.run('socket', work));
   const group = groupOf(member);
-  const endpoint = endpointOf({
-    service: { group, machine, online: true, ports: { clock, random } },
+  const renewals = {
+    execute: (command: KvCommand) => client.execute(command),
+    ended,
+  } as ClientContext['renewals'];
+  const nodeClock: ClientContext['clock'] = {
+    now: clock.now,
+    wallNow: clock.wallNow,
+    setTimer(delayMs, fire) {
+      if (delayMs > 0) return clock.setTimer(delayMs, fire);
+      // Bypass the simulated clock, because its timers do not run while a test awaits a call.
+      soon(fire);
+      return { cancel() {} };
+    },
+  };
+  const service: Partial<NodeService> = { group, machine, online: true, ports: { clock, random } };
+  const endpoint: ClientContext = {
+    service: service as NodeService,
     group,
-    renewals: {
-      execute: (command: KvCommand) => client.execute(command),
-      ended,
-    } as ClientContext['renewals'],
+    renewals,
+    limitedRenewals: renewals,
     random,
-    clock: {
-      now: clock.now,
-      wallNow: clock.wallNow,
-      setTimer(delayMs, fire) {
-        if (delayMs > 0) return clock.setTimer(delayMs, fire);
-        // Bypass the simulated clock, because its timers do not run while a test awaits a call.
-        soon(fire);
-        return { cancel() {} };
-      },
-    },
-  });
-  const route = { toNode: (_: number, work: () => void) => soon(work), defer: soon };
+    clock: nodeClock,
+    access: new Access(),
+    maxCommandBytes: MAX_COMMAND_BYTES,
+    shares: new Shares(nodeClock),
+  };
   const connection = new Connection(
-    {
-      clock,
-      random,
-      logger,
-      dial: (_, events) => new MemorySocket(endpoint, { ...route, toClient: route.toNode }, events),
-    },
+    { clock, random, logger, dial: (_, events) => socketTo(endpoint, soon, events) },
     { urls: ['ws://member'] },
   );
   connection.link.start();
@@ -62,6 +64,33 @@ export function clientOn(member: BenchMember): RemoteBackend {
     connection.link.close(new SmaltiError('GROUP_CLOSED', 'close() was called on this client')),
   );
   return remoteBackend(connection);
+}
+
+/** Stands in for the WebSocket between the real client and the real endpoint. `soon` carries its events, in order and never synchronously. */
+function socketTo(
+  endpoint: ClientContext,
+  soon: (work: () => void) => void,
+  events: SocketEvents,
+): ClientSocket {
+  const connection = new ClientConnection(endpoint, {
+    remoteAddress: '127.0.0.1',
+    unsentBytes: 0,
+    send(frame, written) {
+      const copy = new Uint8Array(frame);
+      soon(() => events.received(copy));
+      soon(written);
+    },
+    close: () => soon(() => events.closed()),
+    defer: soon,
+  });
+  soon(() => soon(() => events.opened()));
+  return {
+    send(frame) {
+      const copy = Buffer.from(frame);
+      soon(() => connection.receive(copy));
+    },
+    close: () => soon(() => connection.closed()),
+  };
 }
 
 /** Adapts the member to the subset of `Group` that the endpoint uses. The connection never breaks, so no client session table is needed. */
