@@ -165,6 +165,17 @@ export interface Workload {
   finish(): Promise<void>;
 }
 
+/** The state that every {@link Workload} has. */
+export class BaseWorkload {
+  protected readonly cluster: AppCluster;
+  /** While this is true, the programs start no new work. */
+  protected isQuiet = false;
+
+  constructor(cluster: AppCluster) {
+    this.cluster = cluster;
+  }
+}
+
 /** The seed determines the network delay, the limit on calls in flight, and whether the group begins at state machine version 3. */
 export function planOf(seed: number, backend: BackendName): Plan {
   const options = {

@@ -9,7 +9,14 @@ import {
   kvModel,
   type OperationHandle,
 } from '@smalti/simulator';
-import { type App, type AppCluster, type Entry, memberOf, type Workload } from './app-cluster.ts';
+import {
+  type App,
+  type AppCluster,
+  BaseWorkload,
+  type Entry,
+  memberOf,
+  type Workload,
+} from './app-cluster.ts';
 import { loseReplies } from './client-disruptions.ts';
 
 const MAP = 'registers';
@@ -47,7 +54,7 @@ interface Caller {
  * Every process pipelines reads, writes and increments, and abandons some of them. The history must be linearizable. The log must show
  * that each write was applied at most once and in call order, consistently with the outcome that its caller received.
  */
-export class HistoryWorkload implements Workload {
+export class HistoryWorkload extends BaseWorkload implements Workload {
   readonly promise = 'linearizable';
   readonly troubles = [
     () => this.#fillMemory(),
@@ -55,21 +62,19 @@ export class HistoryWorkload implements Workload {
     () => this.#writeBulk(),
     () => this.#putWhileAway(),
   ];
-  readonly #cluster: AppCluster;
   readonly #recorder: HistoryRecorder<KvInput, KvOutput>;
   readonly #writes: Write[] = [];
   readonly #callers = new Map<App, Caller>();
   readonly #lastApplied = new Map<App, number>();
   #applied = 0;
-  #isQuiet = false;
 
   constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
+    super(cluster);
     this.#recorder = new HistoryRecorder({ now: () => cluster.sim.now });
   }
 
   start(app: App): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     const map = app.smalti.map<number>(MAP);
     const caller: Caller = { app, map, written: new Map(), seen: new Map(), isMirrored: false };
@@ -79,12 +84,12 @@ export class HistoryWorkload implements Workload {
       () => {},
     );
     cluster.spawn(app, async () => {
-      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 150)))
+      for (await app.sleep(0); app.isOpen && !this.isQuiet; await app.sleep(random.between(0, 150)))
         await Promise.all(Array.from({ length: 1 + random.below(6) }, () => this.#call(caller)));
     });
     // Weak reads continue while the other calls wait for a leader.
     cluster.spawn(app, async () => {
-      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(200))
+      for (await app.sleep(0); app.isOpen && !this.isQuiet; await app.sleep(200))
         await this.#getWeak(caller, random.pick(KEYS)).catch(() => {});
     });
   }
@@ -92,7 +97,7 @@ export class HistoryWorkload implements Workload {
   observe({ command, result }: Entry): void {
     if (command?.op !== 'hset' || command.key !== MAP || result?.kind === 'error') return;
     const [[key = '', text] = []] = command.items;
-    const [cluster, value] = [this.#cluster, Number(text)];
+    const [cluster, value] = [this.cluster, Number(text)];
     const write = this.#writes[value];
     if (!KEYS.includes(key) || write === undefined) return;
     if (write.rank > 0) cluster.report(`write ${value} of ${write.app.id} was applied twice`);
@@ -104,8 +109,8 @@ export class HistoryWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await cluster.recover();
     // The linearizability search is much faster without the writes that the log shows to be lost.
     for (const { outcome, rank, recorded } of this.#writes)
@@ -117,7 +122,7 @@ export class HistoryWorkload implements Workload {
   }
 
   async #call(caller: Caller): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random, now: calledAt } = cluster.sim;
     const key = random.pick(KEYS);
     const patience = random.chance(0.1) ? this.#impatience(caller.app) : null;
@@ -143,7 +148,7 @@ export class HistoryWorkload implements Workload {
 
   /** Returns options with which a call may be abandoned while it is in flight. */
   #impatience(app: App): CallOptions {
-    const { sim, callMs } = this.#cluster;
+    const { sim, callMs } = this.cluster;
     const timeoutMs = Math.ceil(sim.random.between(0, callMs));
     if (sim.random.chance(0.5)) return { timeoutMs };
     const abort = new AbortController();
@@ -168,12 +173,12 @@ export class HistoryWorkload implements Workload {
     }
     write.outcome = 'acknowledged';
     recorded.ok(null);
-    this.#cluster.count('writes');
+    this.cluster.count('writes');
     if (write.rank === 0)
-      this.#cluster.report(`write ${value} of ${app.id} was acknowledged, but is not in the log`);
+      this.cluster.report(`write ${value} of ${app.id} was acknowledged, but is not in the log`);
     this.#see(caller, key, value);
     if (caller.isMirrored && app.isOpen && this.#rankOf(map.peek(key)) < write.rank)
-      this.#cluster.report(`the mirror of ${app.id} is behind its own write`);
+      this.cluster.report(`the mirror of ${app.id} is behind its own write`);
   }
 
   async #get(caller: Caller, key: string, options: CallOptions): Promise<void> {
@@ -182,18 +187,18 @@ export class HistoryWorkload implements Workload {
     const recorded = this.#recorder.begin(app.id, { op: 'get', key });
     const value = await map.get(key, options);
     recorded.ok(value === undefined ? null : String(value));
-    this.#cluster.count('reads');
+    this.cluster.count('reads');
     this.#see(caller, key, value);
     if (value !== undefined && value >= firstLater && this.#writes[value]?.app === app)
-      this.#cluster.report(`a read of ${app.id} saw write ${value}, which was called after it`);
+      this.cluster.report(`a read of ${app.id} saw write ${value}, which was called after it`);
     if (earlier?.outcome === 'acknowledged' && this.#rankOf(value) < earlier.rank)
-      this.#cluster.report(`a read of ${app.id} missed a write that was called before it`);
+      this.cluster.report(`a read of ${app.id} missed a write that was called before it`);
   }
 
   async #getWeak(caller: Caller, key: string): Promise<void> {
     const seen = caller.seen.get(key) ?? 0;
     const value = await caller.map.get(key, { consistency: 'weak' });
-    if (this.#rankOf(value) < seen) this.#cluster.report(`a weak read of ${caller.app.id} went back in time`);
+    if (this.#rankOf(value) < seen) this.cluster.report(`a weak read of ${caller.app.id} went back in time`);
     this.#see(caller, key, value);
   }
 
@@ -208,7 +213,7 @@ export class HistoryWorkload implements Workload {
   }
 
   async #usePair({ app }: Caller): Promise<void> {
-    const { random } = this.#cluster.sim;
+    const { random } = this.cluster.sim;
     const pair = app.smalti.map<number>(PAIR);
     if (random.chance(0.5)) {
       const value = random.below(1e6);
@@ -219,7 +224,7 @@ export class HistoryWorkload implements Workload {
     await app.smalti.transaction(async (tx) => {
       isTorn = (await tx.on(pair).get('x')) !== (await tx.on(pair).get('y'));
     });
-    if (isTorn) this.#cluster.report(`a read-only transaction of ${app.id} saw half of a write`);
+    if (isTorn) this.cluster.report(`a read-only transaction of ${app.id} saw half of a write`);
   }
 
   #rankOf(value: number | undefined): number {
@@ -231,7 +236,7 @@ export class HistoryWorkload implements Workload {
   }
 
   #reportRefused(value: number): void {
-    this.#cluster.report(`write ${value} failed as not applied, but is in the log`);
+    this.cluster.report(`write ${value} failed as not applied, but is in the log`);
   }
 
   /**
@@ -239,7 +244,7 @@ export class HistoryWorkload implements Workload {
    * rejects it.
    */
   async #fillMemory(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { sim } = cluster;
     if (cluster.shape.isEmbedded) return 'no node has clients';
     await cluster.recover();
@@ -257,7 +262,7 @@ export class HistoryWorkload implements Workload {
 
   /** Ages the client sessions by an hour while one process is cut off with writes in flight. */
   async #expireSessions(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { sim } = cluster;
     await cluster.recover();
     const app = sim.random.pick(cluster.liveApps.filter(({ node }) => node !== cluster.leader));
@@ -281,7 +286,7 @@ export class HistoryWorkload implements Workload {
 
   /** A job arrives while the only worker of its queue reconnects, and nothing else would wake that worker. */
   async #putWhileAway(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     const [worker, producer] = cluster.sim.random.shuffle(cluster.liveApps) as [App, App];
     const taken = worker.smalti.queue('wake').take();
@@ -299,7 +304,7 @@ export class HistoryWorkload implements Workload {
   }
 
   async #writeBulk(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     const app = cluster.sim.random.pick(cluster.liveApps);
     const map = app.smalti.map<string>(MAP);

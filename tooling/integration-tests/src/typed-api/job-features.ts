@@ -1,7 +1,7 @@
 import { type Job, type KvResult, type KvStep, UnrecoverableError } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
 import { shownId, takenIn } from '@smalti/keyspace';
-import type { App, AppCluster, Entry, Workload } from './app-cluster.ts';
+import { type App, BaseWorkload, type Entry, type Workload } from './app-cluster.ts';
 
 const QUEUE = 'features';
 const KEY_CONCURRENCY = 2;
@@ -23,9 +23,8 @@ interface Logged {
 }
 
 /** Every process puts jobs with priorities and deduplication keys, cancels some, follows their progress, and reads the queue's events. */
-export class JobFeatureWorkload implements Workload {
+export class JobFeatureWorkload extends BaseWorkload implements Workload {
   readonly promise = 'jobs-keep-options';
-  readonly #cluster: AppCluster;
   /** Keyed by the ids that users see. */
   readonly #jobs = new Map<string, Logged>();
   /** How each job has ended since the queue began to record events, in log order. Null until it records events. */
@@ -33,20 +32,15 @@ export class JobFeatureWorkload implements Workload {
   /** The event reader of each node. It resumes from its last position after a restart. */
   readonly #readers = new Map<string, { after: number; readonly endings: string[] }>();
   readonly #awaiting = new Set<{ readonly app: App }>();
-  #isQuiet = false;
-
-  constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
-  }
 
   start(app: App): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const queue = app.smalti.queue<Kind>(QUEUE, OPTIONS);
     cluster.spawn(app, () => queue.work((job) => this.#run(app, job), { keyConcurrency: KEY_CONCURRENCY }));
     cluster.spawn(app, () => this.#readEvents(app));
     cluster.spawn(app, async () => {
       for (await app.sleep(0); app.isOpen; await app.sleep(cluster.sim.random.between(0, 8_000)))
-        for (let i = 0; i < 4 && !this.#isQuiet; i++) void this.#putAndAwait(app);
+        for (let i = 0; i < 4 && !this.isQuiet; i++) void this.#putAndAwait(app);
     });
   }
 
@@ -56,8 +50,8 @@ export class JobFeatureWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await cluster.waitFor('all jobs to end', () => this.#live.length === 0);
     await cluster.waitFor('the awaited results', () => [...this.#awaiting].every(({ app }) => !app.isOpen));
     const [readers, expected] = [[...this.#readers.values()], this.#endings ?? []];
@@ -87,15 +81,15 @@ export class JobFeatureWorkload implements Workload {
     this.#readers.set(app.node.id, reader);
     for await (const event of app.smalti.queue(QUEUE).events({ after: reader.after })) {
       if (!app.isOpen) return;
-      if (event.type === 'lagged') return this.#cluster.report('events were lost');
-      this.#cluster.count('events');
+      if (event.type === 'lagged') return this.cluster.report('events were lost');
+      this.cluster.count('events');
       reader.after = event.sequence;
       if (event.type !== 'failed') reader.endings.push(`${event.type} ${event.id}`);
     }
   }
 
   async #putAndAwait(app: App): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     const queue = app.smalti.queue<Kind, string>(QUEUE, OPTIONS);
     const kind = random.pick<Kind>(['healthy', 'healthy', 'healthy', 'slow', 'fatal']);
@@ -135,7 +129,7 @@ export class JobFeatureWorkload implements Workload {
   ): void {
     const [id, dedupKey, key] = [shownId(added?.member ?? ''), step.dedupKeys[0] ?? '', step.keys[0] ?? ''];
     const holder = this.#live.find((job) => dedupKey !== '' && job.dedupKey === dedupKey);
-    if (holder !== this.#jobs.get(id)) this.#cluster.report(`the deduplication of job ${id} is wrong`);
+    if (holder !== this.#jobs.get(id)) this.cluster.report(`the deduplication of job ${id} is wrong`);
     const fresh = {
       key,
       dedupKey,
@@ -144,11 +138,11 @@ export class JobFeatureWorkload implements Workload {
       hasTimedOut: false,
     } as const;
     if (added?.score === 1) this.#jobs.set(id, { ...fresh, kind: JSON.parse(step.payloads[0] ?? '') });
-    else this.#cluster.count('duplicates');
+    else this.cluster.count('duplicates');
   }
 
   #started(id: string): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const [job, live] = [this.#jobs.get(id) as Logged, this.#live];
     if (!live.includes(job)) cluster.report(`job ${id} started although it is ${job.state}`);
     const waiting = live.filter((other) => other !== job && other.state === 'new');
@@ -163,18 +157,18 @@ export class JobFeatureWorkload implements Workload {
 
   #failed(id: string, reason: string): void {
     const job = this.#jobs.get(id) as Logged;
-    if (!reason.includes('time limit')) this.#cluster.report(`job ${id} is retried after: ${reason}`);
-    this.#cluster.count('time limits');
+    if (!reason.includes('time limit')) this.cluster.report(`job ${id} is retried after: ${reason}`);
+    this.cluster.count('time limits');
     job.hasTimedOut = true;
   }
 
   #ended(id: string, state: 'completed' | 'dead' | 'cancelled'): void {
     const job = this.#jobs.get(id) as Logged;
     if (state !== 'cancelled' && (state === 'dead') !== (job.kind === 'fatal'))
-      this.#cluster.report(`the ${job.kind} job ${id} is ${state}`);
+      this.cluster.report(`the ${job.kind} job ${id} is ${state}`);
     if (state === 'completed' && job.kind === 'slow' && !job.hasTimedOut)
-      this.#cluster.report(`job ${id} completed after its time limit`);
-    this.#cluster.count(`${state} jobs`);
+      this.cluster.report(`job ${id} completed after its time limit`);
+    this.cluster.count(`${state} jobs`);
     this.#endings?.push(`${state} ${id}`);
     job.state = state;
   }

@@ -1,7 +1,7 @@
 import type { Job, KvResult, KvStep } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
 import { shownId, takenIn } from '@smalti/keyspace';
-import type { App, AppCluster, Entry, Workload } from './app-cluster.ts';
+import { type App, BaseWorkload, type Entry, type Workload } from './app-cluster.ts';
 
 const QUEUE = 'tenants';
 const KEYS = ['big', 'big', 'big', 'a', 'b'];
@@ -11,10 +11,9 @@ const OPTIONS = { leaseMs: 2_400, attempts: 1_000, backoff: 150, keepResultMs: 3
 const PERIOD_MS = 2_000;
 
 /** Every process puts keyed jobs and awaits their results, works on them under a rate limit, runs schedules, and uses a rate limiter. */
-export class JobLimitWorkload implements Workload {
+export class JobLimitWorkload extends BaseWorkload implements Workload {
   readonly promise = 'jobs-keep-limits';
-  readonly troubles = [() => this.#pauseAndResume(), () => this.#cluster.jumpAhead(10_000)];
-  readonly #cluster: AppCluster;
+  readonly troubles = [() => this.#pauseAndResume(), () => this.cluster.jumpAhead(10_000)];
   /** The ids of the unfinished jobs of each key, in log order. */
   readonly #lines = new Map<string, string[]>(KEYS.map((key) => [key, []]));
   /** The group times at which jobs have started. */
@@ -30,14 +29,9 @@ export class JobLimitWorkload implements Workload {
   #window = { end: 0, used: 0 };
   #values = 0;
   #isPaused = false;
-  #isQuiet = false;
-
-  constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
-  }
 
   start(app: App): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     const queue = app.smalti.queue<number>(QUEUE, OPTIONS);
     const handler = async ({ value, attempt }: Job<number>): Promise<number> => {
@@ -57,7 +51,7 @@ export class JobLimitWorkload implements Workload {
     cluster.spawn(app, () => schedule('changing', 3 + (app.host.process.epoch % 4), this.#changing));
     cluster.spawn(app, async () => {
       for (await app.sleep(0); app.isOpen; await app.sleep(random.between(0, 3_000))) {
-        if (this.#isQuiet) continue;
+        if (this.isQuiet) continue;
         void this.#putAndAwait(app, random.pick(KEYS));
         for (let i = 0; i < 3; i++)
           app.smalti
@@ -74,8 +68,8 @@ export class JobLimitWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await cluster.waitFor('the jobs of all keys', () => this.#unfinished === 0);
     await cluster.waitFor('the awaited results', () => [...this.#awaiting].every(({ app }) => !app.isOpen));
     const now = cluster.groupTime ?? 0;
@@ -90,13 +84,13 @@ export class JobLimitWorkload implements Workload {
   }
 
   #ran(runs: Map<number, string>, id: string, at: number): void {
-    this.#cluster.count('occurrences');
-    if ((runs.get(at) ?? id) !== id) this.#cluster.report(`the occurrence ${at} has two jobs`);
+    this.cluster.count('occurrences');
+    if ((runs.get(at) ?? id) !== id) this.cluster.report(`the occurrence ${at} has two jobs`);
     runs.set(at, id);
   }
 
   async #putAndAwait(app: App, key: string): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const queue = app.smalti.queue<number, number>(QUEUE, OPTIONS);
     const [value, awaiting] = [++this.#values, { app }];
     const put = await queue.put(value, { key }).catch(() => null);
@@ -115,7 +109,7 @@ export class JobLimitWorkload implements Workload {
   #observe(step: KvStep, result: KvResult, time: number): void {
     if (step.op === 'limit') this.#decided(result, time);
     if (!('name' in step) || step.name !== QUEUE) return;
-    if (step.op === 'put') this.#cluster.report('a job was stored without its key');
+    if (step.op === 'put') this.cluster.report('a job was stored without its key');
     if (step.op === 'configure') this.#isPaused = step.paused ?? this.#isPaused;
     if ('dedupKeys' in step && result.kind === 'scored')
       this.#lines.get(step.keys[0] ?? '')?.push(result.members[0]?.member ?? '');
@@ -125,7 +119,7 @@ export class JobLimitWorkload implements Workload {
   }
 
   #started(id: string, key: string, time: number): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const line = this.#lines.get(key) ?? [];
     if (line[0] !== id) cluster.report(`job ${shownId(id)} overtook an unfinished job of its key`);
     if (line.length > 1) cluster.count('jobs behind their key');
@@ -144,9 +138,9 @@ export class JobLimitWorkload implements Workload {
     for (const [other, [first]] of this.#lines) {
       if (first === undefined || this.#startedIds.has(first)) continue;
       const passed = this.#passedBy.get(other) ?? new Set();
-      if (passed.has(key)) this.#cluster.report(`the key ${key} starves the key ${other}`);
+      if (passed.has(key)) this.cluster.report(`the key ${key} starves the key ${other}`);
       this.#passedBy.set(other, passed.add(key));
-      this.#cluster.count('keys that wait for their turn');
+      this.cluster.count('keys that wait for their turn');
     }
   }
 
@@ -155,26 +149,26 @@ export class JobLimitWorkload implements Workload {
     const [first] = result.kind === 'results' ? result.results : [];
     const isAllowed = first?.kind === 'integer' && first.value === 1;
     if (isAllowed !== this.#window.used++ < RATE.limit)
-      this.#cluster.report('a decision of the rate limiter is wrong');
-    if (!isAllowed) this.#cluster.count('denied requests');
+      this.cluster.report('a decision of the rate limiter is wrong');
+    if (!isAllowed) this.cluster.count('denied requests');
   }
 
   /** Builds up a backlog in a paused queue, and then stops all producers, so that only the resume can wake the workers. */
   async #pauseAndResume(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     const app = cluster.sim.random.pick(cluster.liveApps);
     if (app.version < 4) return 'no queue was paused at machine version 3';
     const queue = app.smalti.queue(QUEUE);
     await cluster.resultOf('pause()', queue.pause());
     for (const key of [...KEYS, ...KEYS]) void this.#putAndAwait(app, key);
-    this.#isQuiet = true;
+    this.isQuiet = true;
     await cluster.world.sleep(2_000);
     const starts = this.#starts.length;
     await cluster.resultOf('resume()', queue.resume());
     await cluster.world.sleep(2 * cluster.callMs);
     if (this.#starts.length === starts) cluster.report('no job started after the queue was resumed');
-    this.#isQuiet = false;
+    this.isQuiet = false;
     return `${app.id} paused and resumed the queue`;
   }
 }

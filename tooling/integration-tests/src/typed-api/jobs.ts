@@ -1,6 +1,6 @@
 import type { DeadJob, Job, KvResult, KvStep } from '@smalti/collections';
 import { takenIn } from '@smalti/keyspace';
-import { type App, type AppCluster, allOf, type Entry, type Workload } from './app-cluster.ts';
+import { type App, allOf, BaseWorkload, type Entry, type Workload } from './app-cluster.ts';
 
 /** Like the default lease, this lease is long enough to outlast an election, even one that begins just before a renewal. */
 const LEASE_MS = 2_400;
@@ -35,29 +35,23 @@ interface Tracked {
 }
 
 /** Every process puts jobs into two queues, and runs a worker with several slots for each. */
-export class JobWorkload implements Workload {
+export class JobWorkload extends BaseWorkload implements Workload {
   readonly promise = 'jobs-run';
   readonly troubles = [() => this.#poison(), () => this.#jump()];
   target: App | undefined;
-  readonly #cluster: AppCluster;
   readonly #jobs: Tracked[] = [];
   /** Keyed by the job's id in the log. */
   readonly #taken = new Map<string, Tracked>();
-  #isQuiet = false;
-
-  constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
-  }
 
   start(app: App): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     for (const [name, concurrency] of Object.entries(QUEUES)) {
       const queue = app.smalti.queue<number>(name, { leaseMs: LEASE_MS, attempts: 1_000 });
       cluster.spawn(app, () => queue.work((job) => this.#run(app, job), { concurrency, retryMs: 100 }));
     }
     cluster.spawn(app, async () => {
-      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 2_000))) {
+      for (await app.sleep(0); app.isOpen && !this.isQuiet; await app.sleep(random.between(0, 2_000))) {
         const kind = random.pick<Kind>(['healthy', 'healthy', 'healthy', 'healthy', 'flaky', 'failing']);
         const kinds: Kind[] = [kind === 'failing' && app.version < 4 ? 'flaky' : kind, 'healthy'];
         await this.#put(app, random.pick(['mails', 'reports']), kinds, random.pick([0, 0, 700]));
@@ -85,15 +79,15 @@ export class JobWorkload implements Workload {
 
   checkClose(app: App, hasResolved: boolean): void {
     for (const { job } of this.#jobs.flatMap(({ runs }) => [...runs]).filter((run) => run.app === app)) {
-      if (!hasResolved) this.#cluster.count('jobs running at a close');
-      else if (!app.hasTimedOut && !job.lost) this.#cluster.report('close() did not wait for a running job');
-      else if (!job.signal.aborted) this.#cluster.report('close() timed out without aborting job.signal');
+      if (!hasResolved) this.cluster.count('jobs running at a close');
+      else if (!app.hasTimedOut && !job.lost) this.cluster.report('close() did not wait for a running job');
+      else if (!job.signal.aborted) this.cluster.report('close() timed out without aborting job.signal');
     }
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await this.#waitForJobs((job) => job.isAcknowledged);
     const [app] = cluster.liveApps;
     if (app !== undefined) await cluster.resultOf('the final checks', this.#checkResults(app));
@@ -101,12 +95,12 @@ export class JobWorkload implements Workload {
 
   #waitForJobs(matters: (job: Tracked) => boolean): Promise<void> {
     const isOpen = (job: Tracked): boolean => !job.isOver && matters(job);
-    return this.#cluster.waitFor('jobs to end', () => !this.#jobs.some(isOpen));
+    return this.cluster.waitFor('jobs to end', () => !this.#jobs.some(isOpen));
   }
 
   async #put(app: App, queue: QueueName, kinds: readonly Kind[], delayMs: number): Promise<void> {
     const hasTerms = app.version >= 4;
-    const calledAt = this.#cluster.sim.now;
+    const calledAt = this.cluster.sim.now;
     const jobs = kinds.map((kind): Tracked => {
       const counts = { throws: 0, lostLeases: 0, leasedAt: null, runs: new Set<never>() };
       return { kind, queue, hasTerms, isAcknowledged: false, hasCompleted: false, isOver: false, ...counts };
@@ -116,12 +110,12 @@ export class JobWorkload implements Workload {
       await app.smalti.queue<number>(queue).putAll(values, { delayMs, ...(hasTerms ? TERMS : {}) });
       for (const job of jobs) job.isAcknowledged = true;
     } catch (error) {
-      this.#cluster.checkFailure(app, 'put', calledAt, error);
+      this.cluster.checkFailure(app, 'put', calledAt, error);
     }
   }
 
   async #run(app: App, job: Job<number>): Promise<void> {
-    const { random } = this.#cluster.sim;
+    const { random } = this.cluster.sim;
     const tracked = this.#jobs[job.value] as Tracked;
     const run = { app, job };
     this.#checkStart(app, job, tracked);
@@ -129,8 +123,8 @@ export class JobWorkload implements Workload {
     try {
       if (tracked.kind === 'poison') {
         await app.sleep(5);
-        this.#cluster.count('crashes by poison');
-        this.#cluster.crashFromWithin(app);
+        this.cluster.count('crashes by poison');
+        this.cluster.crashFromWithin(app);
       }
       const isLong = random.chance(0.2);
       const signal = random.chance(0.5) ? job.signal : undefined;
@@ -162,7 +156,7 @@ export class JobWorkload implements Workload {
   }
 
   #checkStart(app: App, job: Job<number>, { runs, hasTerms, throws }: Tracked): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { sim, callMs } = cluster;
     const beganAt = sim.now;
     cluster.count('runs');
@@ -203,12 +197,12 @@ export class JobWorkload implements Workload {
     if (job === undefined || how === 'keep') return;
     job.leasedAt = null;
     job.isOver = how === 'done' || how === 'dead';
-    if (how === 'done' && !job.hasCompleted) this.#cluster.report('an unfinished job was acknowledged');
+    if (how === 'done' && !job.hasCompleted) this.cluster.report('an unfinished job was acknowledged');
   }
 
   /** Lets group time jump by several lease durations while a job runs. Only leases taken at state machine version 4 survive such a jump. */
   async #jump(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     if (cluster.liveApps.some(({ version }) => version < 4)) return 'no clock was set at machine version 3';
     await this.#waitForJobs(({ leasedAt }) => leasedAt !== null && leasedAt <= cluster.upgradedAt);
@@ -219,7 +213,7 @@ export class JobWorkload implements Workload {
   }
 
   #leased(id: string, value: number): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const job = this.#jobs[value] as Tracked;
     this.#taken.set(id, job);
     if (job.leasedAt !== null) {
@@ -233,7 +227,7 @@ export class JobWorkload implements Workload {
 
   /** Puts a poison job between healthy ones, and waits until the poison job is in the dead-letter queue. */
   async #poison(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     await this.#waitForJobs(
       (job) => job.lostLeases > 0 || (job.leasedAt ?? cluster.calmSince) < cluster.calmSince,
@@ -259,7 +253,7 @@ export class JobWorkload implements Workload {
   }
 
   #checkDead(jobs: readonly DeadJob<number>[]): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     for (const { id, value, reason, error, attempts, lostLeases } of jobs) {
       const job = this.#jobs[value ?? -1] as Tracked;
       job.isOver = true;
@@ -285,11 +279,11 @@ export class JobWorkload implements Workload {
       for (const { value } of jobs) dead.add(value);
     }
     const sent = await allOf(smalti.vec<number>('sent'));
-    if (new Set(sent).size < sent.length) this.#cluster.report('the transaction of a job was applied twice');
+    if (new Set(sent).size < sent.length) this.cluster.report('the transaction of a job was applied twice');
     for (const [value, job] of this.#jobs.entries()) {
       const isDone = job.queue === 'mails' ? sent.includes(value) : job.hasCompleted;
       if (job.isAcknowledged && !isDone && !dead.has(value))
-        this.#cluster.report(`job ${value} is neither done nor dead`);
+        this.cluster.report(`job ${value} is neither done nor dead`);
     }
   }
 }

@@ -1,6 +1,6 @@
 import type { Held } from '@smalti/collections';
 import { SmaltiError } from '@smalti/core';
-import type { App, AppCluster, Entry, Workload } from './app-cluster.ts';
+import { type App, type AppCluster, BaseWorkload, type Entry, type Workload } from './app-cluster.ts';
 import { type Grant, LockLedger } from './lock-ledger.ts';
 import { LockOrder } from './lock-order.ts';
 
@@ -40,10 +40,9 @@ interface Work {
 }
 
 /** Every process contends for a mutex, a semaphore and an election, through `run`, `acquire`, `tryAcquire` and `elect`. */
-export class LockWorkload implements Workload {
+export class LockWorkload extends BaseWorkload implements Workload {
   readonly promise = 'one-lock-holder';
   readonly troubles = [() => this.#setClocks(), () => this.#advanceClocks(), () => this.#killWaiter()];
-  readonly #cluster: AppCluster;
   readonly #locks: readonly LockState[];
   readonly #ledger: LockLedger;
   readonly #apps = new Map<string, App>();
@@ -53,7 +52,7 @@ export class LockWorkload implements Workload {
   readonly #released = new Set<number>();
 
   constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
+    super(cluster);
     this.#locks = LOCKS.map((spec) => {
       const order = new LockOrder(cluster, spec.name, spec.ttlMs);
       return { ...spec, order, changedAt: 0, fence: 0, workedAt: new Map() };
@@ -74,10 +73,10 @@ export class LockWorkload implements Workload {
     for (const lock of this.#locks) {
       const options = { ttlMs: lock.ttlMs, note: app.id };
       if (lock.callers === 0)
-        this.#cluster.spawn(app, () =>
+        this.cluster.spawn(app, () =>
           app.smalti.elect(lock.name, (held) => this.#work(app, lock, held), options),
         );
-      for (let i = 0; i < lock.callers; i++) this.#cluster.spawn(app, () => this.#contend(app, lock));
+      for (let i = 0; i < lock.callers; i++) this.cluster.spawn(app, () => this.#contend(app, lock));
     }
   }
 
@@ -93,30 +92,29 @@ export class LockWorkload implements Workload {
       command.key === UNAWAITED &&
       this.#released.has(Number(command.items[0]?.[1]))
     )
-      this.#cluster.report('an unawaited write was applied after its lock had been released');
+      this.cluster.report('an unawaited write was applied after its lock had been released');
   }
 
   checkClose(app: App, hasResolved: boolean): void {
     for (const { lock, held } of [...this.#works.values()].filter((work) => work.app === app)) {
-      if (!held.signal.aborted) this.#cluster.report(`close() did not abort the signal of ${lock.name}`);
-      if (!hasResolved) this.#cluster.count('locks held at a close');
+      if (!held.signal.aborted) this.cluster.report(`close() did not abort the signal of ${lock.name}`);
+      if (!hasResolved) this.cluster.count('locks held at a close');
       else if (!app.hasTimedOut && !(lock.callers > 0 && held.lostSignal.aborted))
-        this.#cluster.report(`close() did not wait for the work under ${lock.name}`);
-      else if (!held.lostSignal.aborted)
-        this.#cluster.report(`close() timed out without aborting lostSignal`);
+        this.cluster.report(`close() did not wait for the work under ${lock.name}`);
+      else if (!held.lostSignal.aborted) this.cluster.report(`close() timed out without aborting lostSignal`);
     }
   }
 
   async finish(): Promise<void> {
-    const { sim, liveApps: apps } = this.#cluster;
+    const { sim, liveApps: apps } = this.cluster;
     const { now } = sim;
-    await this.#cluster.waitFor('every process to get every lock', () =>
+    await this.cluster.waitFor('every process to get every lock', () =>
       this.#locks.every(({ workedAt }) => apps.every((app) => (workedAt.get(app) ?? 0) > now)),
     );
   }
 
   async #contend(app: App, state: LockState): Promise<void> {
-    const { random } = this.#cluster.sim;
+    const { random } = this.cluster.sim;
     const { name, ttlMs, permits, order } = state;
     const lock = app.smalti.lock(name, { ttlMs, permits, note: app.id });
     for (
@@ -139,7 +137,7 @@ export class LockWorkload implements Workload {
         }
       } catch (error) {
         if (!(error instanceof SmaltiError)) throw error;
-        if (how !== 'hurry') this.#cluster.checkFailure(app, `${how} of ${name}`, wait.arrivedAt, error);
+        if (how !== 'hurry') this.cluster.checkFailure(app, `${how} of ${name}`, wait.arrivedAt, error);
       }
       order.leave(wait);
     }
@@ -150,7 +148,7 @@ export class LockWorkload implements Workload {
    * needs the API afterwards.
    */
   async #work(app: App, lock: LockState, held: Held): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     const work = { app, lock, held, beganAt: cluster.sim.now };
     this.#begin(work);
@@ -170,7 +168,7 @@ export class LockWorkload implements Workload {
   }
 
   #begin(work: Work): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { app, lock, held, beganAt } = work;
     cluster.count('grants');
     lock.workedAt.set(app, beganAt);
@@ -189,7 +187,7 @@ export class LockWorkload implements Workload {
    * leases early.
    */
   #believes({ app, lock, held }: Work): boolean {
-    const { sim, jumpedAt } = this.#cluster;
+    const { sim, jumpedAt } = this.cluster;
     if (!app.isRunning || sim.now < jumpedAt + lock.ttlMs) return false;
     try {
       held.check();
@@ -201,14 +199,14 @@ export class LockWorkload implements Workload {
 
   /** True if a lease must not end now, because neither a fault nor a timeout of `close()` would justify that. */
   #mustKeep(app: App, { ttlMs }: LockState, since: number): boolean {
-    const { sim, callMs } = this.#cluster;
+    const { sim, callMs } = this.cluster;
     const from = Math.max(since - callMs, sim.now - 2 * ttlMs);
-    return app.isAlive && !app.hasTimedOut && this.#cluster.isCalmSince(from);
+    return app.isAlive && !app.hasTimedOut && this.cluster.isCalmSince(from);
   }
 
   #writeFenced({ lock, held }: Work): void {
     if (lock.permits === 1 && held.token < lock.fence)
-      this.#cluster.count('writes that only the token stopped');
+      this.cluster.count('writes that only the token stopped');
     lock.fence = Math.max(lock.fence, held.token);
   }
 
@@ -218,11 +216,11 @@ export class LockWorkload implements Workload {
       .transaction((tx) => tx.on(app.smalti.cell('guarded')).set(held.token), { if: [held.held] })
       .catch(() => null);
     if (result?.applied === false && this.#believes(work))
-      this.#cluster.report(`${app.id} relies on ${lock.name} with a token that is not valid`);
+      this.cluster.report(`${app.id} relies on ${lock.name} with a token that is not valid`);
   }
 
   async #drain({ app, held }: Work): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const calledAt = cluster.sim.now;
     try {
       await app.smalti.lock('drain', { note: app.id }).run(() => app.smalti.cell('drained').set(app.id));
@@ -234,13 +232,13 @@ export class LockWorkload implements Workload {
   }
 
   #granted({ lock, token }: Grant): void {
-    const { now } = this.#cluster.sim;
+    const { now } = this.cluster.sim;
     this.#grantedAt.set(token, now);
     for (const each of this.#locks) if (each.name === lock) each.changedAt = now;
   }
 
   #ended({ lock: name, token, note }: Grant, how: 'released' | 'expired'): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const [lock, app] = [this.#locks.find((each) => each.name === name), this.#apps.get(note)];
     if (lock === undefined || app === undefined) return;
     lock.changedAt = cluster.sim.now;
@@ -254,7 +252,7 @@ export class LockWorkload implements Workload {
 
   /** Kills a waiter. The cluster counts as recovered at once, so that the liveness checks cover the delay that the dead waiter causes. */
   async #killWaiter(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const order = this.#locks.find(({ name }) => name === 'long lease')?.order;
     await cluster.waitFor('a waiter', () => order?.last !== undefined);
     const app = order?.last ?? cluster.sim.random.pick(cluster.liveApps);
@@ -269,7 +267,7 @@ export class LockWorkload implements Workload {
 
   /** Makes group time jump by more than any lease, several times, so that a jump hits a holder that has work left. */
   async #advanceClocks(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     for (let i = 0; i < 5; i++) {
       cluster.disturb();
       for (const { host } of cluster.nodes) host.wall.offset += 20_000;
@@ -279,9 +277,9 @@ export class LockWorkload implements Workload {
   }
 
   async #setClocks(): Promise<string> {
-    const { random } = this.#cluster.sim;
-    const nodes = this.#cluster.nodes.filter(() => random.chance(0.5));
-    this.#cluster.disturb();
+    const { random } = this.cluster.sim;
+    const nodes = this.cluster.nodes.filter(() => random.chance(0.5));
+    this.cluster.disturb();
     for (const { host } of nodes) host.wall.offset += random.between(-10_000, 10_000);
     const offsets = nodes.map(({ id, host }) => `${id} by ${Math.round(host.wall.offset)} ms`);
     return `wall clocks are off: ${offsets.join(', ')}`;

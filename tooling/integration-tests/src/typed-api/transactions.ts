@@ -1,5 +1,5 @@
 import { SmaltiError } from '@smalti/core';
-import { type App, type AppCluster, allOf, type Workload } from './app-cluster.ts';
+import { type App, allOf, BaseWorkload, type Workload } from './app-cluster.ts';
 
 const ACCOUNTS = ['a', 'b', 'c'];
 /** The maximum number of times that the callback of a transaction or update may run in a cluster without faults. */
@@ -8,31 +8,25 @@ const MAX_ATTEMPTS = 12;
 const STAMPEDE_CALLS = { member: 200, client: 80 };
 
 /** Every process increments one counter, through `update` and through transactions that also move money between accounts. */
-export class TransactionWorkload implements Workload {
+export class TransactionWorkload extends BaseWorkload implements Workload {
   readonly promise = 'serializable';
   readonly troubles = [() => this.#stampede()];
-  readonly #cluster: AppCluster;
   /** The values of the counter that were acknowledged. */
   readonly #written = new Set<number>();
   /** The calls that are in flight, or whose outcome is unknown. */
   #uncertain = 0;
-  #isQuiet = false;
-
-  constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
-  }
 
   start(app: App): void {
-    const { random } = this.#cluster.sim;
-    this.#cluster.spawn(app, async () => {
-      for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 2_000)))
+    const { random } = this.cluster.sim;
+    this.cluster.spawn(app, async () => {
+      for (await app.sleep(0); app.isOpen && !this.isQuiet; await app.sleep(random.between(0, 2_000)))
         await this.#wave(app, 1 + random.below(6));
     });
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await cluster.resultOf('the last calls', Promise.all(cluster.liveApps.map((app) => this.#wave(app, 1))));
     const map = cluster.liveApps[0]?.smalti.map<number>('bank') ?? [];
     const bank = new Map(await cluster.resultOf('the accounts', allOf(map)));
@@ -46,7 +40,7 @@ export class TransactionWorkload implements Workload {
   }
 
   async #stampede(): Promise<string> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     await cluster.recover();
     const calls = STAMPEDE_CALLS[cluster.shape.isEmbedded ? 'member' : 'client'];
     const waves = cluster.liveApps.map((app) => this.#wave(app, calls));
@@ -59,7 +53,7 @@ export class TransactionWorkload implements Workload {
   }
 
   async #increment(app: App): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random, now: calledAt } = cluster.sim;
     const bank = app.smalti.map<number>('bank');
     const [from = '', to = ''] = random.shuffle(ACCOUNTS);

@@ -1,5 +1,5 @@
 import type { KvStep, MapChange } from '@smalti/collections';
-import { type App, type AppCluster, allOf, type Entry, type Workload } from './app-cluster.ts';
+import { type App, allOf, BaseWorkload, type Entry, type Workload } from './app-cluster.ts';
 
 const MAP = 'items';
 const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7'];
@@ -29,23 +29,17 @@ interface Reader {
 }
 
 /** Every process writes to a map. Readers watch it, and each event is compared with the changes that the log implies. */
-export class WatchWorkload implements Workload {
+export class WatchWorkload extends BaseWorkload implements Workload {
   readonly promise = 'watches-miss-nothing';
   target: App | undefined;
-  readonly #cluster: AppCluster;
   readonly #log: Logged[] = [];
   /** The keys of the map, with the group time at which each expires. */
   readonly #deadlines = new Map<string, number>();
   readonly #readers: Reader[] = [];
   #lastValue = 0;
-  #isQuiet = false;
-
-  constructor(cluster: AppCluster) {
-    this.#cluster = cluster;
-  }
 
   start(app: App): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     // A process starts to retain changes only when it opens its first watch, so open and close a watch now.
     void app.smalti.map(MAP).watch().return?.();
     cluster.spawn(app, () => this.#write(app));
@@ -61,7 +55,7 @@ export class WatchWorkload implements Workload {
   observe({ index, time, command, result }: Entry): void {
     const expired = [...this.#deadlines].filter(([, deadline]) => deadline <= time);
     for (const [key] of expired.sort(([a, x], [b, y]) => x - y || a.localeCompare(b))) {
-      this.#cluster.count('expiries');
+      this.cluster.count('expiries');
       this.#remove(index, key);
     }
     if (command === undefined || result?.kind === 'error') return;
@@ -70,8 +64,8 @@ export class WatchWorkload implements Workload {
   }
 
   async finish(): Promise<void> {
-    const cluster = this.#cluster;
-    this.#isQuiet = true;
+    const cluster = this.cluster;
+    this.isQuiet = true;
     await cluster.recover();
     await cluster.waitFor(
       'all entries to expire',
@@ -117,7 +111,7 @@ export class WatchWorkload implements Workload {
   }
 
   async #write(app: App): Promise<void> {
-    const { random } = this.#cluster.sim;
+    const { random } = this.cluster.sim;
     const [map, other] = [app.smalti.map<number>(MAP), app.smalti.map<number>('other')];
     const some = (keys: readonly string[]): string[] => random.shuffle(keys).slice(0, 1 + random.below(4));
     const entries = (keys: readonly string[]) => some(keys).map((key) => [key, ++this.#lastValue] as const);
@@ -131,21 +125,21 @@ export class WatchWorkload implements Workload {
           for (const each of [other, map, other, map]) tx.on(each).extend(entries(KEYS));
         }),
     ];
-    for (await app.sleep(0); app.isOpen && !this.#isQuiet; await app.sleep(random.between(0, 400))) {
-      const calledAt = this.#cluster.sim.now;
+    for (await app.sleep(0); app.isOpen && !this.isQuiet; await app.sleep(random.between(0, 400))) {
+      const calledAt = this.cluster.sim.now;
       await random
         .pick(writes)()
         .catch((error) => {
           // A transaction's timeout also runs while it waits behind a burst of its own process.
           if (app.backlogUntil < calledAt || !/timed out after/.test(error.message))
-            this.#cluster.checkFailure(app, 'a write', calledAt, error);
+            this.cluster.checkFailure(app, 'a write', calledAt, error);
         });
     }
   }
 
   /** The reader lives outside of the processes, so that it outlives their crashes. */
   async #roam(reader: Reader): Promise<void> {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const { random } = cluster.sim;
     const { world } = cluster;
     for (;;) {
@@ -173,25 +167,25 @@ export class WatchWorkload implements Workload {
     events: AsyncIterable<MapChange<number>>,
     moved: AbortSignal,
   ): Promise<void> {
-    const { random } = this.#cluster.sim;
+    const { random } = this.cluster.sim;
     let isFirst = true;
     for await (const event of events) {
       if (moved.aborted) return;
       if (isFirst && reader.resumesBy === 'at' && event.at === reader.last?.at) {
         // When a reader resumes at a write, it receives all changes of that write again.
         reader.received = this.#countUpTo(event.at - 1);
-        this.#cluster.count('repeated writes');
+        this.cluster.count('repeated writes');
       }
       isFirst = false;
       this.#check(reader, app, event);
       if (random.chance(0.02)) return;
       if (random.chance(0.02)) await app.sleep(random.between(0, 300));
     }
-    if (app.isOpen && !moved.aborted) this.#cluster.report(`a watch on ${app.id} ended by itself`);
+    if (app.isOpen && !moved.aborted) this.cluster.report(`a watch on ${app.id} ended by itself`);
   }
 
   #check(reader: Reader, app: App, event: MapChange<number>): void {
-    const cluster = this.#cluster;
+    const cluster = this.cluster;
     const who = `a reader by ${reader.resumesBy} on ${app.id}, after ${reader.last?.position},`;
     if (event.type === 'set' || event.type === 'delete') {
       const [got, logged] = [event, this.#log[reader.received++]].map(describe);
