@@ -4,7 +4,7 @@ import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/
 import type { AnyStateSync } from '@smalti/raft';
 import { type SnapshotSyncOptions, snapshotSync } from '@smalti/snapshot-sync';
 import { expect } from 'vitest';
-import { type JoinExtras, type Member, SimCluster, type SimClusterOptions } from './sim-cluster.ts';
+import { type Member, SimCluster, type SimClusterOptions } from './sim-cluster.ts';
 
 export type KvMember = Member<KvCommand, KvQuery, KvResult, KvMachine>;
 
@@ -32,8 +32,8 @@ export class KvCluster extends SimCluster<KvCommand, KvQuery, KvResult, KvMachin
   }
 
   /** Starts a node that never votes. */
-  async reader(id: string, more: JoinExtras = {}): Promise<KvMember> {
-    return await this.boot(id, { peers: {}, join: JOIN_AT, preference: 'observer', ...more });
+  async reader(id: string): Promise<KvMember> {
+    return await this.boot(id, { peers: {}, join: JOIN_AT, preference: 'observer' });
   }
 
   /** Writes each command separately, through a leader or a follower. */

@@ -1,4 +1,5 @@
 import { type ApplyContext, jsonCodec, type StateMachine } from '@smalti/core';
+import { descriptorOf } from './number-machines.ts';
 
 /** A command that leases a name for `ms` milliseconds. */
 export interface Lease {
@@ -8,12 +9,7 @@ export interface Lease {
 
 /** A state machine that holds leases, which expire by group time. It records all calls for tests to inspect. */
 export class LeaseMachine implements StateMachine<Lease, string, boolean> {
-  readonly descriptor = {
-    name: 'leases',
-    version: '1.0.0',
-    contract: 'state-machine',
-    contractVersion: 1,
-  } as const;
+  readonly descriptor = descriptorOf('leases');
   readonly signature = 'test/leases/1';
   readonly commands = jsonCodec<Lease>();
   readonly results = jsonCodec<boolean>();

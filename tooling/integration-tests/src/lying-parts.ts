@@ -1,5 +1,5 @@
 import type { AnyStateMachine, Codec, StateSync } from '@smalti/core';
-import { type SnapshotSyncOptions, snapshotSync } from '@smalti/snapshot-sync';
+import { snapshotSync } from '@smalti/snapshot-sync';
 
 /** Falsifies the chunks of a response. */
 export type Lie = (parts: readonly Uint8Array[]) => readonly Uint8Array[];
@@ -8,8 +8,8 @@ type Strategy = ReturnType<typeof snapshotSync>;
 type Message = Strategy extends StateSync<AnyStateMachine, infer M> ? M : never;
 
 /** Returns a snapshot sync strategy that serves false chunks and otherwise behaves normally. */
-export function lyingParts(lie: Lie, options: SnapshotSyncOptions = {}): Strategy {
-  const honest = snapshotSync(options);
+export function lyingParts(lie: Lie): Strategy {
+  const honest = snapshotSync();
   return { ...honest, messages: (version) => altered(honest.messages(version), lie) };
 }
 

@@ -22,7 +22,7 @@ class NumberMachine {
   readonly queries = { encode: () => new Uint8Array(0), decode: () => {} };
 }
 
-const descriptorOf = (name: string) =>
+export const descriptorOf = (name: string) =>
   ({ name, version: '1.0.0', contract: 'state-machine', contractVersion: 1 }) as const;
 
 /** Adds each command to a number, and records it for tests to inspect. It rejects a command of 0. */

@@ -6,6 +6,7 @@ import {
   type SnapshotStateMachine,
   textCodec,
 } from '@smalti/core';
+import { descriptorOf } from './number-machines.ts';
 
 const count: Codec<number> = {
   encode: (value) => textCodec.encode(String(value)),
@@ -14,12 +15,7 @@ const count: Codec<number> = {
 
 /** Counts the occurrences of each word. It supports snapshots, and can be made to diverge from its replicas. */
 export class TallyMachine implements SnapshotStateMachine<string, string, number> {
-  readonly descriptor = {
-    name: 'test/tally',
-    version: '0.1.0',
-    contract: 'state-machine',
-    contractVersion: 1,
-  } as const;
+  readonly descriptor = descriptorOf('tally');
   readonly signature = 'test/tally/1';
   readonly commands = textCodec;
   readonly queries = textCodec;
