@@ -28,7 +28,7 @@ const RASH = 0.5;
  * only an operator can.
  */
 export class Operator {
-  readonly counts = { skipped: 0, refused: 0 };
+  readonly counts = { refused: 0 };
   /** If true, every useful action is taken immediately. */
   thorough = false;
   readonly #world: World;
@@ -143,7 +143,6 @@ export class Operator {
     const { group } = whom;
     group?.skip(index, { reason: 'the operator wants it', timeoutMs: TIMEOUT_MS }).then(
       (skipped) => {
-        this.counts.skipped += 1;
         if (!truth.mayBeCommitted(skipped.at.index, skipped.at.term))
           truth.violate('answers are honest', `${whom.id} says that entry ${index} is skipped`);
       },

@@ -1,6 +1,7 @@
 import { type CommandId, cursor, type SmaltiError } from '@smalti/core';
 import type { CallOptions, Consistency, ExecutedMany, Group } from '@smalti/raft';
 import { HistoryRecorder, type OperationHandle, SimRandom } from '@smalti/simulator';
+import type { ClientResponse } from '../observe/watch.ts';
 import type { KvCommand, KvResult } from '../world/kv-machine.ts';
 import type { Member } from '../world/member.ts';
 import type { World } from '../world/world.ts';
@@ -56,7 +57,7 @@ export class Clients {
   readonly random: SimRandom;
   readonly world: World;
   /** The counts of calls by outcome. */
-  readonly counts = { calls: 0, ok: 0, refused: 0, asked: 0, unknown: 0, reads: 0, weak: 0 };
+  readonly counts = { calls: 0, ok: 0, refused: 0, unknown: 0 };
   /** The counts of membership changes requested and made. */
   readonly changes = { asked: 0, made: 0 };
   /** When a write was last acknowledged. */
@@ -148,7 +149,6 @@ export class Clients {
       forget();
       return;
     }
-    this.counts.asked += 1;
     const call = this.#wait(member, forget);
     group.outcome(id, { timeoutMs: this.timeoutMs }).then(
       (outcome) => {
@@ -177,7 +177,6 @@ export class Clients {
     const group = member?.live;
     if (!group || member === null) return;
     this.counts.calls += 1;
-    this.counts.reads += 1;
     const handle = this.history.begin(member.id, { op: 'get', key });
     const call = this.#call(member, [], [handle]);
     group.ask(
@@ -198,20 +197,21 @@ export class Clients {
   }
 
   /** Makes a stale read of the node's local state. */
-  readWeakly(key = this.keys.drawToRead(), member = this.node()): void {
-    this.#look(key, member, 'weak', Number.POSITIVE_INFINITY);
+  readWeakly(): void {
+    this.#look('weak', Number.POSITIVE_INFINITY);
   }
 
   /** Makes a read with a maximum age. */
-  readBounded(maxAgeMs: number, key = this.keys.drawToRead(), member = this.node()): void {
-    this.#look(key, member, { maxAgeMs }, maxAgeMs);
+  readBounded(maxAgeMs: number): void {
+    this.#look({ maxAgeMs }, maxAgeMs);
   }
 
-  #look(key: string, member: Member | null, consistency: Consistency, maxAgeMs: number): void {
+  #look(consistency: Consistency, maxAgeMs: number): void {
+    const key = this.keys.drawToRead();
+    const member = this.node();
     const group = member?.live;
     if (!group || member === null) return;
     this.counts.calls += 1;
-    this.counts.weak += 1;
     const { process } = member.sim;
     const { sim, truth } = this.world;
     const asked = sim.now;
@@ -276,10 +276,7 @@ export class Clients {
   #acknowledged(
     member: Member,
     command: KvCommand,
-    {
-      result,
-      at,
-    }: { readonly result: KvResult; readonly at: Parameters<World['truth']['acknowledged']>[1]['at'] },
+    { result, at }: Omit<ClientResponse, 'command'>,
     handle: OperationHandle<KvResult>,
   ): void {
     this.counts.ok += 1;
