@@ -9,9 +9,7 @@ export const blackout: Fault = {
     for (const member of world.members) if (member.sim.running && !member.asleep) world.powerLoss(member);
     const order = world.random.shuffle(world.members);
     for (const [i, member] of order.entries()) {
-      world.sim.schedule(50 + i * Number(apartMs), 'power is back', () => {
-        if (!member.heldDown) world.boot(member);
-      });
+      world.bootAfter(member, 50 + i * Number(apartMs), 'power is back');
     }
     return () => {};
   },

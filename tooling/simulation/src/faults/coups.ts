@@ -1,4 +1,4 @@
-import type { Fault } from './fault.ts';
+import { type Fault, repeat } from './fault.ts';
 
 const POLL_INTERVAL_MS = 10;
 
@@ -26,20 +26,18 @@ export const coups: Fault = {
         if (!over) separate();
       });
     };
-    const look = (): void => {
-      if (over) return;
+    const { leader: first } = world;
+    if (first !== null) exile(first.id);
+    const stop = repeat(world, POLL_INTERVAL_MS, 'look for a leader', () => {
       const newest = Math.max(0, ...world.truth.leaders.keys());
       const leader = world.truth.leaders.get(newest);
       if (newest > term && leader !== undefined) {
         term = newest;
         world.sim.schedule(Number(reignMs), 'coup', () => exile(leader));
       }
-      world.sim.schedule(POLL_INTERVAL_MS, 'look for a leader', look);
-    };
-    const { leader } = world;
-    if (leader !== null) exile(leader.id);
-    look();
+    });
     return () => {
+      stop();
       over = true;
       network.partition([]);
     };

@@ -1,5 +1,4 @@
-import type { Fault } from './fault.ts';
-import { drawTarget, nothing, restartAfter, targetOf } from './fault.ts';
+import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /** A process crashes just before or after a disk operation. */
 export const crashAtDisk: Fault = {
@@ -16,7 +15,7 @@ export const crashAtDisk: Fault = {
     const member = targetOf(world, params);
     const { after, stage, ending, downMs } = params;
     world.traps.atDisk(member.id, Number(after), stage as 'applied', ending as 'kill', () =>
-      restartAfter(world, member, downMs),
+      world.bootAfter(member, Number(downMs)),
     );
     return nothing;
   },

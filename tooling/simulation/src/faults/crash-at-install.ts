@@ -1,5 +1,5 @@
 import { INSTALL_STEPS, type InstallStep } from '../world/traps.ts';
-import { type Fault, nothing, restartAfter } from './fault.ts';
+import { type Fault, nothing } from './fault.ts';
 
 /** The next node to install a checkpoint crashes just before or after one step of the install. */
 export const crashAtInstall: Fault = {
@@ -12,7 +12,7 @@ export const crashAtInstall: Fault = {
   }),
   inject: (world, { step, ending, downMs }) => {
     world.traps.atInstall(step as InstallStep, ending as 'kill', (member) => {
-      restartAfter(world, member, downMs);
+      world.bootAfter(member, Number(downMs));
     });
     return nothing;
   },

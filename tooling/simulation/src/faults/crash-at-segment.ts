@@ -1,5 +1,5 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, restartAfter, targetOf } from './fault.ts';
+import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { SEGMENT } from './written.ts';
 
 /** The power fails while the log rolls over to a new segment. */
@@ -22,7 +22,7 @@ export const crashAtSegment: Fault = {
       world.tell(`${member.id} begins ${path}`);
       const { after, stage: at, downMs } = params;
       world.traps.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () =>
-        restartAfter(world, member, downMs),
+        world.bootAfter(member, Number(downMs)),
       );
     });
     return end;

@@ -1,5 +1,4 @@
-import type { Fault } from './fault.ts';
-import { drawTarget, nothing, restartAfter, targetOf } from './fault.ts';
+import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /** A process crashes just before it sends a message. */
 export const crashAtSend: Fault = {
@@ -14,7 +13,9 @@ export const crashAtSend: Fault = {
   inject: (world, params) => {
     const member = targetOf(world, params);
     const { after, ending, downMs } = params;
-    world.traps.atSend(member.id, Number(after), ending as 'kill', () => restartAfter(world, member, downMs));
+    world.traps.atSend(member.id, Number(after), ending as 'kill', () =>
+      world.bootAfter(member, Number(downMs)),
+    );
     return nothing;
   },
 };

@@ -37,13 +37,6 @@ export function targetOf(world: World, { target }: FaultParams): Member {
   return member.asleep ? (world.members[world.members.indexOf(member) % nodes] ?? member) : member;
 }
 
-/** Starts a crashed member again, unless another fault keeps it down. */
-export function restartAfter(world: World, member: Member, downMs: FaultParams[string] | undefined): void {
-  world.sim.schedule(Number(downMs), 'restart', () => {
-    if (!member.heldDown) world.boot(member);
-  });
-}
-
 /** Calls `step` now and then every `everyMs`, until it returns true or the returned function is called. */
 export function repeat(world: World, everyMs: number, label: string, step: () => unknown): () => void {
   let isOver = false;

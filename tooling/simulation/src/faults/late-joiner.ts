@@ -41,7 +41,7 @@ export const lateJoiner: Fault = {
       else later(POLL_INTERVAL_MS, 'look who is a member', () => once(isMember, act));
     };
     const isAway = (): void => {
-      if (restarts === true) startAgain(world, member);
+      if (restarts === true) world.restart(member);
       if (returns !== true) return;
       later(Number(lateMs), `${member.id} is wanted back`, () => takeBack(world, member));
     };
@@ -92,12 +92,6 @@ function remove(world: World, { id }: Member): void {
   group.members.remove(id, { timeoutMs: TIMEOUT_MS }).catch(() => {});
 }
 
-/** Starts a process on the directory of a removed node. */
-function startAgain(world: World, member: Member): void {
-  world.kill(member);
-  world.boot(member);
-}
-
 /** An operator adds the node again with its existing directory, and then starts it. */
 function takeBack(world: World, member: Member): void {
   const { key } = world.truth.mirror(member.id);
@@ -109,7 +103,7 @@ function takeBack(world: World, member: Member): void {
   world.truth.wants(key);
   group.members.add({ id, incarnation, address: member.address, preference }, { timeoutMs: TIMEOUT_MS }).then(
     () => {
-      if (!member.heldDown && world.truth.mirror(id).key === key) startAgain(world, member);
+      if (!member.heldDown && world.truth.mirror(id).key === key) world.restart(member);
     },
     () => {},
   );

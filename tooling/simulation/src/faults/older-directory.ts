@@ -25,8 +25,7 @@ export const olderDirectory: Fault = {
     const copy = voter.sim.disk.clone();
     const { key } = world.truth.mirror(voter.id);
     // Each start increments the directory generation, which distinguishes the copy from the original.
-    world.kill(voter);
-    world.boot(voter);
+    world.restart(voter);
     let end = nothing;
     let over = false;
     whenKnown(world, voter, () => {

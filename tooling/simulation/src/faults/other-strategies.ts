@@ -15,8 +15,7 @@ export const otherStrategies: Fault = {
     const member = targetOf(world, params);
     if (member.live === null || member.heldDown) return null;
     member.addedStrategies = params.added as readonly AddedStrategy[];
-    world.kill(member);
-    world.boot(member);
+    world.restart(member);
     return nothing;
   },
 };

@@ -1,5 +1,5 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, restartAfter, targetOf } from './fault.ts';
+import { drawTarget, type Fault, targetOf } from './fault.ts';
 import { SEGMENT } from './written.ts';
 
 /** The file that records which log segment is active. */
@@ -37,7 +37,7 @@ export const refusedWrite: Fault = {
       disk.fail({ kind, path, code: 'full' });
       world.traps.atDisk(member.id, Number(after), at as DiskStage, 'power loss', () => {
         world.losses['room refused, and no power'] += 1;
-        restartAfter(world, member, downMs);
+        world.bootAfter(member, Number(downMs));
       });
     });
     return end;

@@ -20,10 +20,7 @@ export const rottenPart: Fault = {
     if (member.lost || member.heldDown) return null;
     if (packsOf(member.sim.disk).length === 0 || !world.budget.rot(member.id)) return null;
     if (!rot(member, bitsOfPack(member.sim.disk, Number(params.where)))) return null;
-    if (params.restarts === true && member.sim.running) {
-      world.kill(member);
-      world.boot(member);
-    }
+    if (params.restarts === true && member.sim.running) world.restart(member);
     return nothing;
   },
 };

@@ -1,5 +1,5 @@
 import type { DiskStage } from '@smalti/simulator';
-import { drawTarget, type Fault, nothing, restartAfter, targetOf } from './fault.ts';
+import { drawTarget, type Fault, nothing, targetOf } from './fault.ts';
 
 /** Roughly the number of disk operations that the stores need to create their directories. */
 const STEPS = 60;
@@ -19,7 +19,7 @@ export const unfinishedDirectory: Fault = {
     world.wipe(member);
     const { after, stage, ending } = params;
     world.traps.atDisk(member.id, Number(after), stage as DiskStage, ending as 'kill', () =>
-      restartAfter(world, member, 20),
+      world.bootAfter(member, 20),
     );
     return nothing;
   },

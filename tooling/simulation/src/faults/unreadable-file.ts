@@ -29,10 +29,7 @@ export const unreadableFile: Fault = {
     disk.fail({ kind: 'read', path, after: Number(after), times: Number(times) });
     world.tell(`${path} of ${member.id} cannot be read`);
     member.excused = true;
-    if (restarts === true && member.sim.running) {
-      world.kill(member);
-      world.boot(member);
-    }
+    if (restarts === true && member.sim.running) world.restart(member);
     return nothing;
   },
 };

@@ -9,8 +9,7 @@ export const wrongWays: Fault = {
     const member = targetOf(world, params);
     if (member.live === null || member.heldDown) return null;
     member.mistake = params.mistake as Mistake;
-    world.kill(member);
-    world.boot(member);
+    world.restart(member);
     return nothing;
   },
 };

@@ -108,10 +108,7 @@ export class Operator {
 
   #startAgain(member: Member): void {
     this.#world.kill(member);
-    const { sim } = this.#world;
-    sim.schedule(this.#random.between(0, 300), `start ${member.id} again`, () => {
-      if (!member.heldDown) this.#world.boot(member);
-    });
+    this.#world.bootAfter(member, this.#random.between(0, 300), `start ${member.id} again`);
   }
 
   get #leader(): Member | undefined {

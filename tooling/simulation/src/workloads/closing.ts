@@ -9,9 +9,7 @@ export const closing: Workload = {
     if (running.length === 0) return;
     const member = random.chance(0.4) && world.leader?.live ? world.leader : random.pick(running);
     world.close(member, () => {
-      world.sim.schedule(random.between(0, 1_500), `start ${member.id} again`, () => {
-        if (!member.heldDown) world.boot(member);
-      });
+      world.bootAfter(member, random.between(0, 1_500), `start ${member.id} again`);
     });
   },
 };

@@ -64,9 +64,7 @@ const killJoiner: Act = ({ world, random }) => {
   const member = random.pick(joiners);
   if (random.chance(0.5)) world.kill(member);
   else world.powerLoss(member);
-  world.sim.schedule(random.between(50, 2_000), `restart ${member.id}`, () => {
-    if (!member.heldDown) world.boot(member);
-  });
+  world.bootAfter(member, random.between(50, 2_000), `restart ${member.id}`);
 };
 
 const promote: Act = (clients) => {

@@ -487,8 +487,7 @@ export class World {
     if (isNamed || !member.founder) return;
     this.tell(`${member.id} was removed while its disk was gone, and is to join`);
     member.founder = false;
-    this.kill(member);
-    this.boot(member);
+    this.restart(member);
   }
 
   /** The error that a node logs when it stops is recorded as its exit reason. */
@@ -538,11 +537,20 @@ export class World {
     member.mistake = null;
     if (!member.excused && !lacksRoom && !isTooOld && !isMistaken)
       this.truth.violate('a node stops for a reason', `${id} stops: ${error.code}: ${error.message}`);
-    this.sim.schedule(this.random.between(...RESTART_MS), `restart ${id}`, () => this.#again(member));
+    this.bootAfter(member, this.random.between(...RESTART_MS), `restart ${id}`);
   }
 
-  #again(member: Member): void {
-    if (!member.heldDown) this.boot(member);
+  /** Starts a stopped node again after a delay, unless a fault keeps it down. */
+  bootAfter(member: Member, delayMs: number, label = 'restart'): void {
+    this.sim.schedule(delayMs, label, () => {
+      if (!member.heldDown) this.boot(member);
+    });
+  }
+
+  /** Kills a node's process, and starts a new one at once. */
+  restart(member: Member): void {
+    this.kill(member);
+    this.boot(member);
   }
 
   /** Ends the process of a node, in the given way. */
