@@ -1,4 +1,4 @@
-import { type Codec, compareBytes, DecodeError, toHex } from '@smalti/core';
+import { type Codec, compareBytes, DecodeError, type SnapshotItem, toHex } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 
 const TIMES = 8;
@@ -13,6 +13,26 @@ export function changed(bytes: Uint8Array, random: SimRandom): Uint8Array {
   return copy;
 }
 
+/** Returns the result of `decode`, or null if it rejects its input. Other errors are rethrown. */
+export function decodedOrNull<T>(decode: () => T): T | null {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof DecodeError) return null;
+    throw error;
+  }
+}
+
+export function areSameItems(one: readonly SnapshotItem[], other: readonly SnapshotItem[]): boolean {
+  return (
+    one.length === other.length &&
+    one.every(({ key, value }, i) => {
+      const item = other[i] as SnapshotItem;
+      return compareBytes(key, item.key) === 0 && compareBytes(value, item.value) === 0;
+    })
+  );
+}
+
 /**
  * Corrupts a value's encoding several times. Each result must be rejected, or decode to a value that encodes to the same bytes,
  * which shows that the decoder ignored no bytes.
@@ -23,14 +43,8 @@ export function readChanged<T>({ encode, decode }: Codec<T>, value: T, random: S
   const whole = encode(value);
   for (let i = 0; i < TIMES; i++) {
     const bytes = changed(whole, random);
-    let again: Uint8Array;
-    try {
-      again = encode(decode(bytes));
-    } catch (error) {
-      if (error instanceof DecodeError) continue;
-      throw error;
-    }
-    if (compareBytes(again, bytes) !== 0)
+    const again = decodedOrNull(() => encode(decode(bytes)));
+    if (again !== null && compareBytes(again, bytes) !== 0)
       throw new Error(`${toHex(bytes)} was read, and is written as ${toHex(again)}`);
   }
 }

@@ -362,9 +362,10 @@ export function draw(seed: number | string, { nodes = 5, lengthMs = 30_000 }: Pl
     const forMs = fault.lasts === undefined ? 0 : Math.round(random.between(...fault.lasts));
     faults.push({ at: Math.round(at), fault: fault.name, params, forMs });
   }
-  const workloads = WORKLOADS.filter(({ always = false, onlyIf }) =>
-    onlyIf === undefined ? random.chance(0.6) || always : onlyIf(settings),
-  )
+  const workloads = WORKLOADS.filter(({ name, always = false, share, onlyIf }) => {
+    if (share === undefined) return onlyIf?.(settings) ?? (random.chance(0.6) || always);
+    return onlyIf?.(settings) !== false && new SimRandom(`${name} ${seed}`).chance(share);
+  })
     .map(({ name }) => name)
     // Omit membership changes from these runs. If n1 bootstraps alone, its peers must keep dialling it, but they stop dialling removed
     // nodes. Nodes cannot join a second group. And some runs need every disk, but this workload's operators wipe disks.

@@ -2,7 +2,6 @@ import {
   type CheckpointFormat,
   type CheckpointHeader,
   type CheckpointOutcome,
-  compareBytes,
   cursor,
   DamagedPart,
   DecodeError,
@@ -23,16 +22,13 @@ import {
   toGroupId,
 } from '@smalti/core';
 import { nodeHasher } from '@smalti/platform-node';
-import { SimRandom, simHasher } from '@smalti/simulator';
-import { readChanged } from '../parts/changed-bytes.ts';
+import { type SimRandom, simHasher } from '@smalti/simulator';
+import { areSameItems, readChanged } from '../parts/changed-bytes.ts';
 import { ChunkStore, type ReadCheckpoint } from '../parts/cutting/chunk-store.ts';
 import { COUNTERFEITS, counterfeit } from '../parts/cutting/counterfeits.ts';
 import { impossible } from '../parts/cutting/impossible.ts';
 import { exchangeMessages } from '../parts/cutting/messages.ts';
 import type { Workload } from './workload.ts';
-
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 8;
 
 const SMALL: CheckpointFormat = { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 };
 const LARGE: CheckpointFormat = { version: 1, minBytes: 1024, targetBytes: 64 * 1024, maxBytes: 128 * 1024 };
@@ -43,7 +39,7 @@ const LONG_ITEMS: readonly SnapshotItem[] = [{ key: new Uint8Array(1), value: ne
 /** A program without a group stores its state as checkpoints. It copies and reads checkpoints, and is also given invalid ones. */
 export const checkpointsByThemselves: Workload = {
   name: 'checkpoints by themselves',
-  onlyIf: ({ seed }) => new SimRandom(`checkpoints by themselves ${seed}`).chance(SHARE),
+  share: 1 / 8,
   everyMs: [500, 2_000],
   act: ({ world: { truth }, random }) => {
     try {
@@ -127,13 +123,8 @@ function judge(
   sections: Sections,
 ): void {
   const expected = [...sections].sort(([a], [b]) => (a < b ? -1 : 1)).flatMap(([, some]) => some);
-  const isSame =
-    items.length === expected.length &&
-    items.every(({ key, value }, i) => {
-      const item = expected[i] as SnapshotItem;
-      return compareBytes(key, item.key) === 0 && compareBytes(value, item.value) === 0;
-    });
-  if (!isSame) throw new Error(`the ${items.length} items that were read differ from those written`);
+  if (!areSameItems(items, expected))
+    throw new Error(`the ${items.length} items that were read differ from those written`);
   if (root.anchor.index !== anchor.index || root.time !== time) throw new Error('the root differs');
 }
 

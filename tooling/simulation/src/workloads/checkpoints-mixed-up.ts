@@ -1,13 +1,10 @@
 import type { SmaltiError } from '@smalti/core';
-import { SimRandom } from '@smalti/simulator';
 import { DirectoryCopy } from '../world/directory-copy.ts';
 import type { Member } from '../world/member.ts';
 import { appendFutureRecords, MIXED_UP, mixUp } from '../world/mix-ups.ts';
 import type { World } from '../world/world.ts';
 import type { Workload } from './workload.ts';
 
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 8;
 /** The fraction of copies whose log was written by a later release. */
 const OF_LATER = 1 / 6;
 
@@ -17,8 +14,8 @@ const OF_LATER = 1 / 6;
  */
 export const checkpointsMixedUp: Workload = {
   name: 'checkpoints mixed up',
-  onlyIf: ({ seed, checkpoints }) =>
-    checkpoints !== undefined && new SimRandom(`checkpoints mixed up ${seed}`).chance(SHARE),
+  share: 1 / 8,
+  onlyIf: ({ checkpoints }) => checkpoints !== undefined,
   everyMs: [1_500, 5_000],
   act: ({ world, random }) => {
     const whole = world.members.filter((member) => isWhole(world, member));

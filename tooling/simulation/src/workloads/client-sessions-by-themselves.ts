@@ -17,19 +17,17 @@ import {
   toClientSessionId,
   UNWRITTEN_RESULTS,
 } from '@smalti/core';
-import { SimRandom } from '@smalti/simulator';
-import { changed } from '../parts/changed-bytes.ts';
+import type { SimRandom } from '@smalti/simulator';
+import { areSameItems, changed, decodedOrNull } from '../parts/changed-bytes.ts';
 import type { Workload } from './workload.ts';
 
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 8;
 const SESSIONS = 5;
 const STEPS = 60;
 
 /** A program with its own log deduplicates commands with the client session table, and stores that table as snapshot items. */
 export const clientSessionsByThemselves: Workload = {
   name: 'client sessions by themselves',
-  onlyIf: ({ seed }) => new SimRandom(`client sessions by themselves ${seed}`).chance(SHARE),
+  share: 1 / 8,
   everyMs: [500, 2_000],
   act: ({ world: { truth }, random }) => {
     try {
@@ -69,7 +67,7 @@ class CountedOnce {
       if (this.#random.chance(0.2)) this.#read = tableOf(itemsOf(this.#read));
     }
     const [one, other] = [this.#table, this.#read];
-    const isSame = areSame(itemsOf(one), itemsOf(other)) && one.replyBytes === other.replyBytes;
+    const isSame = areSameItems(itemsOf(one), itemsOf(other)) && one.replyBytes === other.replyBytes;
     if (!isSame || one.size !== other.size) throw new Error('a restored table behaves differently');
     return one;
   }
@@ -129,16 +127,6 @@ function tableOf(items: readonly SnapshotItem[]): SessionTable {
   return reader.finish();
 }
 
-function areSame(one: readonly SnapshotItem[], other: readonly SnapshotItem[]): boolean {
-  return (
-    one.length === other.length &&
-    one.every(({ key, value }, i) => {
-      const item = other[i] as SnapshotItem;
-      return compareBytes(key, item.key) === 0 && compareBytes(value, item.value) === 0;
-    })
-  );
-}
-
 /** Checks that invalid items are rejected, and that corrupted ones are rejected or decode to a different table. */
 function refuseTables(items: readonly SnapshotItem[], random: SimRandom): void {
   const [head, ...sessions] = items;
@@ -157,24 +145,15 @@ function refuseTables(items: readonly SnapshotItem[], random: SimRandom): void {
     ...(more.length > 0 && { 'with too many sessions': [head, ...more] }),
   };
   for (const [what, some] of Object.entries(wrong)) {
-    if (tableOrNull(some) !== null) throw new Error(`a table ${what} is accepted`);
+    if (decodedOrNull(() => tableOf(some)) !== null) throw new Error(`a table ${what} is accepted`);
   }
   for (let i = 0; i < 8; i++) {
     const at = random.below(items.length);
     const item = items[at] as SnapshotItem;
     const other = items.with(at, { ...item, value: changed(item.value, random) });
-    const table = tableOrNull(other);
-    if (table !== null && !areSame(itemsOf(table), other))
+    const table = decodedOrNull(() => tableOf(other));
+    if (table !== null && !areSameItems(itemsOf(table), other))
       throw new Error('a table is read back differently');
-  }
-}
-
-function tableOrNull(items: readonly SnapshotItem[]): SessionTable | null {
-  try {
-    return tableOf(items);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
   }
 }
 

@@ -1,9 +1,7 @@
 import { type KvPlainCommand, type KvStep, kvCommands } from '@smalti/collections';
-import { SimRandom } from '@smalti/simulator';
+import type { SimRandom } from '@smalti/simulator';
 import type { Workload } from './workload.ts';
 
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 3;
 /** The number of keys per data type, and the number of members per key. Large collections are stored differently from small ones. */
 const KEYS = 2;
 const MEMBERS = 200;
@@ -103,7 +101,7 @@ const RARE: Kind['changes'] = [
 /** Modifies strings, hashes, lists, sets, sorted sets and streams in the product's state machine. Each command returns the full contents. */
 export const collections: Workload = {
   name: 'collections',
-  onlyIf: ({ seed }) => new SimRandom(`collections ${seed}`).chance(SHARE),
+  share: 1 / 3,
   everyMs: [20, 150],
   act: (clients) => {
     const { random } = clients;

@@ -1,11 +1,8 @@
 import { SmaltiError, toIncarnation, toPeerId } from '@smalti/core';
 import type { MemberChange } from '@smalti/raft';
-import { SimRandom } from '@smalti/simulator';
 import type { Clients } from './clients.ts';
 import type { Workload } from './workload.ts';
 
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 3;
 /** This timeout is short enough that the members named in a request are still current. */
 const TIMEOUT_MS = 50;
 /** More nodes than a group may have. */
@@ -45,7 +42,7 @@ const MISTAKES: readonly Mistake[] = [
 /** Operators request invalid membership changes. The leader must refuse each with the right reason. */
 export const impossibleMembers: Workload = {
   name: 'impossible members',
-  onlyIf: ({ seed }) => new SimRandom(`impossible members ${seed}`).chance(SHARE),
+  share: 1 / 3,
   everyMs: [500, 4_000],
   act: (clients) => {
     const { world, random } = clients;

@@ -15,8 +15,6 @@ import { StandaloneProgram } from '../parts/logs/standalone-program.ts';
 import { SMALL_PACKS } from '../world/open-stores.ts';
 import type { Workload } from './workload.ts';
 
-/** The fraction of runs with this workload. */
-const SHARE = 1 / 3;
 /** The number of compliance cases in such a run. */
 const CASES = 12;
 const INVARIANT = 'a standalone component keeps its contract';
@@ -33,7 +31,7 @@ const checkpoints = simulatedSnapshotStore({
  */
 export const lonePrograms = {
   name: 'lone programs',
-  onlyIf: ({ seed }) => new SimRandom(`lone programs ${seed}`).chance(SHARE),
+  share: 1 / 3,
   everyMs: [1_000, 4_000],
   act: ({ world: { settings, sim, truth } }) => {
     const program = new StandaloneProgram(`lone program ${settings.seed} ${sim.now}`);

@@ -7,7 +7,9 @@ export interface Workload {
   readonly name: string;
   /** If true, every run has this workload. Default false. */
   readonly always?: boolean;
-  /** Selects the runs that have this workload. By default they are chosen at random. */
+  /** The fraction of runs with this workload. It is drawn from a random source of its own, so the rest of a plan is unaffected. */
+  readonly share?: number;
+  /** Selects the runs that may have this workload. Without this and `share`, they are chosen at random. */
   readonly onlyIf?: (settings: Settings) => boolean;
   /** Performs the activity once. */
   readonly act: (clients: Clients) => void;

@@ -1,9 +1,10 @@
-import { cursor, DecodeError, type PartName, toIndex, toTerm } from '@smalti/core';
+import { cursor, type PartName, toIndex, toTerm } from '@smalti/core';
 import type { SimRandom } from '@smalti/simulator';
 import { type SnapshotSyncMessage, snapshotSync } from '@smalti/snapshot-sync';
-import { changed } from '../changed-bytes.ts';
+import { changed, decodedOrNull } from '../changed-bytes.ts';
 
 const codec = snapshotSync().messages(1);
+const receive = (bytes: Uint8Array) => decodedOrNull(() => codec.decode(bytes));
 const TIMES = 16;
 
 /** More checkpoints than a node may offer in one message, whatever limits a run uses. */
@@ -43,22 +44,13 @@ export function exchangeMessages(root: PartName, random: SimRandom): void {
   const output = shown(message);
   if (shown(codec.decode(bytes)) !== output) throw new Error(`${output} is decoded as another message`);
   for (let i = 0; i < TIMES; i++) {
-    const received = decodedOrNull(changed(bytes, random));
+    const received = receive(changed(bytes, random));
     if (received !== null && shown(codec.decode(codec.encode(received))) !== shown(received))
       throw new Error(`${shown(received)} is decoded, but cannot be encoded`);
   }
-  if (decodedOrNull(new Uint8Array(0)) !== null) throw new Error('empty input is decoded as a message');
+  if (receive(new Uint8Array(0)) !== null) throw new Error('empty input is decoded as a message');
   for (const invalid of invalidMessagesAbout(root)) {
-    if (decodedOrNull(codec.encode(invalid)) !== null) throw new Error(`${shown(invalid)} is taken`);
-  }
-}
-
-function decodedOrNull(bytes: Uint8Array): SnapshotSyncMessage | null {
-  try {
-    return codec.decode(bytes);
-  } catch (error) {
-    if (error instanceof DecodeError) return null;
-    throw error;
+    if (receive(codec.encode(invalid)) !== null) throw new Error(`${shown(invalid)} is taken`);
   }
 }
 

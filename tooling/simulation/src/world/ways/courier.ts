@@ -10,6 +10,7 @@ import {
   type StateSync,
 } from '@smalti/core';
 import { type AsyncSessionContext, asyncSession } from '@smalti/sync-kit';
+import { settled } from '../side-process.ts';
 import { type CourierMessage, type CourierRequest, courierCodec } from './courier-messages.ts';
 import { CourierProvider } from './courier-provider.ts';
 
@@ -135,7 +136,9 @@ async function fetchParts({ root }: Anchor, snapshots: SnapshotWriter, cx: Conte
   for (let step = search.next(); step.done !== true; ) {
     if ('get' in step.value) {
       const parts = await Promise.all(
-        step.value.get.map((name) => here.get(name) ?? partOf(name, snapshots)),
+        step.value.get.map(
+          (name) => here.get(name) ?? settled<Uint8Array | null>((done) => snapshots.get(name, done)),
+        ),
       );
       step = search.next(parts);
       continue;
@@ -152,19 +155,11 @@ async function fetchParts({ root }: Anchor, snapshots: SnapshotWriter, cx: Conte
         here.set(name, part);
         bytes += part.length;
       }
-      await new Promise<void>((resolve, reject) => {
-        snapshots.put(parts, (error) => (error === null ? resolve() : reject(error)));
-      });
+      await settled((done) => snapshots.put(parts, done));
     }
     step = search.next();
   }
   return bytes;
-}
-
-function partOf(name: PartName, snapshots: SnapshotWriter): Promise<Uint8Array | null> {
-  return new Promise((resolve, reject) => {
-    snapshots.get(name, (error, part) => (error === null ? resolve(part) : reject(error)));
-  });
 }
 
 /** Asks one peer. Returns no chunks on timeout. */
