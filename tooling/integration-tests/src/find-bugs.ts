@@ -28,7 +28,7 @@ async function find(name: string, bug: Bug, first = bug.seed ?? 1): Promise<bool
 
 const { values, positionals: words } = parseArgs({
   args: process.argv.slice(2).filter((arg) => arg !== '--'),
-  options: { first: { type: 'string' }, control: { type: 'string' } },
+  options: { first: { type: 'string' }, search: { type: 'boolean' }, control: { type: 'string' } },
   allowPositionals: true,
 });
 const selects = (word: string, name: string) => word === name || name.split('/').includes(word);
@@ -48,7 +48,7 @@ for (const [name, bug] of selected) {
       console.log(`${name}: seed ${values.control} fails without the bug: ${problem}`);
     process.exit(problem === undefined ? 0 : 1);
   }
-  if (selected.length === 1) process.exit((await find(name, bug, Number(values.first) || undefined)) ? 0 : 1);
+  if (values.search) process.exit((await find(name, bug, Number(values.first) || undefined)) ? 0 : 1);
   const { isFound, output } = await findInChild(name, ...(values.first ? ['--first', values.first] : []));
   console.log(output);
   if (isFound) foundCount += 1;

@@ -20,7 +20,7 @@ for (const file of globSync('{simulation,integration-tests}/src/*/planted-bugs.t
 
 /** Searches for one bug in a child process, because modules cannot be unloaded. The seed that finds it must pass without the bug. */
 export async function findInChild(name: string, ...flags: string[]) {
-  const search = await runChild(name, ...flags);
+  const search = await runChild(name, '--search', ...flags);
   const [, seed] = /found by seed (\d+)/.exec(search.output) ?? [];
   const control = seed === undefined ? search : await runChild(name, '--control', seed);
   return { isFound: search.isOk && control.isOk, output: control.isOk ? search.output : control.output };
@@ -33,7 +33,8 @@ function runChild(...args: string[]): Promise<{ isOk: boolean; output: string }>
       process.execPath,
       command,
       { timeout: 3_000_000, killSignal: 'SIGKILL' },
-      (error, stdout, stderr) => resolve({ isOk: error === null, output: (stdout + stderr).trimEnd() }),
+      (error, stdout, stderr) =>
+        resolve({ isOk: error === null, output: (stdout + stderr).trimEnd() || `${error}` }),
     );
   });
 }

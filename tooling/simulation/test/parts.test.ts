@@ -1,4 +1,5 @@
 import { often } from '@smalti/config/thorough';
+import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it, vi } from 'vitest';
 import { LOG_SCENARIOS } from '../src/parts/logs/catalogue.ts';
 import { StandaloneProgram } from '../src/parts/logs/standalone-program.ts';
@@ -16,5 +17,13 @@ describe('a standalone store', () => {
     const outcome = await runPlan({ ...draw(1, { lengthMs: 1 }), workloads: ['bursts', lonePrograms.name] });
     expect(outcome.violation).toBeNull();
     expect(finish).toHaveResolvedTimes(1);
+  });
+
+  it('violates the invariant if it fails such a case', async () => {
+    const violate = vi.fn();
+    const failing = { missing: [], run: () => Promise.reject(new Error('a broken store')) };
+    using _drawn = vi.spyOn(SimRandom.prototype, 'shuffle').mockReturnValue([failing]);
+    await lonePrograms.finish({ settings: { seed: 1 }, truth: { violate } } as never);
+    expect(violate).toHaveBeenCalledWith(expect.any(String), expect.stringContaining('a broken store'));
   });
 });

@@ -124,6 +124,11 @@ export class App extends ProductApp {
     return Math.max(...machines.map((machine) => machine?.appliedFrom ?? Number.POSITIVE_INFINITY));
   }
 
+  /** Returns true if a call has timed out during a burst of this process, which may delay a call beyond its `timeoutMs`. */
+  isLateByBurst(calledAt: number, { message }: Error): boolean {
+    return this.backlogUntil >= calledAt && message.includes('timed out after');
+  }
+
   /** Makes `count` calls at once, and returns the errors. */
   async burst(count: number, call: (index: number) => Promise<unknown>): Promise<unknown[]> {
     this.#bursts++;

@@ -140,8 +140,8 @@ export class HistoryWorkload extends BaseWorkload implements Workload {
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
       cluster.count(`errors with ${error.code}`);
-      // A node that stops gracefully can make a read fail with `OVERTAKEN`, and a burst can delay a call beyond its timeout.
-      if (patience === null && error.code !== 'OVERTAKEN' && caller.app.backlogUntil < calledAt)
+      // A node that stops gracefully can make a read fail with `OVERTAKEN`.
+      if (patience === null && error.code !== 'OVERTAKEN' && !caller.app.isLateByBurst(calledAt, error))
         cluster.checkFailure(caller.app, 'a call', calledAt, error);
     }
   }

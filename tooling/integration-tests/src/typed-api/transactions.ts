@@ -86,8 +86,7 @@ export class TransactionWorkload extends BaseWorkload implements Workload {
     } catch (error) {
       if (!(error instanceof SmaltiError)) throw error;
       if (error.outcome !== 'unknown') this.#uncertain--;
-      // A burst of calls from the same process may delay a call beyond its timeout.
-      if (isFair && app.backlogUntil < calledAt)
+      if (isFair && !app.isLateByBurst(calledAt, error))
         cluster.checkFailure(app, 'a contended call', calledAt, error);
     }
   }

@@ -131,7 +131,7 @@ export class WatchWorkload extends BaseWorkload implements Workload {
         .pick(writes)()
         .catch((error) => {
           // A transaction's timeout also runs while it waits behind a burst of its own process.
-          if (app.backlogUntil < calledAt || !/timed out after/.test(error.message))
+          if (!app.isLateByBurst(calledAt, error) || !error.message.startsWith('the transaction'))
             this.cluster.checkFailure(app, 'a write', calledAt, error);
         });
     }

@@ -12,7 +12,7 @@ export class Seeds {
   readonly #most: number;
   /** The unmutated result of each seed. The cache key is a hash of the simulated code, which does not include the mutation testing code. */
   readonly #cache = new Cache<SeedAnswer>(
-    `seeds-${hashOf('packages/*/src/**/*.ts', 'tooling/simulation/src/{faults,invariants,observe,run,workloads,world}/*.ts')}`,
+    `seeds-${hashOf('packages/*/src/**/*.ts', 'tooling/simulation/src/**/*.ts')}`,
   );
 
   /** @param most the maximum number of seeds per mutation. */
