@@ -64,13 +64,15 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
       for (const client of admitted.splice(0)) hog(client);
     }
   };
-  // The lower limit leaves only the eighth that ticket holders must not take. An import would need more.
-  const limit = world.plan.workloads.includes('imports') ? 1e9 : random.pick([16e6, 1e9]);
+  // The lower limit leaves only the eighth that ticket holders must not take. A member's import needs more memory, and faster links.
+  const hasImports = world.plan.workloads.includes('imports');
+  const limit = hasImports ? 1e9 : random.pick([16e6, 1e9]);
   for (const id of ids)
     for (let i = 0; i < 16; i++)
       connect(`g${i}${id}`, [id], { ticket }).then(admitted.push.bind(admitted), () => {});
   serveBackend().catch((error) => world.fail('shares-hold', `the backend got ${describe(error)}`));
-  for (; rounds < 4; await world.sleep(50)) constrain({ bytesPerMs: 600 * ids.length }, limit);
+  for (; rounds < 4; await world.sleep(50))
+    constrain(hasImports ? {} : { bytesPerMs: 600 * ids.length }, limit);
   if (terms() !== termsBefore) world.fail('shares-hold', `the terms were ${termsBefore}, and are ${terms()}`);
   if (served === 0) world.fail('shares-hold', 'no call of the ticket holder was served');
   for (const client of clients) client.crash();
