@@ -1,3 +1,4 @@
+import { getEventListeners } from 'node:events';
 import type { Scheduled } from '@smalti/simulator';
 import type { World } from './world.ts';
 
@@ -32,10 +33,17 @@ export async function withVirtualGlobals<T>({ sim }: World, work: () => Promise<
   Date.now = () => Math.floor(sim.wallStart + sim.now);
   performance.now = () => sim.now;
   process.nextTick = (fire: Callback, ...args: unknown[]) => void Promise.resolve().then(() => fire(...args));
+  // Node.js keeps a combined signal alive while it has listeners. Those of a killed process would keep the whole run in memory.
+  const [any, signals] = [AbortSignal.any, [] as AbortSignal[]];
+  AbortSignal.any = (sources) => signals[signals.push(any(sources)) - 1] as AbortSignal;
   try {
     return await work();
   } finally {
     Object.assign(globalThis, real);
+    AbortSignal.any = any;
+    for (const signal of signals)
+      for (const each of getEventListeners(signal, 'abort'))
+        signal.removeEventListener('abort', each as Callback);
     [Date.now, performance.now, process.nextTick] = [dateNow, performanceNow, nextTick];
     for (const run of immediates) setImmediate(run);
   }
