@@ -64,9 +64,10 @@ export async function withstandGreedyHolder(cluster: Cluster): Promise<void> {
       for (const client of admitted.splice(0)) hog(client);
     }
   };
-  // The lower limit leaves only the eighth that ticket holders must not take. A member's import needs more memory, and faster links.
+  // An import is one entry, which a slow link cannot carry within an election timeout.
   const hasImports = world.plan.workloads.includes('imports');
-  const limit = hasImports ? 1e9 : random.pick([16e6, 1e9]);
+  // The lower limit leaves only the eighth that ticket holders must not take. Restored data or an import would exceed it.
+  const limit = hasImports || cluster.prefix !== '' ? 1e9 : random.pick([16e6, 1e9]);
   for (const id of ids)
     for (let i = 0; i < 16; i++)
       connect(`g${i}${id}`, [id], { ticket }).then(admitted.push.bind(admitted), () => {});
