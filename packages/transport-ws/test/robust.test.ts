@@ -106,7 +106,8 @@ describe('a bulk connection', () => {
 
   test('does not hide that the control connection is dead', async () => {
     const limits = { pingMs: 100, deadMs: 300 };
-    const b = await Node.start('b', { limits });
+    // Only `a` has a timeout. If `b` gave up first, `a` would see a closed bulk connection instead.
+    const b = await Node.start('b', { limits: { pingMs: 0 } });
     const way = await proxy(
       () => b.port,
       () => 'pass',
