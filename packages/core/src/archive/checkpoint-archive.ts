@@ -10,6 +10,8 @@ export interface ArchiveObject {
    * keeps an object that this clock shows to be recent, which protects backups from nodes whose clocks are wrong.
    */
   readonly storedAt?: number;
+  /** True if the object is in a storage class that cannot be read at once, such as S3 Glacier. A backup never relies on such an object. */
+  readonly isCold?: boolean;
 }
 
 /** A range of an object, in bytes. `length` is at least 1. */
@@ -28,6 +30,7 @@ export interface ByteRange {
  *
  * A failed call rejects with a `SmaltiError` whose code is `ARCHIVE_FAILED`. Set `retryable` for outages and throttling, but not for wrong
  * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted may reject with any error.
+ * Set `details.isCold` to true if `get` fails because the object is in cold storage.
  */
 export interface CheckpointArchive {
   readonly descriptor: PluginDescriptor;

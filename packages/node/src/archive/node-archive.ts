@@ -82,6 +82,8 @@ export class NodeArchive {
     const unknown = { index: null, ageMs: null, bytes: null, error: null, uploads: { done: 0, failed: 0 } };
     return {
       location: this.#location,
+      logIndex: null,
+      warnings: [],
       ...(this.#archiver?.status ?? unknown),
       sentBytes: this.#uploader.uploadedBytes,
       receivedBytes: this.#receivedBytes,
