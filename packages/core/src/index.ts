@@ -174,6 +174,7 @@ export {
   PluginMismatch,
 } from './plugin/descriptor.ts';
 export type { Clock, Pacer, Scheduler, Timer } from './ports/clock.ts';
+export type { CompressionCodec, Compressor, CompressorCallback } from './ports/compressor.ts';
 export {
   type Disk,
   type DiskCallback,

@@ -1,4 +1,5 @@
 export { nodeClock } from './clock.ts';
+export { inlineCompressor, nodeCompressor } from './compressor.ts';
 export { directoryArchive } from './directory-archive.ts';
 export { findHolder, type LockHolder } from './disk/directory-lock.ts';
 export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';

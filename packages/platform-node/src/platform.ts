@@ -1,5 +1,6 @@
 import {
   type Clock,
+  type Compressor,
   type Hasher,
   type Logger,
   type Meter,
@@ -8,6 +9,7 @@ import {
   silentMeter,
 } from '@smalti/core';
 import { nodeClock } from './clock.ts';
+import { nodeCompressor } from './compressor.ts';
 import { nodeHasher } from './hasher.ts';
 import { type LoggerLike, toLogger } from './logger.ts';
 import { nodeRandom } from './random.ts';
@@ -21,6 +23,8 @@ export interface NodePlatform {
   readonly hasher: Hasher;
   readonly logger: Logger;
   readonly meter: Meter;
+  /** Always set by {@link nodePlatform}. */
+  readonly compressor?: Compressor;
 }
 
 /** The options of {@link nodePlatform}. */
@@ -51,5 +55,6 @@ export function nodePlatform(options: NodePlatformOptions = {}): NodePlatform {
     hasher: nodeHasher,
     logger: toLogger(options.logger),
     meter,
+    compressor: nodeCompressor,
   };
 }

@@ -1,6 +1,6 @@
 import { type AnyStateMachine, type Logger, type SmaltiError, silentMeter } from '@smalti/core';
 import { type KvMachine, ScriptPreparer } from '@smalti/keyspace';
-import { NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
+import { inlineCompressor, NodeScheduler, nodeClock, nodePlatform, nodeRandom } from '@smalti/platform-node';
 import type { GroupEvent, JoinOptions, LeaveOptions, Order, Platform } from '@smalti/raft';
 import type { NodeArchive } from '../archive/node-archive.ts';
 import { AuditLog, type AuditOrder } from '../audit/index.ts';
@@ -335,10 +335,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { scheduler } = this;
     const { backgroundPercent } = settings.checkpoints;
     if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
+    const { ports } = this.#parts;
     const platform = {
       ...nodePlatform({ logger, meter: this.metrics.meter }),
       scheduler,
-      ...this.#parts.ports,
+      ...(ports && { ...ports, compressor: inlineCompressor(ports.scheduler) }),
     };
     if ((settings.archive ?? this.plugins.given.archive) !== undefined) {
       const { NodeArchive } = await import('../archive/node-archive.ts');

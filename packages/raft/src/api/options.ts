@@ -1,4 +1,4 @@
-import type { Clock, Hasher, Logger, Meter, Random, Scheduler } from '@smalti/core';
+import type { Clock, Compressor, Hasher, Logger, Meter, Random, Scheduler } from '@smalti/core';
 
 /** The services that a node needs from its host. `@smalti/platform-node` implements them for Node.js. */
 export interface Platform {
@@ -8,6 +8,8 @@ export interface Platform {
   readonly hasher: Hasher;
   readonly logger: Logger;
   readonly meter: Meter;
+  /** Without a compressor, the node neither sends nor receives compressed data. */
+  readonly compressor?: Compressor;
 }
 
 /**

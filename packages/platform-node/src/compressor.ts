@@ -1,0 +1,144 @@
+// A namespace import, because Node.js has zstd only since 22.15.
+import * as zlib from 'node:zlib';
+import type { CompressionCodec, Compressor, CompressorCallback, Scheduler } from '@smalti/core';
+
+/** The maximum number of jobs in the thread pool. The pool has four threads by default, and the log's writes must not wait for one. */
+const MAX_RUNNING_JOBS = 2;
+/** The bounds of an output buffer. zlib returns to the main thread whenever one is full. */
+const MIN_OUTPUT_BYTES = 1024;
+const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
+/** A zstd frame may ask for a window of at most 8 MiB, the size that RFC 8878 recommends to support. */
+const MAX_WINDOW_LOG = 23;
+const NO_BYTES = new Uint8Array(0);
+
+type Callback = (error: Error | null, bytes?: Uint8Array) => void;
+
+/** The methods may throw, and never call `done` synchronously. */
+interface Format {
+  compress(bytes: Uint8Array, done: Callback): void;
+  decompress(bytes: Uint8Array, maxBytes: number, done: Callback): void;
+}
+
+type Formats = ReadonlyMap<CompressionCodec, Format>;
+
+const chunkSizeFor = (bytes: number): number => Math.min(bytes + MIN_OUTPUT_BYTES, MAX_OUTPUT_BYTES);
+// zlib accepts no limit of 0.
+const limitsFor = (maxBytes: number) => ({
+  chunkSize: chunkSizeFor(maxBytes),
+  maxOutputLength: Math.max(1, maxBytes),
+});
+
+// The gzip container has a CRC-32. The Adler-32 of zlib's own container misses some flipped bits in repetitive records.
+const DEFLATE: Format = {
+  compress: (bytes, done) => zlib.gzip(bytes, { level: 1, chunkSize: chunkSizeFor(bytes.length) }, done),
+  decompress: (bytes, maxBytes, done) => zlib.gunzip(bytes, limitsFor(maxBytes), done),
+};
+
+const ZSTD: Format = {
+  compress(bytes, done) {
+    const { ZSTD_c_compressionLevel, ZSTD_c_checksumFlag } = zlib.constants;
+    const params = { [ZSTD_c_compressionLevel]: 1, [ZSTD_c_checksumFlag]: 1 };
+    zlib.zstdCompress(bytes, { params, chunkSize: chunkSizeFor(bytes.length) }, done);
+  },
+  decompress(bytes, maxBytes, done) {
+    if (!isWholeZstdFrame(bytes)) throw new Error('it is not one whole frame with a checksum');
+    const params = { [zlib.constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG };
+    zlib.zstdDecompress(bytes, { params, ...limitsFor(maxBytes) }, done);
+  },
+};
+
+/** Follows the block headers of a frame (RFC 8878, 3.1.1), because Node.js returns the start of a truncated frame without an error. */
+function isWholeZstdFrame(bytes: Uint8Array): boolean {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (bytes.length < 5 || view.getUint32(0, true) !== 0xfd2fb528) return false;
+  const descriptor = view.getUint8(4);
+  const hasChecksum = (descriptor & 0b100) !== 0;
+  const windowBytes = descriptor & 0b10_0000 ? 0 : 1;
+  const dictionaryBytes = (1 << (descriptor & 0b11)) >> 1;
+  const sizeBytes = descriptor >> 6 === 0 ? 1 - windowBytes : 1 << (descriptor >> 6);
+  // The checksum of four bytes follows the last block.
+  for (let at = 5 + windowBytes + dictionaryBytes + sizeBytes; at + 4 <= bytes.length; ) {
+    const header = view.getUint32(at, true) & 0xff_ffff;
+    const repeatsOneByte = (header & 0b110) === 0b010;
+    at += 3 + (repeatsOneByte ? 1 : header >> 3);
+    if (header & 1) return hasChecksum && at + 4 === bytes.length;
+  }
+  return false;
+}
+
+/** Builds a compressor. `schedule` starts each job later, and the job calls `finished` when it has ended. */
+function compressorOf(formats: Formats, schedule: (job: (finished: () => void) => void) => void): Compressor {
+  const codecs = Object.freeze([...formats.keys()]);
+  const run = (
+    verb: keyof Format,
+    codec: CompressionCodec,
+    work: (format: Format, done: Callback) => void,
+    maxBytes: number,
+    done: CompressorCallback,
+  ): void =>
+    schedule((finished) => {
+      const end: Callback = (cause, bytes = NO_BYTES) => {
+        finished();
+        const tooLong =
+          bytes.length > maxBytes || (cause as { code?: string })?.code === 'ERR_BUFFER_TOO_LARGE';
+        const reason = tooLong ? `the result exceeds ${maxBytes} bytes` : cause?.message;
+        // The result is no `Buffer`, whose `slice` would not copy.
+        if (reason === undefined) done(null, new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
+        else done(new Error(`cannot ${verb} ${codec} data: ${reason}`, { cause }), NO_BYTES);
+      };
+      try {
+        const format = formats.get(codec);
+        if (format === undefined) throw new Error(missing(codec, codecs));
+        work(format, end);
+      } catch (error) {
+        end(error as Error);
+      }
+    });
+  return Object.freeze<Compressor>({
+    codecs,
+    compress: (codec, bytes, done) =>
+      run('compress', codec, (format, end) => format.compress(bytes, end), Number.POSITIVE_INFINITY, done),
+    decompress: (codec, bytes, maxBytes, done) =>
+      run('decompress', codec, (format, end) => format.decompress(bytes, maxBytes, end), maxBytes, done),
+  });
+}
+
+function missing(codec: string, codecs: readonly string[]): string {
+  const advice = codec === 'zstd' ? '; zstd needs Node.js 22.15 or newer' : '';
+  return `this compressor has only ${codecs.join(' and ')}${advice}`;
+}
+
+const waitingJobs: ((finished: () => void) => void)[] = [];
+let runningJobs = 0;
+
+function startJobs(): void {
+  while (runningJobs < MAX_RUNNING_JOBS && waitingJobs.length > 0) {
+    runningJobs += 1;
+    waitingJobs.shift()?.(() => {
+      runningJobs -= 1;
+      queueMicrotask(startJobs);
+    });
+  }
+}
+
+/** The Node.js compressor, which works in the thread pool. It has `deflate`, and since Node.js 22.15 also `zstd`. */
+export const nodeCompressor: Compressor = compressorOf(
+  new Map([...('zstdCompress' in zlib ? [['zstd', ZSTD] as const] : []), ['deflate', DEFLATE] as const]),
+  (job) => {
+    waitingJobs.push(job);
+    queueMicrotask(startJobs);
+  },
+);
+
+/**
+ * Creates a deterministic compressor for tests on virtual time. It has only `deflate`, and works on the main thread in a later
+ * turn of the scheduler. It does not search for matches, because zlib finds different ones on different processors.
+ */
+export function inlineCompressor(scheduler: Pick<Scheduler, 'nextTurn'>): Compressor {
+  const finish = (result: Uint8Array, done: Callback): void => scheduler.nextTurn(() => done(null, result));
+  const format: Format = {
+    compress: (bytes, done) => finish(zlib.gzipSync(bytes, { strategy: zlib.constants.Z_RLE }), done),
+    decompress: (bytes, maxBytes, done) => finish(zlib.gunzipSync(bytes, limitsFor(maxBytes)), done),
+  };
+  return compressorOf(new Map([['deflate', format]]), (job) => scheduler.nextTurn(() => job(() => {})));
+}
