@@ -4,7 +4,7 @@ export interface ArchiveStatus {
   /** The log index of the newest archived checkpoint. This field, `ageMs` and `bytes` are null on a follower, and while they are unknown. */
   readonly index: number | null;
   /** The last log index that a restore reaches, with the archived log. Null on a follower, and while it is unknown. */
-  readonly logIndex: number | null;
+  readonly logIndex?: number | null;
   /** The age of the last good backup: the archive has every write older than this. */
   readonly ageMs: number | null;
   /** The size of this cluster's objects in the archive. */
@@ -12,7 +12,7 @@ export interface ArchiveStatus {
   /** Why this leader's last backup failed, or null if it succeeded. */
   readonly error: string | null;
   /** Problems that do not fail the backups but need an operator, such as a second writer. Empty on a follower. */
-  readonly warnings: readonly string[];
+  readonly warnings?: readonly string[];
   /** The uploads that this node has finished. */
   readonly uploads: { readonly done: number; readonly failed: number };
   /** The size of the chunks that this node has uploaded. */
