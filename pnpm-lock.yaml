@@ -1677,6 +1677,9 @@ importers:
       oxc-parser:
         specifier: 'catalog:'
         version: 0.159.0
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
     devDependencies:
       '@smalti/config':
         specifier: workspace:^

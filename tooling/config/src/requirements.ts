@@ -39,6 +39,8 @@ const TABLE = {
   nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
   chromium: { what: 'Chromium', debian: 'chromium', isMet: () => chromiumPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },
+  // The package of conda-forge lacks promtool.
+  promtool: program('promtool', 'prometheus'),
   // Version 4.18 refuses writes for its first 15 seconds.
   seaweedfs: { what: 'SeaweedFS', conda: 'seaweedfs=4.09', isMet: () => weedPath() !== undefined },
   // The PATH of an ordinary user lacks /usr/sbin.

@@ -2,7 +2,7 @@ import { commandLine, redisCommands } from './tables/commands.ts';
 import { errorCodes, httpErrorCodes } from './tables/errors.ts';
 import { eventsOf } from './tables/events.ts';
 import { httpRoutes } from './tables/http.ts';
-import { metrics } from './tables/metrics.ts';
+import { alerts, metrics } from './tables/metrics.ts';
 import { fieldsOf, optionsOf, settingNamesTable, wordsOf } from './tables/options.ts';
 
 const RAFT = 'packages/raft/src';
@@ -38,6 +38,7 @@ export const GENERATED: Readonly<Record<string, () => string>> = {
   'catch-up-events': () => eventsOf(`${RAFT}/api/events.ts`, 'CatchUpNews', 'stage'),
   'checkpoint-events': () => eventsOf(`${RAFT}/api/checkpoints.ts`, 'CheckpointNews', 'stage'),
   'http-routes': httpRoutes,
+  alerts,
   metrics,
   'redis-commands': redisCommands,
 };

@@ -11,6 +11,9 @@ import {
 /** An installer that takes longer than this has hung, for example on the network. */
 const INSTALL_TIMEOUT_MS = 15 * 60_000;
 
+/** The Debian packages that come with a service of the same name, which no test needs. */
+const SERVICES = ['redis-server', 'prometheus'];
+
 /** The machine on which the set-up runs. */
 export interface Host {
   readonly isRoot: boolean;
@@ -69,7 +72,7 @@ function installDebian(packages: readonly string[], host: Host): string | null {
   if (!host.isRoot && !host.run([...sudo, 'true'], 'ignore'))
     return 'that needs root, or sudo without a password';
   host.log(`installing Debian packages with ${[...sudo, 'apt-get'].join(' ')}: ${packages.join(' ')}`);
-  // Tests start their own redis-server. The runlevel keeps the package from starting its service.
+  // The runlevel keeps a package from starting its service.
   const apt = [...sudo, 'env', 'DEBIAN_FRONTEND=noninteractive', 'RUNLEVEL=1', 'apt-get', '-qq'];
   const options = ['-y', '--no-install-recommends', '--no-remove', '-o', 'DPkg::Lock::Timeout=120'];
   const install = (...names: readonly string[]) =>
@@ -79,8 +82,10 @@ function installDebian(packages: readonly string[], host: Host): string | null {
   // apt-get installs nothing if one package is unavailable.
   const failed = install(...packages) ? [] : packages.filter((name) => !install(name));
   // systemd ignores the runlevel.
-  if (packages.includes('redis-server') && host.isOnPath('systemctl'))
-    host.run([...sudo, 'systemctl', '--no-ask-password', 'disable', '--now', 'redis-server'], 'ignore');
+  for (const service of SERVICES) {
+    if (packages.includes(service) && host.isOnPath('systemctl'))
+      host.run([...sudo, 'systemctl', '--no-ask-password', 'disable', '--now', service], 'ignore');
+  }
   return failed.length === 0 ? null : 'apt-get failed';
 }
 

@@ -19,7 +19,7 @@ export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSet
   const query = new URLSearchParams({ timeout: String(timeoutMs), ...(force ? { force: 'true' } : {}) });
   switch (command.name) {
     case 'status':
-      return { method: 'GET', path: '/status', body: null };
+      return { method: 'GET', path: '/status?backups=true', body: null };
     case 'members':
       return { method: 'GET', path: '/admin/members', body: null };
     case 'audit':

@@ -1,5 +1,7 @@
+import { BACKUPS_FAIL } from '@smalti/node/internal';
 import { showBytes } from '../progress/index.ts';
 import type { NodeAnswer } from './ask-node.ts';
+import { backupNews } from './backup-news.ts';
 import { type Body, cell, listOf, NONE, timeCell } from './body.ts';
 import { isHeard, memberNews } from './member-news.ts';
 import { table } from './table.ts';
@@ -31,7 +33,7 @@ const HEARD: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
 /**
- * Formats a row for each queried node, then the nodes' resources and plugins, and then the membership problems. The problems come from
+ * Formats a row for each queried node, then the nodes' resources and plugins, the backups, and the membership problems. The problems come from
  * the leader's response if there is one, and otherwise from another node's.
  */
 export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]): string {
@@ -55,13 +57,16 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   const told = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
   const best =
     told.find(({ role }) => role === 'leader') ?? told.find(({ leader }) => leader !== null) ?? told[0];
-  return table(head, rows) + showResources(told) + (best === undefined ? '' : memberNews(best));
+  return (
+    table(head, rows) + showResources(told) + backupNews(told) + (best === undefined ? '' : memberNews(best))
+  );
 }
 
-/** The divergence alarm can last for days, so it does not replace `online` or `offline` as other trouble does. */
+/** The divergence alarm and failing backups can last for days, so they do not replace `online` or `offline` as other trouble does. */
 function stateOf({ online, trouble, checkpoints }: Body): string {
   const state = online === true ? 'online' : 'offline';
   if (trouble == null) return state;
+  if (String(trouble).startsWith(BACKUPS_FAIL)) return `${state}; ${BACKUPS_FAIL}`;
   return trouble === (checkpoints as Body | null)?.divergenceAlarm
     ? `${state}; ${cell(trouble)}`
     : cell(trouble);

@@ -15,6 +15,7 @@ import { loggedLead, storeLead } from '../operation/system/calendar.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scan-order.ts';
+import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
@@ -175,6 +176,14 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** The change feed of the system database, which holds locks and job queues. */
   get systemChanges(): Changes {
     return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
+  }
+
+  /** The names of the queues whose jobs a worker awaits through this node. Such a queue need not exist in the state. */
+  get awaitedQueues(): string[] {
+    const prefix = jobsKey('');
+    return [...this.#system.followedKeys].flatMap((key) =>
+      key.startsWith(prefix) ? key.slice(prefix.length) : [],
+    );
   }
 
   /** The keyspace notification flags that the group has stored, or null if it has stored none. */

@@ -1,4 +1,4 @@
-import { KEYSPACE_SIGNATURE, MAX_QUEUES_SCANNED } from '../service/index.ts';
+import { backupTrouble, CALL_ERROR_CODES, KEYSPACE_SIGNATURE, MAX_QUEUES_SCANNED } from '../service/index.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
 import type { HistogramMetric, Metric, NumberMetric, Reading, Unit } from './metric.ts';
@@ -118,7 +118,10 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'node.trouble',
       '',
       '1 while the node is degraded; /status gives the reason.',
-      ({ service, status }) => (status === null ? null : flag(status.trouble !== null || isFull(service))),
+      ({ service, status }) =>
+        status === null
+          ? null
+          : flag(status.trouble !== null || isFull(service) || backupTrouble(service) !== null),
     ),
     ofStatus(
       'term',
@@ -211,10 +214,17 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'commands',
       '{command}',
       'Finished commands that were sent through this node. A batch of Redis commands may count as one.',
-      (from) => from.told.samples('group.commands'),
+      (from) =>
+        countsBy(from, 'group.commands', 'outcome', [
+          'applied',
+          'rejected',
+          'not-applied',
+          'unknown',
+          'failed',
+        ]),
       {
         outcome:
-          '`applied`; `rejected` by the state machine; `not-applied`, so safe to retry; `unknown`: may have been applied',
+          '`applied`; `rejected` by the state machine; `not-applied`, so safe to retry; `unknown`: may have been applied; `failed` in another way',
       },
     ),
     commandDuration,
@@ -222,7 +232,14 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'reads',
       '{read}',
       'Finished linearizable reads on this node.',
-      (from) => from.told.samples('group.reads'),
+      ({ told }) => {
+        const answered =
+          told.samples('group.reads').find(({ labels }) => labels?.outcome === 'answered')?.value ?? 0;
+        return [
+          { value: answered, labels: { outcome: 'answered' } },
+          { value: told.total('group.reads') - answered, labels: { outcome: 'failed' } },
+        ];
+      },
       { outcome: '`answered` or `failed`' },
     ),
     readDuration,
@@ -230,7 +247,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'errors',
       '{error}',
       'Commands and reads that failed, or that the node refused.',
-      (from) => from.told.samples('group.errors'),
+      (from) => countsBy(from, 'group.errors', 'code', CALL_ERROR_CODES),
       { code: 'the error code, such as `OVERLOADED`' },
     ),
     ofStatus(
@@ -276,7 +293,8 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'checkpoints',
       '{checkpoint}',
       'Checkpoints, by outcome.',
-      (from) => from.told.samples('checkpoints'),
+      (from) =>
+        countsBy(from, 'checkpoints', 'outcome', ['agreed', 'disputed', 'abandoned', 'diverged', 'repaired']),
       {
         outcome:
           "`agreed`; `disputed` or `abandoned`: no agreement; `diverged`: this node's state differs from the majority's; `repaired`",
@@ -322,6 +340,21 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     ),
   ],
   Archive: [
+    gaugeOfGroup('archive.configured', '', '1 if the node has an archive.', ({ service }) =>
+      flag(service.archive != null),
+    ),
+    gaugeOfGroup(
+      'archive.failing',
+      '',
+      '1 on the leader while its backups fail or hang; `smalti status` gives the reason. 0 on other nodes that have an archive.',
+      ({ service }) => (service.archive == null ? null : flag(service.archive.status.error !== null)),
+    ),
+    gaugeOfGroup(
+      'archive.warnings',
+      '{warning}',
+      'Problems of the archive that need an operator, such as a second writer; `smalti status` lists them. 0 on a follower.',
+      ({ service }) => (service.archive == null ? null : (service.archive.status.warnings?.length ?? 0)),
+    ),
     gaugeOfGroup(
       'archive.age',
       's',
@@ -388,11 +421,14 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counter(
       'queue.outcomes',
       '{job}',
-      'Outcomes of jobs in the whole cluster. The counts restart when no job has ended for one to two days.',
+      'Outcomes of jobs in the whole cluster. The counts restart when no job has ended for one to two days. Only online nodes report them.',
+      // A node that replays its log passes through old counts, which would look like a reset and an increase.
       (from) =>
-        (['completed', 'failed', 'dead'] as const).flatMap((outcome) =>
-          perQueue(from, ({ counters }) => counters[outcome], undefined, { outcome }),
-        ),
+        from.service.online
+          ? (['completed', 'failed', 'dead'] as const).flatMap((outcome) =>
+              perQueue(from, ({ counters }) => counters[outcome], undefined, { outcome }),
+            )
+          : null,
       {
         ...QUEUE,
         outcome: '`completed`; `failed`, for each failed attempt; `dead`, when the last attempt has failed',
@@ -533,6 +569,13 @@ export const allMetrics: readonly Metric[] = Object.values(METRICS).flat();
 
 function flag(is: boolean): number {
   return is ? 1 : 0;
+}
+
+/** Returns the counts under a name, with 0 for each of the label's `values` that has none: `increase()` needs a sample before the first count. */
+function countsBy({ told }: Sources, name: string, label: string, values: readonly string[]): Sample[] {
+  const counted = told.samples(name);
+  const absent = values.filter((value) => !counted.some(({ labels }) => labels?.[label] === value));
+  return [...counted, ...absent.map((value) => ({ value: 0, labels: { [label]: value } }))];
 }
 
 function add(a: number, b: number): number {

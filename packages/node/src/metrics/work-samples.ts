@@ -28,6 +28,8 @@ interface Work {
   readonly time: number;
   readonly leadMs: number;
   readonly queues: readonly QueueView[];
+  /** The queues that have a worker on this node but nothing in the state, as far as labels are left for them. */
+  readonly idleQueues: readonly QueueView[];
   readonly locks: readonly LockView[];
 }
 
@@ -37,15 +39,21 @@ const scans = new WeakMap<Sources, Work>();
 export function workOf(from: Sources): Work | null {
   const { machine, group } = from.service;
   if (group === null || machine?.signature !== KEYSPACE_SIGNATURE) return null;
-  const service = from.service as KvService;
-  const work = scans.get(from) ?? {
-    time: timeOf(service),
-    leadMs: service.machine.leadMs,
-    queues: scanQueues(service.machine),
-    locks: scanLocks(service.machine),
-  };
+  const work = scans.get(from) ?? scanWork(from.service as KvService);
   scans.set(from, work);
   return work;
+}
+
+function scanWork(service: KvService): Work {
+  const { machine } = service;
+  const queues = scanQueues(machine);
+  const stored = new Set(queues.map(({ name }) => name));
+  const idleQueues = machine.awaitedQueues
+    .filter((name) => !stored.has(name))
+    .sort()
+    .slice(0, Math.max(0, MAX_LABELLED_QUEUES - queues.length))
+    .map((name) => queryJson<QueueView>(machine, { op: 'queuestats', name }));
+  return { time: timeOf(service), leadMs: machine.leadMs, queues, idleQueues, locks: scanLocks(machine) };
 }
 
 function scanLocks(machine: KvMachine): readonly LockView[] {
@@ -71,9 +79,9 @@ export function perQueue(
   combine?: (a: number, b: number) => number,
   labels: Readonly<Record<string, string>> = {},
 ): Sample[] {
-  const { queues = [], time = 0 } = workOf(from) ?? {};
+  const { queues = [], idleQueues = [], time = 0 } = workOf(from) ?? {};
   const values = new Map<string, number>();
-  for (const [rank, queue] of queues.entries()) {
+  for (const [rank, queue] of [...queues, ...idleQueues].entries()) {
     const isLabelled = rank < MAX_LABELLED_QUEUES;
     const value = isLabelled || combine !== undefined ? read(queue, time) : null;
     if (value === null) continue;

@@ -1,6 +1,9 @@
 import type { GroupEvent } from '@smalti/raft';
 import type { AuditEntry } from '../audit/index.ts';
 import {
+  ARCHIVE_REPORT,
+  archiveReport,
+  backupReport,
   byName,
   FOLLOWED,
   followedMembers,
@@ -55,6 +58,7 @@ export class ClusterOverview implements KvOverview {
       const text = Buffer.from(question).toString();
       if (text === PING) return NOTHING;
       if (text === FOLLOWED) return followedMembers(group.status());
+      if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
       return text === REPORT ? Buffer.from(JSON.stringify(this.#report())) : null;
     });
   }
@@ -141,6 +145,10 @@ function clusterView(service: NodeService, status: Status, reports: Reports): Cl
     ...(isKeyspace(service.machine)
       ? {}
       : { machine: { name: service.machine.descriptor.name, version: status.machineVersion.inForce } }),
+    backups: backupReport(
+      leader,
+      known.map(({ id, role, report }) => ({ id, isVoter: role === 'voter', archive: report?.archive })),
+    ),
     rehearsal: service.rehearsal?.view ?? null,
   };
 }

@@ -1,5 +1,5 @@
 import type { NodeService } from '../service/index.ts';
-import { isKeyspace, nodeTrouble } from '../service/index.ts';
+import { archiveReport, backupTrouble, isKeyspace, nodeTrouble } from '../service/index.ts';
 import type { RecentEvents } from './recent-events.ts';
 import type { CheckpointReport, FollowerReport, NodeReport } from './view.ts';
 
@@ -26,7 +26,7 @@ export function nodeReport(
     leader,
     ledMs: events.ledMs(leader),
     online: service.online,
-    trouble: nodeTrouble(status, service.memory),
+    trouble: nodeTrouble(status, service.memory) ?? backupTrouble(service),
     committed: committed.index,
     applied: applied.index,
     log,
@@ -38,6 +38,7 @@ export function nodeReport(
     followers: role === 'leader' ? status.members.filter((each) => each.id !== id).map(followerReport) : [],
     catchUp: events.catchUp(sync?.session?.progress ?? null),
     checkpoints: status.checkpoints === null ? null : checkpointReport(status.checkpoints),
+    archive: archiveReport(service),
     events: events.told,
     plugins: service.plugins?.status ?? [],
   };

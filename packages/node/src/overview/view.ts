@@ -19,8 +19,31 @@ export interface ClusterView {
   readonly strangers: readonly string[];
   /** The custom state machine that the cluster runs, and its active version; absent for the keyspace. */
   readonly machine?: { readonly name: string; readonly version: number };
+  /** Null or absent if no node is known to have an archive. */
+  readonly backups?: BackupReport | null;
   /** Null unless `smalti start` runs this node. */
   readonly rehearsal: RehearsalView | null;
+}
+
+/** The state of a cluster's backups to its archive. Its texts may come from the object store. */
+export interface BackupReport {
+  /** `pending` means that the leader knows no backup yet, and no attempt has failed. `unknown` means that no leader has reported. */
+  readonly state: 'good' | 'pending' | 'failing' | 'unknown';
+  readonly location: string;
+  /** The age of the last good backup; null if none is known. */
+  readonly ageMs: number | null;
+  /** Why the state is `failing` or `unknown`; otherwise null. */
+  readonly reason: string | null;
+  /** Problems that do not fail the backups but need an operator. */
+  readonly warnings: readonly string[];
+}
+
+/** A node's report on its own archive. The fields are those of `ArchiveStatus`. */
+export interface ArchiveReport {
+  readonly location: string;
+  readonly ageMs: number | null;
+  readonly error: string | null;
+  readonly warnings: readonly string[];
 }
 
 export interface MemberView {
@@ -72,6 +95,8 @@ export interface NodeReport {
   readonly followers: readonly FollowerReport[];
   readonly catchUp: CatchUpReport | null;
   readonly checkpoints: CheckpointReport | null;
+  /** Null if the node has no archive; absent if it runs release 0.3.0 or older. */
+  readonly archive?: ArchiveReport | null;
   /** The recent events, oldest first. */
   readonly events: readonly EventReport[];
   /** The plugins that the node uses. */

@@ -2,6 +2,16 @@ export { syncFolder } from '@smalti/platform-node';
 export { Access, isLoopback } from './access.ts';
 export { type Address, splitAddress } from './address.ts';
 export type { ArchiveStatus } from './archive-status.ts';
+export {
+  ARCHIVE_REPORT,
+  type ArchiveOfNode,
+  archiveReport,
+  askForBackups,
+  BACKUPS_FAIL,
+  backupReport,
+  backupTrouble,
+} from './backup-report.ts';
+export { CALL_ERROR_CODES } from './call-error-codes.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
 export { type KvMemory, memoryAdvice, memoryTrouble, nodeTrouble } from './kv-memory.ts';

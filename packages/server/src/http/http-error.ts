@@ -52,7 +52,8 @@ export class HttpError extends Error {
   }
 }
 
-const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
+/** The HTTP status of each of the group's error codes for which it is not 503. */
+export const STATUS: ReadonlyMap<ErrorCode, ContentfulStatusCode> = new Map([
   ['COMMAND_TOO_LARGE', 413],
   ['BAD_OPTION', 400],
   ['ENCODING', 400],

@@ -2,10 +2,11 @@ import { createServer, type Server } from 'node:http';
 import type { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { getRequestListener } from '@hono/node-server';
-import type { Logger } from '@smalti/core';
+import type { ErrorCode, Logger } from '@smalti/core';
 import {
   Access,
   boundAddress,
+  CALL_ERROR_CODES,
   listenOn,
   type NodeService,
   type NodeTls,
@@ -26,7 +27,8 @@ import { checkAccess } from './check-access.ts';
 import { ClientUpgrades, UpgradableRequest } from './client-upgrades.ts';
 import { ConnectionLimit } from './connection-limit.ts';
 import { eventRoutes } from './event-routes.ts';
-import { gone, HttpError, noSuchPath, sendError, toHttpError } from './http-error.ts';
+import { gone, HttpError, noSuchPath, STATUS, sendError, toHttpError } from './http-error.ts';
+import { HTTP_ERROR_CATALOGUE } from './http-error-catalogue.ts';
 import { kvRoutes } from './kv-routes.ts';
 import { LastAnswers } from './last-answers.ts';
 import { metricsRoute } from './metrics-route.ts';
@@ -69,6 +71,14 @@ const KEEP_ALIVE_MS = 75_000;
 const CHECK_MS = 1_000;
 /** How long a client has to send one more request when the server stops, in milliseconds. */
 const LEAVING_MS = 100;
+
+/** The codes that an error response can have. The error counter starts at 0 for each of them. */
+const RESPONSE_ERROR_CODES: ReadonlySet<string> = new Set([
+  ...Object.keys(HTTP_ERROR_CATALOGUE),
+  ...STATUS.keys(),
+  ...CALL_ERROR_CODES,
+  ...(['CHECKPOINT_FAILED', 'NOT_BLANK', 'ALREADY_BORN'] satisfies ErrorCode[]),
+]);
 
 const KEYSPACE_PATHS = [
   '/kv/*',
@@ -115,6 +125,7 @@ export function routesOf(
   app.route('/', auditRoute(service, adminToken));
   app.route('/', eventRoutes(service));
   app.route('/', pageRoutes(service, access, adminToken));
+  for (const code of RESPONSE_ERROR_CODES) service.metrics?.meter.count('http.errors', 0, { code });
   const refuse = (context: Context<HttpEnv>, error: HttpError): Response => {
     service.metrics?.meter.count('http.errors', 1, { code: error.code });
     return sendError(context, error);

@@ -65,7 +65,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
       'The status of the node, with a digest of its state. The digest scans the whole state, so pass ' +
       '`?digest=none` when polling. `?digest=INDEX` waits up to `&timeout=MS` for that index and returns ' +
       'the digest there, which is the same on all nodes, or 410 `INDEX_PASSED` if the node is already past ' +
-      'it.',
+      "it. `?backups=true` adds the state of the cluster's backups, on any node.",
   },
   {
     method: 'GET',

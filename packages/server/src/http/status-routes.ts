@@ -1,4 +1,11 @@
-import { type NodeService, nodeTrouble, type PluginStatus } from '@smalti/node/internal';
+import {
+  askForBackups,
+  type BackupReport,
+  backupTrouble,
+  type NodeService,
+  nodeTrouble,
+  type PluginStatus,
+} from '@smalti/node/internal';
 import type { MemoryUse } from '@smalti/raft';
 import { type Context, Hono } from 'hono';
 import { checkpointView } from './checkpoint-view.ts';
@@ -39,6 +46,8 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
   app.get('/status', async (context) => {
     const { group } = service;
     if (group === null) throw notReady();
+    // The peers are asked first, so that the digest is as recent as the rest of the status.
+    const backups = context.req.query('backups') === 'true' ? { backups: await askForBackups(service) } : {};
     const wanted = context.req.query('digest');
     let digest: Digest | null;
     if (wanted === NO_DIGEST) {
@@ -53,7 +62,7 @@ export function statusRoutes(service: NodeService): Hono<HttpEnv> {
         timeout === undefined ? DEFAULT_WAIT_MS : wholeNumber('timeout', timeout, MAX_WAIT_MS, what);
       digest = await digests.at(group, index, timeoutMs);
     }
-    return context.json(statusOf(service, digest));
+    return context.json({ ...statusOf(service, digest), ...backups });
   });
 
   for (const path of ['/healthz', '/readyz', '/status']) {
@@ -90,8 +99,10 @@ interface NodeFacts {
   readonly disk: NonNullable<NodeService['disk']> | null;
   /** The time `until` which the certificate is valid, and whether TLS is `optional` for clients; null without TLS. */
   readonly tls: NonNullable<NodeService['tls']> | null;
-  /** The checkpoint archive: its `location`, and on the leader the `index` and `ageMs` of the last good backup and the last `error`; null without one. */
+  /** This node's archive: its `location`, and on the leader the `index`, `logIndex` and `ageMs` of the last good backup, the last `error` and `warnings`; null without one. */
   readonly archive: NonNullable<NodeService['archive']>['status'] | null;
+  /** The [backups](#backups) of the whole cluster; null if no node has an archive. Only with `?backups=true`, because the node asks its peers. */
+  readonly backups?: BackupReport | null;
   /** The `kind`, `name` and `version` of each plugin that this node uses. */
   readonly plugins: readonly PluginStatus[];
   /** `sha256` of the whole state at `index`, which is the same on all nodes. */
@@ -117,7 +128,7 @@ function statusOf(service: NodeService, digest: Digest | null): NodeFacts & Reco
     exposed: service.exposed ?? null,
     memory: service.memory == null ? null : { ...service.memory.use, full: service.memory.full },
     disk: service.disk ?? null,
-    trouble: nodeTrouble({ ...status, checkpoints }, service.memory),
+    trouble: nodeTrouble({ ...status, checkpoints }, service.memory) ?? backupTrouble(service),
     tls: service.tls ?? null,
     archive: service.archive?.status ?? null,
     plugins: service.plugins?.status ?? [],

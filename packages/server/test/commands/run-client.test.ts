@@ -2,9 +2,10 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { type ClientCommand, type ClientSettings, runClient } from '@smalti/cli/internal';
 import { freePort } from '@smalti/config/free-port';
 import { SmaltiError, silentLogger } from '@smalti/core';
+import { ARCHIVE_REPORT, type ArchiveStatus, archiveReport } from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
-import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 const token = 'the-token-of-the-operator';
 let group: FakeGroup;
@@ -61,6 +62,78 @@ async function run(command: ClientCommand, changes: Partial<ClientSettings> = {}
 }
 
 const REMOVE: ClientCommand = { name: 'remove', nodes: ['n2'] };
+
+describe('smalti status on the backups', () => {
+  const FAILING = { ageMs: 720_000, error: '403 \u001b[2J\nDenied', warnings: ['a second \u009b writer'] };
+  const FAILURE_LINES = [
+    'backups to s3://b/p FAIL, and the last good backup is 12 min old: 403 \\u001b[2J\\nDenied',
+    'backup warning: a second \\u009b writer',
+  ];
+  const lines = async (changes?: Partial<ClientSettings>) => {
+    const { code, out } = await run({ name: 'status' }, changes);
+    expect(code).toBe(0);
+    return out.split('\n').filter((line) => /^[a-z ]*backup/.test(line));
+  };
+  const answer = (peer: string, status: ArchiveStatus | null) => {
+    const report = archiveReport({ archive: status === null ? null : { status } });
+    group.answers.set(`${peer} ${ARCHIVE_REPORT}`, JSON.stringify(report));
+  };
+  const follow = (leader: string | null) => {
+    const status = group.status();
+    group.status = () => ({ ...status, role: 'follower', leader }) as never;
+  };
+
+  it('prints nothing without an archive', async () => {
+    answer('n2', null);
+    expect(await lines()).toEqual([]);
+  });
+
+  it.each([
+    [{ ageMs: 4_000 }, ['backups to s3://b/p work; the last good backup is 4 s old']],
+    [{}, ["no backup is known yet in s3://b/p; the leader's first attempt has not finished"]],
+    [{ error: 'timed out' }, ['backups to s3://b/p FAIL, and no good backup is known: timed out']],
+    [FAILING, FAILURE_LINES],
+  ])('describes %j on the leader, and on a follower without an archive', async (status, expected) => {
+    service.archive = { status: archiveStatus(status) };
+    expect(await lines()).toEqual(expected);
+    service.archive = null;
+    follow('n2');
+    answer('n2', archiveStatus(status));
+    const warning = expect.stringMatching(/^backup warning: no archive is configured on n1,/);
+    expect(await lines()).toEqual([...expected, warning]);
+  });
+
+  it("sets the leader's trouble, and keeps its state", async () => {
+    service.archive = { status: archiveStatus({ error: 'timed out' }) };
+    expect((await run({ name: 'status' })).out).toMatch(/ online; backups fail$/m);
+    expect(JSON.parse((await run({ name: 'status' }, { json: true })).out)[0].status).toMatchObject({
+      trouble: 'backups fail: timed out',
+      backups: { state: 'failing', reason: 'timed out', ageMs: null },
+    });
+  });
+
+  it.each(['n2', 'n10'])('fails if only %s has an archive, which does not lead', async (peer) => {
+    answer(peer, archiveStatus());
+    expect(await lines()).toEqual([expect.stringMatching(/FAIL.*no archive is configured on the leader n1/)]);
+  });
+
+  it('admits that it does not know without an answer of a leader', async () => {
+    service.archive = { status: archiveStatus() };
+    follow('n2');
+    expect(await lines()).toEqual([expect.stringMatching(/is unknown: the leader n2 did not report/)]);
+    follow(null);
+    expect(await lines()).toEqual([expect.stringMatching(/is unknown: there is no leader/)]);
+  });
+
+  it('reads the status of a leader of release 0.3.0', async () => {
+    service.archive = { status: archiveStatus() };
+    follow('n2');
+    const archive = { location: 's3://b/p', ageMs: FAILING.ageMs, error: FAILING.error };
+    const body = JSON.stringify({ id: 'n2', role: 'leader', leader: 'n2', term: 2, archive });
+    const old = await foreign(`HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
+    expect(await lines({ http: [here, old] })).toEqual([FAILURE_LINES[0]]);
+  });
+});
 
 describe('operator output shows', () => {
   it('members, aligned, the leader first', async () => {

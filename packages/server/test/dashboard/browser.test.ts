@@ -1,4 +1,5 @@
-import type { ClusterView, MemberView, NodeReport, RehearsedNode } from '@smalti/node/view';
+import { BACKUPS_FAIL } from '@smalti/node/internal';
+import type { BackupReport, ClusterView, MemberView, NodeReport, RehearsedNode } from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
 import {
   draftOf,
@@ -48,6 +49,9 @@ const viewOf = (members: readonly MemberView[], more: Partial<ClusterView> = {})
     ...more,
   };
 };
+const backupsIn = (state: BackupReport['state'], ...warnings: string[]) => ({
+  backups: { state, location: 's3://b', ageMs: null, reason: null, warnings },
+});
 const rehearsalOf = (...states: RehearsedNode['state'][]) => ({
   writes: false,
   nodes: states.map((state, at) => ({ id: `n${at + 1}`, http: `127.0.0.1:800${at + 1}`, state })),
@@ -64,6 +68,17 @@ describe('the dashboard’s summary of a cluster', () => {
       viewOf([leader, member('n2', null), member('n3', null)]),
     ],
     ['n3 is catching up', viewOf([leader, member('n2'), member('n3', { online: false, catchUp: goes })])],
+    ['The only node is healthy', viewOf([leader], backupsIn('good'))],
+    [
+      'Backups fail',
+      viewOf([member('n1', { role: 'leader', trouble: `${BACKUPS_FAIL}: 403` })], backupsIn('failing')),
+    ],
+    ['Backups fail', viewOf([leader, member('n2', { catchUp: goes })], backupsIn('failing'))],
+    ['n2 is down, and backups fail', viewOf([leader, member('n2', null)], backupsIn('failing'))],
+    ['Backups need attention', viewOf([leader], backupsIn('good', 'a second writer'))],
+    ['No backup is known yet', viewOf([leader], backupsIn('pending'))],
+    ['The state of the backups is unknown', viewOf([leader], backupsIn('unknown'))],
+    ['n2 is degraded', viewOf([leader, member('n2', { trouble: 'the disk is full' })])],
     ['No leader', viewOf([member('n1'), member('n2'), member('n3', null)])],
     [
       'n1 is cut off from the others',

@@ -1,4 +1,5 @@
-import { cursor } from '@smalti/core';
+import { cursor, silentLogger } from '@smalti/core';
+import { jobsKey } from '@smalti/keyspace/wire';
 import {
   allMetrics,
   CommandTimes,
@@ -8,7 +9,8 @@ import {
   Recorder,
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
-import { FakeGroup, fakeService } from '../support/fake-group.ts';
+import { routesOf } from '../../src/http/http-server.ts';
+import { archiveStatus, FakeGroup, fakeService } from '../support/fake-group.ts';
 
 let group: FakeGroup;
 let service: ReturnType<typeof fakeService>;
@@ -57,13 +59,60 @@ describe('the metrics of a node', () => {
     meter.observeMany?.('group.command_ms', 2.5, 4);
     meter.observeMany?.('group.command_ms', 20_000, 1);
     meter.observe('nobody knows', 1);
-    expect(await lines('smalti_commands_total')).toEqual(['{outcome="applied"} 5', '{outcome="unknown"} 1']);
+    expect(await lines('smalti_commands_total')).toEqual([
+      '{outcome="applied"} 5',
+      '{outcome="unknown"} 1',
+      '{outcome="rejected"} 0',
+      '{outcome="not-applied"} 0',
+      '{outcome="failed"} 0',
+    ]);
     const buckets = await lines('smalti_command_duration_seconds_bucket');
     expect(buckets).toContain('{le="0.001"} 0');
     expect(buckets).toContain('{le="0.0025"} 4');
     expect(buckets.slice(-2)).toEqual(['{le="10"} 4', '{le="+Inf"} 5']);
     expect(await lines('smalti_command_duration_seconds_sum')).toEqual(['{} 20.01']);
     expect(await lines('smalti_command_duration_seconds_count')).toEqual(['{} 5']);
+  });
+
+  it('have every counter from the start', async () => {
+    const status = group.status();
+    const sync = { session: null, totals: { done: 0, failed: 0, bytes: 0 } } as never;
+    group.status = () => ({ ...status, sync });
+    const counts = { connections: 0, accepted: 0, refused: 0, requests: 0 };
+    Object.assign(service, {
+      metrics,
+      archive: { status: archiveStatus() },
+      traffic: { redis: counts, http: counts },
+    });
+    routesOf(service, silentLogger, { maxValueBytes: 1, adminToken: null });
+    group.machine.systemChanges.follow(jobsKey('payouts'), () => {});
+    const absent = metrics
+      .read()
+      .filter(({ metric, samples }) => metric.kind === 'counter' && samples.length === 0);
+    expect(absent.map(({ metric }) => metric.name)).toEqual([]);
+    expect(await lines('smalti_errors_total')).toContain('{code="OVERLOADED"} 0');
+    expect(await lines('smalti_http_errors_total')).toEqual(
+      expect.arrayContaining(['{code="UNAUTHORIZED"} 0', '{code="TIMEOUT"} 0']),
+    );
+    expect(await lines('smalti_checkpoints_total')).toContain('{outcome="diverged"} 0');
+    metrics.meter.count('group.reads', 2, { outcome: 'not-applied' });
+    expect(await lines('smalti_reads_total')).toEqual(['{outcome="answered"} 0', '{outcome="failed"} 2']);
+  });
+
+  it('report failing backups and warnings', async () => {
+    const values = async () =>
+      (
+        await Promise.all(
+          ['archive_configured', 'archive_failing', 'archive_warnings', 'node_trouble'].map((name) =>
+            lines(`smalti_${name}`),
+          ),
+        )
+      ).map(([line]) => line?.slice(3));
+    expect(await values()).toEqual(['0', undefined, undefined, '0']);
+    service.archive = { status: archiveStatus() };
+    expect(await values()).toEqual(['1', '0', '0', '0']);
+    service.archive = { status: archiveStatus({ error: 'refused', warnings: ['a', 'b'] }) };
+    expect(await values()).toEqual(['1', '1', '2', '1']);
   });
 
   it('count the events of the group', async () => {

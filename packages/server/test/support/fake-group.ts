@@ -8,7 +8,7 @@ import {
   toGroupId,
 } from '@smalti/core';
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/keyspace';
-import type { KvGroup, KvHandle, KvService } from '@smalti/node/internal';
+import type { ArchiveStatus, KvGroup, KvHandle, KvService } from '@smalti/node/internal';
 import type {
   Answer,
   Answerer,
@@ -306,6 +306,13 @@ export function fakeService(group: FakeGroup): { -readonly [Name in keyof KvServ
     online: true,
     awaitedPeers: null,
   };
+}
+
+/** Returns the status of an archive about which nothing is known, with some fields replaced. */
+export function archiveStatus(changes: Partial<ArchiveStatus> = {}): ArchiveStatus {
+  const unknown = { index: null, ageMs: null, bytes: null, error: null };
+  const counts = { uploads: { done: 0, failed: 0 }, sentBytes: 0, receivedBytes: 0 };
+  return { location: 's3://b/p', ...unknown, ...counts, ...changes };
 }
 
 function promised<T>(start: (done: Done<T>) => void): Promise<T> {

@@ -1,3 +1,4 @@
+import { jobsKey } from '@smalti/keyspace/wire';
 import { backlogOf, NodeMetrics } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
 import { stored, WorkFixture } from '../support/work-fixture.ts';
@@ -38,9 +39,24 @@ describe('the metrics', () => {
     );
   });
 
+  it('report a queue at 0 while a worker waits for its first job, and no counts while the node replays its log', async () => {
+    const work = new WorkFixture();
+    const dead = async () => (await series(work)).filter((line) => line.includes('outcome="dead"'));
+    const unfollow = work.group.machine.systemChanges.follow(jobsKey('payouts'), () => {});
+    expect(await dead()).toEqual(['queue_outcomes_total{queue="payouts",outcome="dead"} 0']);
+    unfollow();
+    expect(await dead()).toEqual([]);
+    work.group.machine.systemChanges.follow(jobsKey('payouts'), () => {});
+    work.putDead('payouts', 'x', 'refused');
+    expect(await dead()).toEqual(['queue_outcomes_total{queue="payouts",outcome="dead"} 1']);
+    work.service.online = false;
+    expect(await dead()).toEqual([]);
+  });
+
   it('label 100 queues, sum the next 900, and examine no more', async () => {
     const work = new WorkFixture();
     for (let at = 0; at < 1_200; at++) work.put(`q${at}`, ['x']);
+    work.group.machine.systemChanges.follow(jobsKey('idle'), () => {});
     const lines = await series(work);
     expect(new Set(lines.join().match(/queue="[^"]*"/g)).size).toBe(101);
     expect(lines).toContain('queue_jobs{queue="(other)",state="waiting"} 900');

@@ -1,5 +1,23 @@
 import { metricWords } from '@smalti/server/reference';
+import { parse } from 'yaml';
 import { code, table } from '../markdown.ts';
+import { readSource } from '../read-source.ts';
+
+interface AlertRule {
+  readonly alert: string;
+  readonly expr: string;
+  readonly for?: string;
+  readonly annotations: { readonly summary: string };
+}
+
+/** Lists the alerting rules of the file that users give to Prometheus. */
+export function alerts(): string {
+  const { groups } = parse(readSource('docs/prometheus-alerts.yml')) as { groups: { rules: AlertRule[] }[] };
+  const rows = groups
+    .flatMap(({ rules }) => rules)
+    .map((rule) => [code(rule.expr), rule.for ?? '', `**${rule.alert}**: ${rule.annotations.summary}`]);
+  return table(['expression', 'for', 'what it means'], rows);
+}
 
 export function metrics(): string {
   return Object.entries(metricWords())

@@ -1,4 +1,4 @@
-import type { ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
+import type { BackupReport, ClusterView, MemberView, RehearsedNode } from '@smalti/node/view';
 import { count, duration, list } from './figures.ts';
 
 /** The state of one node, as the dashboard labels it. */
@@ -60,10 +60,12 @@ export function summaryOf(view: ClusterView): Summary {
   const observers = away.length === 0 ? '' : ` Observers that are not connected: ${list(away)}.`;
   const more = `${id} has been the leader${since}, in term ${count(report?.term ?? view.term)}.${observers}`;
   const learning = are('catching up');
+  const backups = view.backups ?? null;
   if (missing.length > 0) {
+    const rest = backups?.state === 'failing' ? ', and backups fail' : '; the cluster is still available';
     return {
       isWell: false,
-      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} down; the cluster is still available`,
+      title: `${list(missing)} ${missing.length === 1 ? 'is' : 'are'} down${rest}`,
       more,
     };
   }
@@ -72,6 +74,20 @@ export function summaryOf(view: ClusterView): Summary {
     .map((each) => each.id);
   if (diverged.length > 0)
     return { isWell: false, title: `The state of ${list(diverged)} diverged from the majority`, more };
+  // A leader whose backups fail reports that as its trouble, but another node's trouble may be more urgent.
+  const degraded = view.members
+    .filter(({ report }) => report?.trouble != null && !report.trouble.startsWith('backups fail:'))
+    .map((each) => each.id);
+  if (degraded.length > 0) {
+    const rest = backups?.state === 'failing' ? ', and backups fail' : '';
+    return {
+      isWell: false,
+      title: `${list(degraded)} ${degraded.length === 1 ? 'is' : 'are'} degraded${rest}`,
+      more,
+    };
+  }
+  const backupTitle = backups === null ? null : backupProblemOf(backups);
+  if (backupTitle !== null) return { isWell: false, title: backupTitle, more };
   if (learning.length > 0) {
     return {
       isWell: true,
@@ -82,6 +98,13 @@ export function summaryOf(view: ClusterView): Summary {
   const present = conditions.length - away.length;
   const all = present === 1 ? 'The only node is healthy' : `All ${present} nodes are healthy`;
   return { isWell: true, title: all, more };
+}
+
+function backupProblemOf({ state, warnings }: BackupReport): string | null {
+  if (state === 'failing') return 'Backups fail';
+  if (warnings.length > 0) return 'Backups need attention';
+  if (state === 'pending') return 'No backup is known yet';
+  return state === 'unknown' ? 'The state of the backups is unknown' : null;
 }
 
 function leaderless({ members }: ClusterView, missing: readonly string[]): Summary {

@@ -5,7 +5,7 @@ import { summaryOf } from './condition.ts';
 import { arrange, byId, make, say } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
 import { NodeRow, showActions } from './node-row.ts';
-import { showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
+import { showBackups, showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
 import { question } from './question.ts';
 import { type Route, route } from './router.ts';
 import { showTraffic } from './traffic.ts';
@@ -31,6 +31,7 @@ function show(seen: ClusterView): void {
   say(byId('state-more'), more);
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
   document.title = `${title} – Smalti`;
+  showBackups(seen);
   rate = showTraffic(seen);
   showNodes(seen);
   showEvents(seen);

@@ -1,6 +1,6 @@
-import type { CheckpointReport, ClusterView } from '@smalti/node/view';
+import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
 import { arrange, byId, make, say } from './dom.ts';
-import { bytes, count, milliseconds } from './figures.ts';
+import { bytes, count, duration, milliseconds } from './figures.ts';
 import { eventsOf } from './history.ts';
 
 /** With more nodes than this, the table shows only the leader's row. */
@@ -33,6 +33,23 @@ function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
       ? 'None yet: the whole log is kept.'
       : `The newest is at entry ${count(newest.marker)} and has ${bytes(newest.bytes)}; ${kept} ${kept === 1 ? 'is' : 'are'} kept.`;
   return last + now;
+}
+
+/** Shows the age of the last backup and its problems, below the headline. */
+export function showBackups({ backups = null }: ClusterView): void {
+  byId('backups').hidden = backups === null;
+  if (backups === null) return;
+  const { state, reason, warnings } = backups;
+  say(byId('backup-age'), backupAgeIn(backups));
+  const failure = reason === null ? [] : [`${state === 'failing' ? 'Error' : 'Reason'}: ${reason}`];
+  say(byId('backup-problems'), [...failure, ...warnings.map((text) => `Warning: ${text}`)].join('\n'));
+}
+
+function backupAgeIn({ state, location, ageMs }: BackupReport): string {
+  if (state === 'unknown') return `The age of the last backup in ${location} is unknown.`;
+  return ageMs === null
+    ? `No backup is known in ${location}.`
+    : `The last good backup in ${location} is ${duration(ageMs)} old.`;
 }
 
 /** Lists the plugins of all nodes. A plugin that only some nodes have, as during a rolling restart, is followed by their ids. */
