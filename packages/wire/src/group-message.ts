@@ -26,10 +26,11 @@ export function encodeMessage(cluster: number, body: GroupMessage): Uint8Array {
   return encoded((writer) => writeGroupMessage(body, cluster, writer));
 }
 
-/** Encodes the part of a sync message before its payload. The payload is the last field and may be 1 MiB, so it is not copied. */
-function syncHead(cluster: number, { strategy, version, bytes }: SyncMessage): Uint8Array {
+/** Encodes the part of a sync message before its payload. The payload may be 1 MiB, so it comes last and is not copied. */
+function syncHead(cluster: number, message: SyncMessage): Uint8Array {
+  const { strategy, version, bytes, codec = null, plainLength = null, receipt = null } = message;
   const length = new ByteWriter(16).u8(SYNC_BYTES).varint(bytes.length).finish();
-  const fields = SyncSchema.encode({ strategy, version }).finish();
+  const fields = SyncSchema.encode({ strategy, version, codec, plainLength, receipt }).finish();
   const head = new ByteWriter(MAX_SYNC_HEAD);
   if (cluster !== 0) head.u8(CLUSTER).u32(cluster);
   return head

@@ -115,6 +115,7 @@ const EXAMPLES = {
     ],
     ask: true,
   },
+  'sync-receipt': { type: 'sync-receipt', id: 7 },
   'timeout-now': { type: 'timeout-now', term: 9 },
   removed: { type: 'removed', term: 9, at: 400 },
   'member-request': {
@@ -220,6 +221,7 @@ describe('group messages', () => {
         "removed": "0defbeaddeaa01050809109003",
         "sync": "0defbeadde8201120a0a6c6f672d7265706c617910011a020405",
         "sync-offers": "0defbeadde8a01210a100a0a6c6f672d7265706c6179100118020a0b0a056f74686572100318041001",
+        "sync-receipt": "0defbeadde9201020807",
         "timeout-now": "0defbeaddea201020809",
         "topic-ack": "0defbeadded202020802",
         "topic-batch": "0defbeaddeca021b080212080a02612a10011803180122080a026162120201022a0163",
@@ -244,6 +246,21 @@ describe('group messages', () => {
       // The same buffer can be encoded again for another peer.
       expect(Uint8Array.from(encode(cluster, { ...sync, bytes: roomy }))).toEqual(whole);
     }
+  });
+
+  it('for compression have these bytes, in fields that older peers ignore', () => {
+    const sync = { ...EXAMPLES.sync, codec: 'zstd', plainLength: 300, receipt: 7 };
+    const offers = { type: 'sync-offers', offers: [], ask: true, codecs: 'zstd deflate' };
+    for (const [body, hex] of [
+      [sync, '0d0100000082011d0a0a6c6f672d7265706c617910011a02040522047a73746428ac023007'],
+      [offers, '0d010000008a011010011a0c7a737464206465666c617465'],
+    ] as const) {
+      expect(plain(encode(1, body))).toBe(hex);
+      expect(plain(decodeMessage(Buffer.from(hex, 'hex')).body)).toEqual(plain(body));
+    }
+    // Without copying, the payload follows the new fields.
+    const uncopied = { ...sync, strategy: 'a'.repeat(64), receipt: 0xffff_ffff, bytes: roomyBytes(20_000) };
+    expect(plain(decodeMessage(encode(1, uncopied)).body)).toEqual(plain(uncopied));
   });
 
   it('with nothing but zeros keep their fields', () => {

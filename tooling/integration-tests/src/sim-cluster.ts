@@ -9,6 +9,7 @@ import {
   toPeerId,
 } from '@smalti/core';
 import { logReplay } from '@smalti/log-replay';
+import { inlineCompressor } from '@smalti/platform-node';
 import {
   type AnyStateSync,
   type CheckpointOptions,
@@ -48,6 +49,8 @@ export interface SimClusterOptions<Machine> {
   readonly join?: JoinExtras;
   /** Returns a node's sync strategies at each start. Default: log replay. */
   readonly sync?: (id: string) => readonly AnyStateSync[];
+  /** Returns true if a node has a compressor. By default none has. */
+  readonly compresses?: (id: string) => boolean;
   /** Makes {@link SimCluster.tap} inspect all messages. */
   readonly tap?: WireTapOptions;
   readonly bonds?: Partial<BondLimits>;
@@ -95,7 +98,8 @@ export class SimCluster<C, Q, R, Machine extends StateMachine<C, Q, R>> extends 
     this.hub.kill(old?.address ?? id);
     const store = await this.#openStore(id, old?.data ?? null);
     const logger = this.#options.logger?.(id) ?? silentLogger;
-    const platform = { ...ports, logger, meter: silentMeter };
+    const compressing = this.#options.compresses?.(id) && { compressor: inlineCompressor(ports.scheduler) };
+    const platform = { ...ports, ...compressing, logger, meter: silentMeter };
     const bare = this.hub.transport(address, ports);
     const transport = this.#options.tap === undefined ? bare : this.tap.wrap(bare, id);
     const node = createNode({ network: toNetworkId('test'), platform, store, transport });

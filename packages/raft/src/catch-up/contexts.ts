@@ -37,8 +37,8 @@ export function contextOf<Own extends { readonly snapshots: SnapshotView | null 
     timing: port.timing,
     maxMessageBytes: port.maxMessageBytes,
     leader: () => port.leader(),
-    sendTo: (peer: PeerId, message: unknown) => peers.send(codecs, peer, message),
-    broadcast: (message: unknown) => peers.broadcast(codecs, message),
+    sendTo: (peer: PeerId, message: unknown) => peers.send(codecs, peer, message, instance.role),
+    broadcast: (message: unknown) => peers.broadcast(codecs, message, instance.role),
     start: (work, tag) => instance.start(work, tag),
     wakeAfter: (ms) => instance.wakeAfter(ms),
   };

@@ -111,8 +111,8 @@ export class HostedProvider {
   }
 
   /** Queues a peer's message, whose version this strategy supports. */
-  receive(sender: PeerId, { version, bytes }: SyncEnvelope): void {
-    const kept = this.instance.postMessage(() => this.#receive(sender, version, bytes), bytes.length);
+  receive(sender: PeerId, envelope: SyncEnvelope): void {
+    const kept = this.instance.postMessage(() => this.#receive(sender, envelope), envelope.bytes.length);
     if (kept) return;
     this.#drop(`full ${sender}`, `dropped a message from ${sender}: too many are queued`, sender);
   }
@@ -173,9 +173,10 @@ export class HostedProvider {
     return this.#context as never;
   }
 
-  #receive(sender: PeerId, version: number, bytes: Uint8Array): void {
+  #receive(sender: PeerId, { version, bytes, error: corruption }: SyncEnvelope): void {
     let message: unknown;
     try {
+      if (corruption !== undefined) throw corruption;
       message = this.#host.gate.call(() => this.#codecs.decode(version, bytes));
     } catch (error) {
       const why = `cannot decode a message from ${sender}: ${reasonOf(error)}`;

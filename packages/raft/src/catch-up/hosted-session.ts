@@ -335,7 +335,7 @@ export class HostedSession {
     const closeContext: SyncFarewell<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
         if (!heard) throw revoked(this.#codecs.name, 'session', 'sendTo');
-        return gate.use(() => peers.send(this.#codecs, peer, message));
+        return gate.use(() => peers.send(this.#codecs, peer, message, 'session'));
       },
     });
     gate.whenFree(() => {

@@ -1,7 +1,7 @@
 import type { PeerId, PeerIdentity } from '@smalti/core';
 import { MAX_STRATEGIES } from './bounds.ts';
 import type { LimitedWarnings } from './limited-warnings.ts';
-import type { SyncOffer, SyncPort } from './port.ts';
+import type { SyncOffer, SyncPort, SyncRole } from './port.ts';
 import { isStrategyName, isVersionRange, type StrategyCodecs } from './strategy-codecs.ts';
 
 /** The version information about one connected peer. */
@@ -125,23 +125,29 @@ export class PeerVersions {
    *
    * @throws RangeError if the message is too long, or any error from the strategy's codec.
    */
-  send(codecs: StrategyCodecs, peer: PeerId, message: unknown): boolean {
-    return this.#send(codecs, peer, message, new Map());
+  send(codecs: StrategyCodecs, peer: PeerId, message: unknown, role: SyncRole): boolean {
+    return this.#send(codecs, peer, message, role, new Map());
   }
 
   /** Sends a message to all connected peers, and returns those to which it was sent. Throws like {@link send}. */
-  broadcast(codecs: StrategyCodecs, message: unknown): readonly PeerId[] {
+  broadcast(codecs: StrategyCodecs, message: unknown, role: SyncRole): readonly PeerId[] {
     const encoded = new Map<number, Uint8Array>();
     const peers = this.#port.bonds().map(({ id }) => id);
-    return peers.filter((peer) => this.#send(codecs, peer, message, encoded));
+    return peers.filter((peer) => this.#send(codecs, peer, message, role, encoded));
   }
 
-  #send(codecs: StrategyCodecs, peer: PeerId, message: unknown, encoded: Map<number, Uint8Array>): boolean {
+  #send(
+    codecs: StrategyCodecs,
+    peer: PeerId,
+    message: unknown,
+    role: SyncRole,
+    encoded: Map<number, Uint8Array>,
+  ): boolean {
     const version = this.#common(peer, codecs.offer);
     if (version === null) return false;
     const bytes = encoded.get(version) ?? codecs.encode(version, message, this.#port.maxMessageBytes);
     encoded.set(version, bytes);
-    return this.#port.send(peer, { strategy: codecs.name, version, bytes });
+    return this.#port.send(peer, { strategy: codecs.name, version, bytes }, role);
   }
 
   /** Returns the highest common version, or null. If the peer's offers are missing, they are requested. */

@@ -62,11 +62,16 @@ export interface ExpectedCheckpoint {
   stop(): void;
 }
 
+/** The two parts of a strategy: a provider serves peers, and a session catches up. */
+export type SyncRole = 'provider' | 'session';
+
 /** A strategy's message in wire form. */
 export interface SyncEnvelope {
   readonly strategy: string;
   readonly version: number;
   readonly bytes: Uint8Array;
+  /** Set if a received message could not be decompressed. `bytes` must then not be decoded. */
+  readonly error?: Error | undefined;
 }
 
 /** A strategy's name, and the inclusive range of wire versions that a node supports. */
@@ -112,8 +117,11 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   bonds(): readonly PeerIdentity[];
   /** Returns true if the newest configuration includes this node id. */
   isMember(peer: PeerId): boolean;
-  /** Sends on the bulk lane. Returns false if the peer is not connected, or if the send buffer is full. */
-  send(to: PeerId, envelope: SyncEnvelope): boolean;
+  /**
+   * Sends on the bulk lane. Returns false if the peer is not connected, or if the send buffer is full. Only a provider's message may be
+   * compressed, because a session waits for the replies to its own.
+   */
+  send(to: PeerId, envelope: SyncEnvelope, role: SyncRole): boolean;
   /** Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. */
   offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean): void;
   /** Proposes entries, if this node leads. */

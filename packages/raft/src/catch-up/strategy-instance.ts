@@ -9,6 +9,7 @@ import {
 } from './bounds.ts';
 import { refused, revoked } from './errors.ts';
 import type { HostContext } from './host-context.ts';
+import type { SyncRole } from './port.ts';
 import { WorkSignal } from './work-signal.ts';
 
 /** The calls that a `StrategyInstance` makes to its sync provider or session. None of them throws. */
@@ -29,8 +30,7 @@ export const THREW: unique symbol = Symbol('threw');
  */
 export class StrategyInstance {
   readonly strategy: string;
-  /** `provider` or `session`. */
-  readonly role: string;
+  readonly role: SyncRole;
   readonly #host: HostContext;
   readonly #hooks: InstanceHooks;
   readonly #signal: WorkSignal;
@@ -42,7 +42,7 @@ export class StrategyInstance {
   #timerAt = Number.POSITIVE_INFINITY;
   #over = false;
 
-  constructor(strategy: string, role: 'provider' | 'session', host: HostContext, hooks: InstanceHooks) {
+  constructor(strategy: string, role: SyncRole, host: HostContext, hooks: InstanceHooks) {
     this.strategy = strategy;
     this.role = role;
     this.#host = host;

@@ -73,6 +73,7 @@ export class Arrivals implements BondEvents {
     const key = keyOfBond(bond);
     const was = bonds.remove(bond);
     this.#group.questions.left(bond);
+    this.#group.syncChannels.of(bond).close();
     // `ALREADY_BONDED` is harmless if this node has another connection to the peer. Otherwise the peer has rejected this process.
     if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)
       this.#group.fail(startedTwice(bond.peer.id, reason.detail));
@@ -99,7 +100,10 @@ export class Arrivals implements BondEvents {
   }
 
   writable(bond: Bond, lane: Lane): void {
-    if (lane === 'bulk') this.#group.sync?.writable(bond.peer.id);
+    if (lane === 'bulk') {
+      this.#group.syncChannels.of(bond).flush();
+      this.#group.sync?.writable(bond.peer.id);
+    }
     this.#group.topics.wake();
     this.#group.wake();
   }
@@ -136,7 +140,7 @@ export class Arrivals implements BondEvents {
   }
 
   #take(bond: Bond, body: MemberBody): void {
-    const { bonds, forwarding, proposals, membership, wire, sync, replica } = this.#group;
+    const { bonds, forwarding, proposals, membership, wire, sync, syncChannels, replica } = this.#group;
     const from = keyOfBond(bond);
     if (body.type === 'forward') {
       // Commands forwarded late over an older connection would arrive after the commands that were resent over the current connection.
@@ -145,8 +149,11 @@ export class Arrivals implements BondEvents {
     } else if (body.type === 'forward-reply') {
       forwarding.answered(from, body.term, body.id, body.first, body.full);
     } else if (body.type === 'sync') {
-      sync?.received(bond.peer.id, body);
+      syncChannels.of(bond).received(body);
+    } else if (body.type === 'sync-receipt') {
+      syncChannels.of(bond).receipted(body.id);
     } else if (body.type === 'sync-offers') {
+      syncChannels.of(bond).offered(body.codecs);
       sync?.offered(bond.peer.id, body.offers, body.ask);
     } else if (body.type === 'checkpoint-report') {
       // A late report from an older connection may come from a different version of the program.

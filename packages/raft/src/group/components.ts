@@ -7,6 +7,7 @@ import type { Commands } from '../calls/commands.ts';
 import type { Forwarding } from '../calls/forwarding.ts';
 import type { Proposals } from '../calls/proposals.ts';
 import type { Reads } from '../calls/reads.ts';
+import type { SyncChannels } from '../catch-up/sync-channel.ts';
 import type { SyncHost } from '../catch-up/sync-host.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
 import type { Installer } from '../checkpoints/installer.ts';
@@ -45,6 +46,7 @@ export interface GroupComponents extends GroupContext {
   readonly nodeState: NodeState;
   readonly bonds: Bonds;
   readonly wire: PeerWire;
+  readonly syncChannels: SyncChannels;
   readonly transportGroup: TransportGroup | null;
   readonly greetings: Greetings;
   readonly marks: GroupMarks;

@@ -29,6 +29,7 @@ import { Forwarding } from '../calls/forwarding.ts';
 import { PreparedRounds } from '../calls/prepared-round.ts';
 import { Proposals } from '../calls/proposals.ts';
 import { Reads } from '../calls/reads.ts';
+import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
 import { bornOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
 import type { ProposalPosition } from '../engine/io.ts';
@@ -75,6 +76,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   readonly watches = new Watches();
   readonly bonds = new Bonds();
   readonly wire = new PeerWire(this.bonds);
+  readonly syncChannels: SyncChannels;
   readonly nodeState: NodeState;
   readonly age: Age;
   readonly marks: GroupMarks;
@@ -121,6 +123,12 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.memory = new MemberMemory(this, this.bonds, this.wire, () => this.replica?.checkpoints?.spare());
     this.questions = new MemberQuestions(this, this.bonds, this.wire);
     this.topics = new MemberTopics(this, this.bonds, this.wire);
+    this.syncChannels = new SyncChannels({
+      platform,
+      wire: this.wire,
+      maxMessageBytes: options.transport.maxMessageBytes,
+      host: () => this.sync,
+    });
     this.presences = new Presences(this, this.bonds, options.timing.heartbeatMs);
     const greeting = () => ({ founders: this.ownCluster.founders, ephemeral: options.ephemeral });
     this.greetings = new Greetings(this.wire, greeting, this.marks, machine.signature);

@@ -37,13 +37,15 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     leads: () => group.consensus.leads,
     bonds: () => bonds.byId,
     isMember: (peer) => membersOf(driver.configuration).some(({ id }) => id === peer),
-    send: (to, envelope) => {
+    send: (to, envelope, role) => {
       const bond = bonds.of(to);
-      return bond !== undefined && wire.sendBulk(bond, { type: 'sync', ...envelope });
+      return bond !== undefined && group.syncChannels.of(bond).send(envelope, role === 'provider');
     },
     offer: (to, offers, ask) => {
+      const codecs = group.platform.compressor?.codecs.join(' ');
       const bond = bonds.of(to);
-      if (bond !== undefined) wire.sendControl(bond, { type: 'sync-offers', offers, ask });
+      if (bond !== undefined)
+        wire.sendControl(bond, { type: 'sync-offers', offers, ask, ...(codecs && { codecs }) });
     },
     propose: (drafts) => void group.propose(drafts),
     commandDraft: (command) => {

@@ -70,6 +70,7 @@ export const smalti = $root.smalti = (() => {
                 GroupMessage.prototype.catchUp = null;
                 GroupMessage.prototype.sync = null;
                 GroupMessage.prototype.syncOffers = null;
+                GroupMessage.prototype.syncReceipt = null;
                 GroupMessage.prototype.timeoutNow = null;
                 GroupMessage.prototype.removed = null;
                 GroupMessage.prototype.memberRequest = null;
@@ -87,7 +88,7 @@ export const smalti = $root.smalti = (() => {
                 let $oneOfFields;
 
                 $Object.defineProperty(GroupMessage.prototype, "body", {
-                    get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "heartbeat", "heartbeatReply", "preVote", "preVoteReply", "vote", "voteReply", "readIndex", "readIndexReply", "forward", "forwardReply", "birth", "catchUp", "sync", "syncOffers", "timeoutNow", "removed", "memberRequest", "memberReply", "checkpointReport", "greeting", "mark", "memory", "question", "questionReply", "presence", "topicBatch", "topicAck"]),
+                    get: $util.oneOfGetter($oneOfFields = ["append", "appendReply", "heartbeat", "heartbeatReply", "preVote", "preVoteReply", "vote", "voteReply", "readIndex", "readIndexReply", "forward", "forwardReply", "birth", "catchUp", "sync", "syncOffers", "syncReceipt", "timeoutNow", "removed", "memberRequest", "memberReply", "checkpointReport", "greeting", "mark", "memory", "question", "questionReply", "presence", "topicBatch", "topicAck"]),
                     set: $oneOfSetter($oneOfFields)
                 });
 
@@ -136,6 +137,8 @@ export const smalti = $root.smalti = (() => {
                         $root.smalti.group.v1.SyncMessage.encode(message.sync, writer.uint32(130).fork(), _depth + 1).ldelim();
                     if (message.syncOffers != null && $Object.hasOwnProperty.call(message, "syncOffers"))
                         $root.smalti.group.v1.SyncOffers.encode(message.syncOffers, writer.uint32(138).fork(), _depth + 1).ldelim();
+                    if (message.syncReceipt != null && $Object.hasOwnProperty.call(message, "syncReceipt"))
+                        $root.smalti.group.v1.SyncReceipt.encode(message.syncReceipt, writer.uint32(146).fork(), _depth + 1).ldelim();
                     if (message.timeoutNow != null && $Object.hasOwnProperty.call(message, "timeoutNow"))
                         $root.smalti.group.v1.TimeoutNow.encode(message.timeoutNow, writer.uint32(162).fork(), _depth + 1).ldelim();
                     if (message.removed != null && $Object.hasOwnProperty.call(message, "removed"))
@@ -314,6 +317,13 @@ export const smalti = $root.smalti = (() => {
                                     break;
                                 message.syncOffers = $root.smalti.group.v1.SyncOffers.decode(reader, reader.size(), $undefined, _depth + 1, message.syncOffers);
                                 message.body = "syncOffers";
+                                continue;
+                            }
+                        case 18: {
+                                if (wireType !== 2)
+                                    break;
+                                message.syncReceipt = $root.smalti.group.v1.SyncReceipt.decode(reader, reader.size(), $undefined, _depth + 1, message.syncReceipt);
+                                message.body = "syncReceipt";
                                 continue;
                             }
                         case 20: {
@@ -4030,6 +4040,9 @@ export const smalti = $root.smalti = (() => {
                 SyncMessage.prototype.strategy = "";
                 SyncMessage.prototype.version = 0;
                 SyncMessage.prototype.bytes = $util.newBuffer([]);
+                SyncMessage.prototype.codec = "";
+                SyncMessage.prototype.plainLength = 0;
+                SyncMessage.prototype.receipt = 0;
 
                 SyncMessage.create = function(properties) {
                     return new SyncMessage(properties);
@@ -4048,6 +4061,12 @@ export const smalti = $root.smalti = (() => {
                         writer.uint32(16).uint32(message.version);
                     if (message.bytes != null && $Object.hasOwnProperty.call(message, "bytes") && message.bytes.length)
                         writer.uint32(26).bytes(message.bytes);
+                    if (message.codec != null && $Object.hasOwnProperty.call(message, "codec") && message.codec !== "")
+                        writer.uint32(34).string(message.codec);
+                    if (message.plainLength != null && $Object.hasOwnProperty.call(message, "plainLength") && message.plainLength !== 0)
+                        writer.uint32(40).uint32(message.plainLength);
+                    if (message.receipt != null && $Object.hasOwnProperty.call(message, "receipt") && message.receipt !== 0)
+                        writer.uint32(48).uint32(message.receipt);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -4108,6 +4127,33 @@ export const smalti = $root.smalti = (() => {
                                     delete message.bytes;
                                 continue;
                             }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.codec = value;
+                                else
+                                    delete message.codec;
+                                continue;
+                            }
+                        case 5: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.plainLength = value;
+                                else
+                                    delete message.plainLength;
+                                continue;
+                            }
+                        case 6: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.receipt = value;
+                                else
+                                    delete message.receipt;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -4128,6 +4174,92 @@ export const smalti = $root.smalti = (() => {
                 return SyncMessage;
             })();
 
+            v1.SyncReceipt = (function() {
+
+                const SyncReceipt = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                SyncReceipt.prototype.id = 0;
+
+                SyncReceipt.create = function(properties) {
+                    return new SyncReceipt(properties);
+                };
+
+                SyncReceipt.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.id != null && $Object.hasOwnProperty.call(message, "id") && message.id !== 0)
+                        writer.uint32(8).uint32(message.id);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                SyncReceipt.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.smalti.group.v1.SyncReceipt();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 0)
+                                    break;
+                                if (value = reader.uint32())
+                                    message.id = value;
+                                else
+                                    delete message.id;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                return SyncReceipt;
+            })();
+
             v1.SyncOffers = (function() {
 
                 const SyncOffers = function (properties) {
@@ -4140,6 +4272,7 @@ export const smalti = $root.smalti = (() => {
 
                 SyncOffers.prototype.offers = $util.emptyArray;
                 SyncOffers.prototype.ask = false;
+                SyncOffers.prototype.codecs = "";
 
                 SyncOffers.create = function(properties) {
                     return new SyncOffers(properties);
@@ -4157,6 +4290,8 @@ export const smalti = $root.smalti = (() => {
                             $root.smalti.group.v1.SyncOffer.encode(message.offers[i], writer.uint32(10).fork(), _depth + 1).ldelim();
                     if (message.ask != null && $Object.hasOwnProperty.call(message, "ask") && message.ask !== false)
                         writer.uint32(16).bool(message.ask);
+                    if (message.codecs != null && $Object.hasOwnProperty.call(message, "codecs") && message.codecs !== "")
+                        writer.uint32(26).string(message.codecs);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -4205,6 +4340,15 @@ export const smalti = $root.smalti = (() => {
                                     message.ask = value;
                                 else
                                     delete message.ask;
+                                continue;
+                            }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.codecs = value;
+                                else
+                                    delete message.codecs;
                                 continue;
                             }
                         }

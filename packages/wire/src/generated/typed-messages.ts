@@ -25,6 +25,7 @@ export type GroupMessage =
   | ({ readonly type: 'catch-up' } & CatchUp)
   | ({ readonly type: 'sync' } & SyncMessage)
   | ({ readonly type: 'sync-offers' } & SyncOffers)
+  | ({ readonly type: 'sync-receipt' } & SyncReceipt)
   | ({ readonly type: 'timeout-now' } & TimeoutNow)
   | ({ readonly type: 'removed' } & Removed)
   | ({ readonly type: 'member-request' } & MemberRequest)
@@ -197,6 +198,9 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         strategy: raw.strategy,
         version: raw.version,
         bytes: raw.bytes,
+        codec: raw.codec || undefined,
+        plainLength: raw.plainLength || undefined,
+        receipt: raw.receipt || undefined,
       };
     }
     case 'syncOffers': {
@@ -205,6 +209,14 @@ export function readGroupMessage(message: smalti.group.v1.GroupMessage, body: No
         type: 'sync-offers',
         offers: raw.offers.map((each) => readSyncOffer(each as smalti.group.v1.SyncOffer)),
         ask: raw.ask,
+        codecs: raw.codecs || undefined,
+      };
+    }
+    case 'syncReceipt': {
+      const raw = message.syncReceipt as smalti.group.v1.SyncReceipt;
+      return {
+        type: 'sync-receipt',
+        id: raw.id,
       };
     }
     case 'timeoutNow': {
@@ -376,6 +388,8 @@ export function writeGroupMessage(body: GroupMessage, cluster: number, writer: W
       return smalti.group.v1.SyncMessage.encode(body as object, writer.uint32(130).fork()).ldelim();
     case 'sync-offers':
       return smalti.group.v1.SyncOffers.encode(body as object, writer.uint32(138).fork()).ldelim();
+    case 'sync-receipt':
+      return smalti.group.v1.SyncReceipt.encode(body as object, writer.uint32(146).fork()).ldelim();
     case 'timeout-now':
       return smalti.group.v1.TimeoutNow.encode(body as object, writer.uint32(162).fork()).ldelim();
     case 'removed':
@@ -758,6 +772,19 @@ export interface SyncMessage {
   readonly strategy: string;
   readonly version: number;
   readonly bytes: Uint8Array;
+  /**
+   * The remaining fields are sent only to a peer that has offered codecs on this bond.
+   * If `bytes` is compressed: the codec, and the length after decompression.
+   */
+  readonly codec?: string | undefined;
+  readonly plainLength?: number | undefined;
+  /** If not 0, the receiver replies at once with a receipt of this id. */
+  readonly receipt?: number | undefined;
+}
+
+/** The reply to a sync message that asks for a receipt. Its delay shows the sender how fast the link is. */
+export interface SyncReceipt {
+  readonly id: number;
 }
 
 /** The sender's sync strategies, and the message versions that each supports. */
@@ -765,6 +792,8 @@ export interface SyncOffers {
   readonly offers: readonly SyncOffer[];
   /** True if the receiver should reply with its own offers. */
   readonly ask: boolean;
+  /** The codecs that the sender can decompress, separated by spaces. Releases up to 0.3.0 leave it empty, and ignore it. */
+  readonly codecs?: string | undefined;
 }
 
 export interface SyncOffer {

@@ -102,6 +102,10 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'snapshot-sync/archive-backoff',
     'snapshot-sync/archive-fetcher',
   ],
+  'bounds the compression of sync messages, for which no run has a compressor': [
+    'raft/compression-policy',
+    'raft/sync-channel',
+  ],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'paces the saving of diverged states, for which no run has a saver': ['raft/unsaved-states'],
   'bounds the preparation of commands, which only the scenarios of scripts have': [

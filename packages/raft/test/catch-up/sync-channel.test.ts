@@ -1,0 +1,217 @@
+import type { Bond, Clock, CompressionCodec, Compressor, CompressorCallback } from '@smalti/core';
+import type { GroupMessage } from '@smalti/wire';
+import { describe, expect, it } from 'vitest';
+import type { SyncEnvelope } from '../../src/catch-up/port.ts';
+import { SyncChannel } from '../../src/catch-up/sync-channel.ts';
+
+type SyncMessage = Extract<GroupMessage, { type: 'sync' }>;
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const MAX_MESSAGE_BYTES = 32 * MIB;
+
+/** A channel whose compressor finishes a job only when the test calls `finish`. A message's version serves as its number. */
+class Bench {
+  now = 0;
+  isLaneFull = false;
+  wakes = 0;
+  readonly sent: SyncMessage[] = [];
+  readonly control: GroupMessage[] = [];
+  readonly delivered: SyncEnvelope[] = [];
+  readonly jobs: { bytes: Uint8Array; maxBytes?: number; done: CompressorCallback }[] = [];
+  readonly channel: SyncChannel;
+
+  constructor(offered = 'zstd deflate', codecs: readonly CompressionCodec[] = ['zstd', 'deflate']) {
+    const compressor: Compressor = {
+      codecs,
+      compress: (_, bytes, done) => this.jobs.push({ bytes, done }),
+      decompress: (_, bytes, maxBytes, done) => this.jobs.push({ bytes, maxBytes, done }),
+    };
+    this.channel = new SyncChannel({ peer: { id: 'n2' } } as Bond, {
+      platform: { clock: { now: () => this.now } as Clock, ...(codecs.length > 0 && { compressor }) },
+      wire: {
+        sendBulk: (_, body) => !this.isLaneFull && this.sent.push(body as SyncMessage) > 0,
+        sendControl: (_, body) => this.control.push(body) > 0,
+      },
+      maxMessageBytes: MAX_MESSAGE_BYTES,
+      host: () => ({
+        received: (_, envelope) => this.delivered.push(envelope),
+        writable: () => this.wakes++,
+      }),
+    });
+    this.channel.offered(offered);
+  }
+
+  send(version: number, length: number, isFromProvider = true): boolean {
+    return this.channel.send({ strategy: 's', version, bytes: new Uint8Array(length) }, isFromProvider);
+  }
+
+  receive(version: number, fields: Partial<SyncMessage> = {}): void {
+    this.channel.received({ type: 'sync', strategy: 's', version, bytes: new Uint8Array(10), ...fields });
+  }
+
+  /** Ends the oldest job with a result of this length, or with an error. */
+  finish(result: number | Error): void {
+    const job = this.jobs.shift();
+    if (job === undefined) throw new Error('no job is running');
+    if (result instanceof Error) job.done(result, new Uint8Array(0));
+    else job.done(null, new Uint8Array(result));
+  }
+
+  /** Sends messages until one is compressed, and returns how many were not. */
+  countPlain(length: number): number {
+    for (let count = 0; ; count++) {
+      this.send(1, length);
+      if (this.jobs.length > 0) return count;
+    }
+  }
+}
+
+describe('sending', () => {
+  it.each([
+    ['zstd deflate', ['zstd', 'deflate'], 'zstd'],
+    ['deflate', ['zstd', 'deflate'], 'deflate'],
+    ['future zstd deflate', ['deflate'], 'deflate'],
+  ] as const)('to a peer with "%s" from a node with %j uses %s', (offered, codecs, codec) => {
+    const bench = new Bench(offered, codecs);
+    bench.send(1, 5000);
+    bench.finish(100);
+    expect(bench.sent).toMatchObject([{ codec, plainLength: 5000, bytes: { length: 100 } }]);
+  });
+
+  it.each([
+    ['', ['zstd', 'deflate']],
+    ['future', ['zstd', 'deflate']],
+    ['zstd deflate', []],
+  ] as const)('to a peer with "%s" from a node with %j adds no field', (offered, codecs) => {
+    const bench = new Bench(offered, codecs);
+    bench.send(1, MIB);
+    expect(bench.sent.map(Object.keys)).toEqual([['type', 'strategy', 'version', 'bytes']]);
+  });
+
+  it("compresses neither small messages nor a session's, and keeps the order", () => {
+    const bench = new Bench();
+    bench.send(1, 5000);
+    bench.send(2, 1000);
+    bench.send(3, 5000, false);
+    bench.send(4, 5000);
+    expect(bench.sent).toEqual([]);
+    bench.finish(100);
+    bench.finish(100);
+    expect(bench.sent.map(({ version, codec = 'plain' }) => `${version} ${codec}`)).toEqual([
+      '1 zstd',
+      '2 plain',
+      '3 plain',
+      '4 zstd',
+    ]);
+  });
+
+  it("is not affected by the reuse of a strategy's buffer", () => {
+    const bench = new Bench();
+    const bytes = new Uint8Array(5000).fill(1);
+    bench.channel.send({ strategy: 's', version: 1, bytes }, true);
+    bytes.fill(2);
+    expect(bench.jobs[0]?.bytes[0]).toBe(1);
+  });
+
+  it('refuses messages beyond 4 MiB, and wakes the host when one has left', () => {
+    const bench = new Bench();
+    expect([1, 2, 3, 4].map((version) => bench.send(version, MIB))).toEqual([true, true, true, false]);
+    bench.finish(100);
+    expect(bench.wakes).toBe(1);
+    expect(bench.send(4, MIB)).toBe(true);
+    expect(new Bench().send(1, 8 * MIB)).toBe(true);
+  });
+
+  it('keeps a compressed message until the lane has space', () => {
+    const bench = new Bench();
+    bench.isLaneFull = true;
+    bench.send(1, 5000);
+    bench.finish(100);
+    bench.send(2, 10);
+    bench.isLaneFull = false;
+    bench.channel.flush();
+    expect(bench.sent).toMatchObject([{ version: 1, codec: 'zstd' }, { version: 2 }]);
+  });
+
+  it.each([4600, new Error('out of memory')])('pauses compression after the result %s', (result) => {
+    const bench = new Bench();
+    bench.send(1, 5000);
+    bench.finish(result);
+    expect(bench.sent).toEqual([{ type: 'sync', strategy: 's', version: 1, bytes: new Uint8Array(5000) }]);
+    expect(bench.countPlain(5000)).toBe(3);
+  });
+
+  it.each([
+    [1, 32],
+    [8, 0],
+  ])('after a receipt for 100 kB within %i ms leaves %i such messages uncompressed', (delayMs, count) => {
+    const bench = new Bench();
+    bench.send(1, MIB);
+    bench.now += 1000;
+    bench.finish(100_000);
+    bench.now += delayMs;
+    bench.channel.receipted(bench.sent[0]?.receipt ?? 0);
+    expect(bench.countPlain(100_000)).toBe(count);
+  });
+
+  it('ignores a receipt that it does not await', () => {
+    const bench = new Bench();
+    for (let i = 0; i < 65; i++) bench.send(1, 40_000, false);
+    for (const id of [0, 1, 66]) bench.channel.receipted(id);
+    expect(bench.countPlain(5000)).toBe(0);
+  });
+});
+
+describe('receiving', () => {
+  const compressed = { codec: 'deflate', plainLength: 5000 };
+
+  it('keeps the order, and sends receipts before it decompresses', () => {
+    const bench = new Bench();
+    bench.receive(1, { ...compressed, receipt: 7 });
+    bench.receive(2);
+    expect(bench.control).toEqual([{ type: 'sync-receipt', id: 7 }]);
+    expect(bench.jobs).toMatchObject([{ maxBytes: 5000 }]);
+    expect(bench.delivered).toEqual([]);
+    bench.finish(5000);
+    expect(bench.delivered).toMatchObject([
+      { version: 1, bytes: { length: 5000 }, error: undefined },
+      { version: 2, bytes: { length: 10 }, error: undefined },
+    ]);
+  });
+
+  it.each([
+    [{ codec: 'future' }, null, 'a codec that this node did not offer'],
+    [{ plainLength: MAX_MESSAGE_BYTES + 1 }, null, `but at most ${MAX_MESSAGE_BYTES} are allowed`],
+    [{}, 4999, 'it has 4999 bytes after decompression, not 5000'],
+    [{}, new Error('wrong checksum'), 'wrong checksum'],
+  ])('marks a message with %j and the result %s as corrupt, and continues', (fields, result, text) => {
+    const bench = new Bench();
+    bench.receive(1, { ...compressed, ...fields });
+    bench.receive(2);
+    if (result !== null) bench.finish(result);
+    expect(bench.delivered.map(({ error }) => error?.message)).toEqual([
+      expect.stringContaining(text),
+      undefined,
+    ]);
+  });
+
+  it('drops messages while 64 MiB wait', () => {
+    const bench = new Bench();
+    const bytes = new Uint8Array(30 * MIB);
+    for (const version of [1, 2, 3]) bench.receive(version, { ...compressed, bytes });
+    expect(bench.delivered.map(({ version, error }) => [version, error?.message])).toEqual([
+      [3, 'too many messages wait to be decompressed'],
+    ]);
+  });
+});
+
+it('a closed channel discards the results of its jobs', () => {
+  const bench = new Bench();
+  bench.send(1, 5000);
+  bench.receive(1, { codec: 'zstd', plainLength: 5000 });
+  bench.channel.close();
+  bench.finish(100);
+  bench.finish(5000);
+  expect([bench.sent, bench.delivered, bench.jobs]).toEqual([[], [], []]);
+});
