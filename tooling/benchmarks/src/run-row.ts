@@ -71,5 +71,6 @@ export async function runRow(
       }
     }
   }
+  for (const contender of contenders) await contender.close?.();
   return { result: resultOf(row, given, othersShare(before, machineTicks()), failed), failures };
 }

@@ -12,18 +12,18 @@ import type { Build, Contender, Measured, Row, Size } from './row.ts';
 export const WHEN_ASKED = { everyMs: 86_400_000, everyBytes: 2 ** 40, everyEntries: 1_000_000_000 };
 /** Lifts the checkpoint rate limit that older builds have by default, because checkpoint creation is not what is measured. */
 const AT_ONCE = { cutBytesPerSecond: 2 ** 40, abandonMs: 86_400_000 };
-const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
+export const FOR_CATCHING_UP = { ...WHEN_ASKED, ...AT_ONCE, keepBytes: 0 };
 /**
  * Snapshot intervals for etcd: one so long that no member ever needs a snapshot, and one so short that a new member
  * always does.
  */
 const NEVER = 100_000_000;
-const OFTEN = 1_000;
+export const OFTEN = 1_000;
 /** The label of the result line that gives the time from the new member's first request for data until it is online. */
 const TRANSFER = 'the transfer alone';
 
 /** Calls `what` and waits until the watched member has caught up. Returns the elapsed time and the CPU time of all members. */
-async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
+export async function timed(members: Members, what: () => void, operations: number): Promise<Measured> {
   const target = await members.reached();
   const before = processorTime(members.pids);
   const began = performance.now();

@@ -6,6 +6,7 @@ import { collectionsRow } from './collections.ts';
 import { embeddedRow, groupsRow, sizesRow } from './embedded.ts';
 import { footprintRow } from './footprint.ts';
 import { jobBacklogRow, jobsRow } from './jobs.ts';
+import { joinLinkRow } from './join-link.ts';
 import { keysRow, manyKeysRow } from './keys.ts';
 import { loadManyRow, loadRow } from './load.ts';
 import { locksRow } from './locks.ts';
@@ -39,6 +40,7 @@ export function allRows(builds: readonly Build[]): Row[] {
     joinLargeRow,
     joinSmallRow,
     joinBusyRow,
+    joinLinkRow,
     checkpointRow,
     checkpointManyRow,
     restartRow,

@@ -41,6 +41,8 @@ export interface Contender {
   readonly needs: readonly Needed[];
   /** Starts the system, measures all test cases (lines) of the benchmark, and stops it. */
   measure(size: Size): Promise<ReadonlyMap<string, Measured>>;
+  /** Stops a system that keeps running between rounds. Called after the last round. */
+  close?(): Promise<void>;
 }
 
 /** A benchmark that measures several systems in turn. */

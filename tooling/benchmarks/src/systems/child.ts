@@ -92,6 +92,12 @@ export class Worker extends Child {
     this.streams.stdin?.write(`${JSON.stringify(what)}\n`);
   }
 
+  /** Closes the process's input, and waits until it has exited. */
+  async finish(): Promise<void> {
+    this.streams.stdin?.end();
+    await this.ended;
+  }
+
   /** Returns the next message. @throws Error if the process exits instead. The error includes the end of its output. */
   async next<T>(): Promise<T> {
     const { value, done } = await this.#lines.next();

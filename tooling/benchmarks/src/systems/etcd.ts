@@ -1,3 +1,4 @@
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { runLoad } from '../load/run-load.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
@@ -126,6 +127,24 @@ export class EtcdMembers implements Members {
   join(): void {
     this.#watched = this.#members.length;
     this.#add([...this.#members, this.#newcomer], this.#watched, 'existing');
+  }
+
+  async dismiss(): Promise<void> {
+    const { header } = await this.#status(this.#members.length - 1);
+    const { name, child } = this.#members.pop() as Member;
+    await child.kill();
+    await until('etcd removes a member', async () => {
+      await this.#call(this.#leader, '/v3/cluster/member/remove', { ID: header?.member_id });
+      return true;
+    });
+    rmSync(join(this.#directory, name), { recursive: true });
+  }
+
+  /** Writes the keys in one transaction. etcd allows 128 of them. */
+  async putAll(pairs: readonly (readonly [key: string, value: string])[]): Promise<void> {
+    const base64 = (text: string): string => Buffer.from(text).toString('base64');
+    const success = pairs.map(([key, value]) => ({ requestPut: { key: base64(key), value: base64(value) } }));
+    await this.#call(this.#leader, '/v3/kv/txn', { success });
   }
 
   async close(): Promise<void> {

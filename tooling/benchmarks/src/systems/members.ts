@@ -32,6 +32,8 @@ export interface Members {
   expect(): Promise<void>;
   /** Starts an empty member, which becomes the watched one. */
   join(): void;
+  /** Kills the member that joined last, and removes it from the group. */
+  dismiss(): Promise<void>;
   close(): Promise<void>;
 }
 

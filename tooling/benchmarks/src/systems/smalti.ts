@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NODE_OPTIONS } from '../node-options.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
@@ -55,6 +55,8 @@ export class SmaltiMembers implements Members {
   readonly #nodes: Node[] = [];
   #leader = 0;
   #watched = 2;
+  /** The number of nodes that were ever started, so that no id is used twice. */
+  #started = 0;
   #newcomer: Ports = { resp: 0, http: 0, listen: 0 };
   /** The time at which a new member's status first showed a sync session. Null before that, and undefined if no member has joined. */
   #sessionAt: number | null | undefined;
@@ -207,7 +209,21 @@ export class SmaltiMembers implements Members {
     const others = this.#nodes.map((node) => `127.0.0.1:${node.listen}`).join(',');
     this.#watched = this.#nodes.length;
     this.#sessionAt = null;
-    this.#add(`n${this.#watched + 1}`, this.#newcomer, ['--join', others]);
+    this.#add(`n${++this.#started}`, this.#newcomer, ['--join', others]);
+  }
+
+  async dismiss(): Promise<void> {
+    const { id, child } = this.#nodes.pop() as Node;
+    await child.kill();
+    await until('the new member is removed', async () => {
+      const removed = await fetch(`http://127.0.0.1:${this.httpPort}/admin/members/${id}`, {
+        method: 'DELETE',
+        headers: { authorization: `Bearer ${TOKEN}` },
+      });
+      await removed.text();
+      return removed.ok;
+    });
+    rmSync(join(this.#directory, id), { recursive: true });
   }
 
   /** Describes how the watched member catches up. */
@@ -228,7 +244,7 @@ export class SmaltiMembers implements Members {
     });
     const peers = places.map(({ listen }, i) => `n${i + 1}=127.0.0.1:${listen}`).join(',');
     for (const [i, place] of places.entries()) {
-      this.#add(`n${i + 1}`, place, ['--peers', peers, ...(i === 0 ? ['--bootstrap'] : [])]);
+      this.#add(`n${++this.#started}`, place, ['--peers', peers, ...(i === 0 ? ['--bootstrap'] : [])]);
     }
     let leader: string | null = null;
     const children = this.#nodes.map(({ child }) => child);

@@ -1,0 +1,112 @@
+/** The data of a web shop: JSON records of orders, and jobs that send mail. It is the same in every run. */
+import { createHash } from 'node:crypto';
+
+/** With these numbers, keys and values have 90 MB. */
+const ORDERS = 120_000;
+const JOBS = 100_000;
+const BATCH_ITEMS = 125;
+
+const words = (text: string): readonly string[] => text.split(' ');
+const FIRST_NAMES = words(
+  'Ada Ben Chloe David Elif Farid Greta Hiro Ines Jonas Kofi Lena Mateo Nora Omar Priya',
+);
+const LAST_NAMES = words(
+  'Adams Berg Costa Diaz Evans Fischer Garcia Haddad Ito Jensen Kim Lopez Meyer Novak Okafor Patel',
+);
+const CITIES = words('Amsterdam Berlin Chicago Dublin Lagos Lisbon Madrid Mumbai Osaka Paris Toronto Warsaw');
+const STREETS = words('Church High Lake Market Mill Park River Station');
+const PRODUCTS = words('backpack bottle cable charger headphones jacket keyboard lamp notebook umbrella');
+const STATES = words('pending paid packed shipped delivered returned');
+const TEMPLATES = words('order-confirmation shipping-notice payment-reminder review-request');
+const FIRST_TIME_MS = Date.UTC(2026, 0, 1);
+
+/** Returns the random choices for one item: a UUID, a token, a person, a time, and a function that draws further numbers. */
+function drawsFor(name: string, number: number) {
+  const hash = createHash('sha512').update(`${name} ${number}`).digest();
+  let at = 16;
+  const below = (limit: number): number => {
+    at += 2;
+    return hash.readUInt16LE(at) % limit;
+  };
+  const pick = (list: readonly string[]): string => list[below(list.length)] as string;
+  const [first, last] = [pick(FIRST_NAMES), pick(LAST_NAMES)];
+  return {
+    below,
+    pick,
+    id: hash.toString('hex', 0, 16).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+    token: createHash('sha256').update(hash).digest('base64url').slice(0, 28),
+    person: { name: `${first} ${last}`, email: `${first}.${last}${below(1000)}@example.com`.toLowerCase() },
+    time: new Date(FIRST_TIME_MS + number * 60_000 + below(60_000)).toISOString(),
+  };
+}
+
+function orderOf(number: number): object {
+  const { below, pick, id, token, person, time } = drawsFor('order', number);
+  const items = Array.from({ length: 1 + below(3) }, () => ({
+    sku: `SKU-${10_000 + below(5_000)}`,
+    title: pick(PRODUCTS),
+    quantity: 1 + below(4),
+    priceCents: 99 + 100 * below(200),
+  }));
+  const address = {
+    street: `${1 + below(200)} ${pick(STREETS)} Street`,
+    city: pick(CITIES),
+    postalCode: String(10_000 + below(60_000)),
+  };
+  return {
+    id,
+    status: pick(STATES),
+    createdAt: time,
+    customer: person,
+    shippingAddress: address,
+    currency: 'EUR',
+    paymentId: token,
+    items,
+  };
+}
+
+function jobOf(number: number): object {
+  const { below, pick, id, token, person, time } = drawsFor('job', number);
+  const variables = {
+    order: `order:${1_000_000 + below(60_000)}`,
+    product: pick(PRODUCTS),
+    locale: 'en-GB',
+    unsubscribe: token,
+  };
+  return {
+    type: 'send-email',
+    template: pick(TEMPLATES),
+    to: person,
+    variables,
+    requestId: id,
+    requestedAt: time,
+  };
+}
+
+export interface ShopBatch {
+  readonly kind: 'order' | 'job';
+  readonly items: readonly (readonly [key: string, value: object])[];
+}
+
+/** Yields the fraction `share` of the data, in batches that fit into one transaction of etcd. */
+export function* shopBatches(share: number): Generator<ShopBatch> {
+  for (const [kind, count, itemOf] of [
+    ['order', ORDERS * share, orderOf],
+    ['job', JOBS * share, jobOf],
+  ] as const) {
+    for (let from = 0; from < count; from += BATCH_ITEMS) {
+      const numbers = Array.from({ length: Math.min(BATCH_ITEMS, count - from) }, (_, i) => from + i);
+      yield { kind, items: numbers.map((number) => [`${kind}:${1_000_000 + number}`, itemOf(number)]) };
+    }
+  }
+}
+
+/** Returns the number of items, and the bytes of their keys and JSON values. */
+export function shopSize(share: number): { readonly items: number; readonly bytes: number } {
+  const size = { items: 0, bytes: 0 };
+  for (const { items } of shopBatches(share)) {
+    size.items += items.length;
+    for (const [key, value] of items) size.bytes += key.length + JSON.stringify(value).length;
+  }
+  return size;
+}
