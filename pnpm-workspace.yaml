@@ -26,6 +26,7 @@ saveExact: true
 catalogMode: strict
 
 catalog:
+  "@aws-sdk/credential-provider-node": 3.973.2
   "@fastify/cookie": 11.1.6
   "@fastify/session": 11.2.2
   "@hono/node-server": 2.1.9
@@ -87,6 +88,7 @@ catalogs:
     typescript: 6.0.3
   # What a program may bring along: any of these versions.
   peers:
+    "@aws-sdk/credential-provider-node": ^3.600.0
     "@opentelemetry/api": ^1.4.0
     express-session: ^1.17.0
     socket.io-adapter: ^2.5.5

@@ -16,6 +16,7 @@ const signals = `if (['node', 'start'].includes(process.argv[2]))
 export default defineConfig({
   input: 'src/main.ts',
   platform: 'node',
+  external: ['@aws-sdk/credential-provider-node'],
   output: {
     dir: 'dist',
     format: 'esm',

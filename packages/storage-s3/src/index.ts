@@ -1,2 +1,3 @@
-export type { S3ArchiveOptions, S3Credentials } from './options.ts';
-export { s3Archive } from './s3-archive.ts';
+export type { S3Credentials } from './credentials.ts';
+export type { S3ArchiveOptions } from './options.ts';
+export { openS3Archive, s3Archive } from './s3-archive.ts';

@@ -1,28 +1,42 @@
+import { isIP } from 'node:net';
 import { SmaltiError } from '@smalti/core';
-
-/** An access key. The credential providers of the AWS SDK return this shape. */
-export interface S3Credentials {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string | undefined;
-}
+import {
+  type CredentialSource,
+  roleCredentials,
+  type S3Credentials,
+  trimCredentials,
+} from './credentials.ts';
 
 /** The options of `s3Archive`. */
 export interface S3ArchiveOptions {
-  /** `s3://bucket` or `s3://bucket/prefix`. Its query may set `endpoint` and `region`. The bucket must exist. */
-  readonly url: string;
   /**
-   * The URL of a server other than AWS. Requests to it use path-style addressing. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or
-   * else AWS.
+   * `s3://bucket` or `s3://bucket/prefix`. The bucket must exist. The query may set `endpoint`, `region`, `addressing`, `auth`, `sse` and
+   * `sseKmsKeyId`; an option overrides the parameter of its name.
    */
+  readonly url: string;
+  /** The URL of a server other than AWS, without the bucket. Default: `AWS_ENDPOINT_URL_S3`, `AWS_ENDPOINT_URL`, or else AWS. */
   readonly endpoint?: string | undefined;
   /** Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or else `us-east-1`. */
   readonly region?: string | undefined;
+  /**
+   * Whether the bucket's name goes into the host name (`virtual`) or into the path. Default: `path` with an endpoint, and for a name that
+   * the certificate of AWS does not cover; otherwise `virtual`.
+   */
+  readonly addressing?: 'path' | 'virtual' | undefined;
+  /**
+   * With `role`, the AWS SDK finds and renews the credentials, for example those of an IAM role on EC2, ECS or EKS. It needs the package
+   * `@aws-sdk/credential-provider-node`, reads `process.env`, and may ask a metadata service. Default: `key`, which uses `credentials`.
+   */
+  readonly auth?: 'key' | 'role' | undefined;
   /**
    * An access key, or a function that is called before each request and so can renew temporary keys. Default: `AWS_ACCESS_KEY_ID`,
    * `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`.
    */
   readonly credentials?: S3Credentials | (() => Promise<S3Credentials>) | undefined;
+  /** The server-side encryption that each upload requests. Default: `aws:kms` with `sseKmsKeyId`, or else the bucket's default. */
+  readonly sse?: 'AES256' | 'aws:kms' | 'aws:kms:dsse' | undefined;
+  /** The id, ARN or alias of the KMS key. Default: the key that AWS manages for S3. */
+  readonly sseKmsKeyId?: string | undefined;
   /** The maximum number of keys in one page of a listing, from 1 to 1,000. Default: 1,000. */
   readonly pageKeys?: number | undefined;
   /** The variables that provide the defaults. Default: `process.env`. */
@@ -38,82 +52,155 @@ export interface S3Settings {
   /** Empty, or ends with a slash. */
   readonly prefix: string;
   readonly region: string;
-  readonly credentials: () => Promise<S3Credentials>;
+  readonly credentials: CredentialSource;
+  /** The headers with which an upload requests server-side encryption. */
+  readonly sseHeaders: Readonly<Record<string, string>>;
   readonly pageKeys: number;
 }
 
 const MAX_PAGE_KEYS = 1_000;
-const S3_URL = /^s3:\/\/([\w.-]+)(?:\/([^?]*))?(?:\?(.*))?$/;
+const PARAMETERS = ['endpoint', 'region', 'addressing', 'auth', 'sse', 'sseKmsKeyId'] as const;
+const S3_URL = /^s3:\/\/([^/?]*)([^?]*)(?:\?(.*))?$/is;
 const PREFIX_SEGMENT = /^(?!\.\.?$)[\w.=-]+$/;
+const HOST_ADVICE =
+  'name a server other than AWS as in s3://bucket/prefix?endpoint=https://s3.example.com:9000';
 
-/** @throws SmaltiError `BAD_OPTION`. Messages never show a URL that may contain a secret. */
+type Parameters = { [Name in (typeof PARAMETERS)[number]]?: string };
+
+/** @throws SmaltiError `BAD_OPTION`. Messages never show a part of the URL that may contain a secret. */
 export function settingsOf(options: S3ArchiveOptions): S3Settings {
   const { environment = process.env, pageKeys = MAX_PAGE_KEYS } = options;
-  const [, bucket, path = '', search] = S3_URL.exec(options.url) ?? [];
-  if (bucket === undefined) {
-    throw badOption(
-      'invalid S3 URL: use the form s3://bucket/prefix, and put credentials into the AWS_* variables',
-    );
-  }
-  const segments = path.split('/').filter((segment) => segment !== '');
+  const { bucket, segments, search } = parseUrl(options.url);
   const location = `s3://${[bucket, ...segments].join('/')}`;
-  if (!segments.every((segment) => PREFIX_SEGMENT.test(segment))) {
-    throw badOption(`${location}: invalid prefix: use only letters, digits and . _ = - between slashes`);
-  }
-  const query = new URLSearchParams(search);
-  const unknown = [...query.keys()].find((name) => name !== 'endpoint' && name !== 'region');
-  if (unknown !== undefined)
-    throw badOption(`${location}: unknown parameter ${unknown}: use endpoint or region`);
-  const region =
-    options.region ||
-    query.get('region') ||
-    environment.AWS_REGION ||
-    environment.AWS_DEFAULT_REGION ||
-    'us-east-1';
-  if (!/^[\w-]+$/.test(region))
-    throw badOption(`${location}: invalid region ${region}: use one such as eu-west-1`);
+  const given = parametersOf(location, search);
+  for (const name of PARAMETERS) if (options[name]) given[name] = unwrap(options[name]);
+  const variable = (name: string): string => unwrap(environment[name]);
+  const region = given.region || variable('AWS_REGION') || variable('AWS_DEFAULT_REGION') || 'us-east-1';
+  if (!/^[\w-]+$/.test(region)) throw badOption(`${location}: invalid region: use one such as eu-west-1`);
   if (!Number.isInteger(pageKeys) || pageKeys < 1 || pageKeys > MAX_PAGE_KEYS) {
     throw badOption(
       `${location}: pageKeys is ${pageKeys}, but must be an integer from 1 to ${MAX_PAGE_KEYS}`,
     );
   }
-  const endpoint =
-    options.endpoint ||
-    query.get('endpoint') ||
-    environment.AWS_ENDPOINT_URL_S3 ||
-    environment.AWS_ENDPOINT_URL;
-  const credentials = options.credentials ?? {
-    accessKeyId: environment.AWS_ACCESS_KEY_ID ?? '',
-    secretAccessKey: environment.AWS_SECRET_ACCESS_KEY ?? '',
-    sessionToken: environment.AWS_SESSION_TOKEN || undefined,
-  };
-  if (typeof credentials !== 'function' && !(credentials.accessKeyId && credentials.secretAccessKey)) {
-    throw badOption(`${location}: credentials are missing: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
-  }
+  const endpoint = given.endpoint || variable('AWS_ENDPOINT_URL_S3') || variable('AWS_ENDPOINT_URL');
+  // The TLS certificate of AWS does not cover host names for buckets with dots or capitals in their name.
+  const addressing =
+    oneOf(location, 'addressing', given, ['path', 'virtual']) ??
+    (endpoint === '' && /^[a-z0-9-]+$/.test(bucket) ? 'virtual' : 'path');
+  const server = endpoint || `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const usesRole = oneOf(location, 'auth', given, ['key', 'role']) === 'role';
+  if (usesRole && options.credentials !== undefined)
+    throw badOption(`${location}: auth=role cannot be given with credentials; give only one of them`);
   return {
     location,
-    bucketUrl: endpoint ? `${checkEndpoint(location, endpoint)}/${bucket}` : awsUrl(bucket, region),
+    bucketUrl: bucketUrlOf(location, server, bucket, addressing),
     prefix: segments.map((segment) => `${segment}/`).join(''),
     region,
-    credentials: typeof credentials === 'function' ? credentials : async () => credentials,
+    sseHeaders: sseHeadersOf(location, given),
+    credentials: usesRole
+      ? roleCredentials(location, region)
+      : keyCredentials(location, options, environment),
     pageKeys,
   };
 }
 
-function checkEndpoint(location: string, endpoint: string): string {
-  if (/^https?:\/\/[^@?#]+$/.test(endpoint) && URL.canParse(endpoint)) return endpoint.replace(/\/+$/, '');
+function parseUrl(url: string): { bucket: string; segments: string[]; search: string } {
+  const [, bucket, path = '', search = ''] = S3_URL.exec(unwrap(url)) ?? [];
+  const invalid = (rule: string) => badOption(`invalid S3 URL: ${rule}`);
+  if (bucket === undefined) throw invalid(`use the form s3://bucket/prefix, and ${HOST_ADVICE}`);
+  if (`${bucket}${path}`.includes('@'))
+    throw invalid('it must not contain credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY instead');
+  if (/\$[({]?[a-z_]|%[a-z_]+%|\{\{/i.test(bucket + path))
+    throw invalid('variables in it are not expanded; write the bucket and the prefix in full');
+  if (bucket === '') throw invalid('the name of the bucket is empty; use the form s3://bucket/prefix');
+  if (!/^(?!\.+$)[\w.-]+$/.test(bucket))
+    throw invalid(`s3:// must be followed by the name of a bucket, not by a host or an ARN; ${HOST_ADVICE}`);
+  const segments = path.split('/').filter((segment) => segment !== '');
+  if (segments.every((segment) => PREFIX_SEGMENT.test(segment))) return { bucket, segments, search };
+  const found = JSON.stringify(/[^\w.=/-]/.exec(path)?.[0] ?? '..');
+  throw invalid(`invalid prefix: it contains ${found}; use only letters, digits and . _ = - between slashes`);
+}
+
+/** Accepts `sse-kms-key-id` and `sse_kms_key_id` for `sseKmsKeyId`. */
+function parametersOf(location: string, search: string): Parameters {
+  const parameters: Parameters = {};
+  for (const [key, value] of new URLSearchParams(search)) {
+    const name = PARAMETERS.find((each) => each.toLowerCase() === key.replaceAll(/[-_]/g, '').toLowerCase());
+    if (name === undefined) {
+      const shown = value !== '' && /^[a-z_-]{1,24}$/i.test(key) ? ` ${key}` : '';
+      throw badOption(
+        `${location}: unknown parameter${shown}: use ${PARAMETERS.join(', ')}, and put credentials into the AWS_* variables`,
+      );
+    }
+    parameters[name] ??= unwrap(value);
+  }
+  return parameters;
+}
+
+function bucketUrlOf(location: string, endpoint: string, bucket: string, addressing: string): string {
+  const url = /^https?:\/\/[^@?#\s]+$/i.test(endpoint) ? URL.parse(endpoint) : null;
+  if (url === null) {
+    throw badOption(
+      `${location}: invalid endpoint: use a URL such as https://s3.example.com:9000, without credentials, and put & between parameters`,
+    );
+  }
+  const path = url.pathname.replace(/\/+$/, '');
+  if (addressing === 'path') return `${url.origin}${path}/${bucket}`;
+  if (isIP(url.hostname) !== 0 || url.hostname.startsWith('['))
+    throw badOption(
+      `${location}: addressing=virtual needs an endpoint with a host name, not ${url.hostname}`,
+    );
+  if (bucket !== bucket.toLowerCase())
+    throw badOption(`${location}: addressing=virtual needs a bucket without capitals in its name`);
+  return `${url.protocol}//${bucket}.${url.host}${path}`;
+}
+
+function sseHeadersOf(location: string, given: Parameters): Record<string, string> {
+  const sse = oneOf(location, 'sse', given, ['AES256', 'aws:kms', 'aws:kms:dsse']);
+  const { sseKmsKeyId: key } = given;
+  if (key === undefined) return sse === undefined ? {} : { 'x-amz-server-side-encryption': sse };
+  if (sse === 'AES256') throw badOption(`${location}: sseKmsKeyId needs sse=aws:kms, but sse is AES256`);
+  if (!/^[\w:/.-]+$/.test(key))
+    throw badOption(`${location}: invalid sseKmsKeyId: use the id, the ARN or the alias of a KMS key`);
+  return {
+    'x-amz-server-side-encryption': sse ?? 'aws:kms',
+    'x-amz-server-side-encryption-aws-kms-key-id': key,
+  };
+}
+
+function keyCredentials(
+  location: string,
+  { credentials }: S3ArchiveOptions,
+  environment: NonNullable<S3ArchiveOptions['environment']>,
+): CredentialSource {
+  // The function is called for each request, so there is no cached key to expire.
+  if (typeof credentials === 'function') return { get: async () => credentials(), expire: () => {} };
+  const key = trimCredentials(
+    credentials ?? {
+      accessKeyId: environment.AWS_ACCESS_KEY_ID,
+      secretAccessKey: environment.AWS_SECRET_ACCESS_KEY,
+      sessionToken: environment.AWS_SESSION_TOKEN,
+    },
+  );
+  if (key.accessKeyId && key.secretAccessKey) return { get: async () => key };
   throw badOption(
-    `${location}: invalid endpoint: use a URL such as https://s3.example.com:9000, without credentials`,
+    `${location}: credentials are missing: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or add ?auth=role to the URL to use an IAM role or a profile`,
   );
 }
 
-/**
- * The TLS certificate of AWS does not cover host names for buckets with dots or capitals in their name. Such a bucket name goes into the
- * path instead.
- */
-function awsUrl(bucket: string, region: string): string {
-  const host = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
-  return /^[a-z0-9-]+$/.test(bucket) ? `https://${bucket}.${host}` : `https://${host}/${bucket}`;
+/** Returns the word that a parameter names, in any case; undefined if the parameter is absent. */
+function oneOf(location: string, name: keyof Parameters, given: Parameters, words: readonly string[]) {
+  const value = given[name]?.toLowerCase();
+  const found = words.find((word) => word.toLowerCase() === value);
+  if (value === undefined || found !== undefined) return found;
+  throw badOption(`${location}: invalid ${name}: use ${words.join(' or ')}`);
+}
+
+/** Removes surrounding whitespace, and the quotation marks that `docker --env-file` and cmd.exe pass on. */
+function unwrap(value: unknown): string {
+  return String(value ?? '')
+    .trim()
+    .replace(/^["'\u2018-\u201f]\s*(.*?)\s*["'\u2018-\u201f]$/, '$1');
 }
 
 function badOption(message: string): SmaltiError {

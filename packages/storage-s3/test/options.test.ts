@@ -20,7 +20,10 @@ it.each([
     'http://127.0.0.1:2/b',
     '',
   ],
-])('resolves %s with the variables %j', (url, variables, bucketUrl, prefix) => {
+  [' "S3://b/x"\r\n', { AWS_REGION: '"eu-west-1"\n' }, 'https://b.s3.eu-west-1.amazonaws.com', 'x/'],
+  ['s3://b?addressing=path', {}, 'https://s3.us-east-1.amazonaws.com/b', ''],
+  ['s3://b/x?addressing=virtual', { AWS_ENDPOINT_URL: 'https://s3.test:9/\n' }, 'https://b.s3.test:9', 'x/'],
+])('resolves %j with the variables %j', (url, variables, bucketUrl, prefix) => {
   expect(settingsOf({ url, environment: { ...environment, ...variables } })).toMatchObject({
     bucketUrl,
     prefix,
@@ -33,11 +36,29 @@ it.each([
   ['s3://b?secret=hidden', /unknown parameter secret/],
   ['s3://b?region=a/b', /invalid region/],
   ['s3://b?endpoint=http://key:hidden@127.0.0.1', /invalid endpoint/],
+  ['s3://key:hid/hidden@b/x', /must not contain credentials/],
+  ['s3://b/x&secret=hidden', /invalid prefix: it contains "&"/],
+  ['s3://b?hidden', /unknown parameter: use endpoint/],
+  ['s3://b?region=eu?secret=hidden', /invalid region/],
+  ['s3://$BUCKET/x', /not expanded/],
+  ['s3:///x', /name of the bucket is empty/],
+  ['s3://minio:9000/b', /not by a host.*endpoint=/],
+  ['s3://b?endpoint=minio:9000', /invalid endpoint/],
+  ['s3://b?endpoint=http://127.0.0.1:1&addressing=virtual', /needs an endpoint with a host name/],
+  ['s3://b?sse=', /invalid sse: use AES256/],
+  ['s3://b?sse=AES256&sseKmsKeyId=k', /needs sse=aws:kms/],
+  ['s3://b?sseKmsKeyId=', /invalid sseKmsKeyId/],
+  ['s3://b?auth=iam', /invalid auth: use key or role/],
 ])('refuses %s without showing a secret', (url, message) => {
   expect(() => settingsOf({ url, environment })).toThrow(message);
   expect(() => settingsOf({ url, environment })).not.toThrow(/hidden/);
 });
 
 it('requires credentials', () => {
-  expect(() => settingsOf({ url: 's3://b', environment: {} })).toThrow(/set AWS_ACCESS_KEY_ID/);
+  expect(() => settingsOf({ url: 's3://b', environment: {} })).toThrow(/set AWS_ACCESS_KEY_ID.*auth=role/);
+});
+
+it('refuses a role together with credentials', () => {
+  const credentials = { accessKeyId: 'key', secretAccessKey: 'hidden' };
+  expect(() => settingsOf({ url: 's3://b?auth=role', credentials })).toThrow(/give only one/);
 });

@@ -1,6 +1,6 @@
 /**
  * Bundles the compiled packages for one-package.js. Libraries in `devDependencies` of the root package.json are included, and those in
- * `dependencies` stay imports, as do the frameworks of the adapters. The result must survive a second bundler, so it never calls `require` and
+ * `dependencies` stay imports, as do the optional peer dependencies. The result must survive a second bundler, so it never calls `require` and
  * reads no file beside itself.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -18,14 +18,29 @@ const withoutRequireImport = {
 };
 
 /**
+ * Keeps the import of an optional package inside its `try`, where a user's bundler accepts that the package is missing. For CommonJS,
+ * rolldown would move the `require` into a callback.
+ */
+const requireInPlace = (names) => ({
+  name: 'require-in-place',
+  transform: {
+    filter: { code: names },
+    handler: (code) =>
+      names.reduce((text, name) => text.replaceAll(`await import('${name}')`, `require('${name}')`), code),
+  },
+});
+
+/**
  * Writes `dist/esm`, `dist/cjs` and the licenses of the included libraries. `entries` and `command` are paths of compiled modules, and an
  * entry keeps its path relative to the command's folder. An entry outside that folder keeps only its name.
  */
 export async function bundle({ root, entries, command, alias }) {
   const manifestOf = (folder) => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  const optional = manifestOf('packages/storage-s3').peerDependenciesMeta;
   const installed = Object.keys({
     ...manifestOf('.').dependencies,
     ...manifestOf('packages/adapters').peerDependencies,
+    ...optional,
   });
   const isInstalled = (id) => installed.some((name) => `${id}/`.startsWith(`${name}/`));
   const folderOf = (path) => dirname(path.startsWith(dirname(command)) ? command : path);
@@ -61,6 +76,7 @@ export async function bundle({ root, entries, command, alias }) {
   await build({
     ...common,
     input: named(entries),
+    plugins: [requireInPlace(Object.keys(optional))],
     output: {
       ...output,
       dir: 'dist/cjs',

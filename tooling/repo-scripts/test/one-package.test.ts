@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { buildSync } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleApp, installInto } from '../src/runtimes/bundles.ts';
 import { root } from '../src/turbo.ts';
@@ -33,14 +34,14 @@ it('has the command', () => {
 
 it('type-checks under node16, both imported and required', () => {
   const uses =
-    'export const open: Promise<smalti.Smalti> = smalti.openSmalti();\nexport const cluster = testing.testCluster();\n// @ts-expect-error\nsmalti.openSmalti({ data: 1 });';
+    'export const open: Promise<smalti.Smalti> = smalti.openSmalti();\nexport const cluster = testing.testCluster();\n// @ts-expect-error\nsmalti.openSmalti({ data: 1 });\n// @ts-expect-error\ns3.s3Archive({ url: 1 });';
   writeFileSync(
     join(project, 'a.cts'),
-    `import smalti = require('smalti');\nimport testing = require('smalti/testing');\n${uses}`,
+    `import smalti = require('smalti');\nimport testing = require('smalti/testing');\nimport s3 = require('smalti/s3');\n${uses}`,
   );
   writeFileSync(
     join(project, 'b.mts'),
-    `import * as smalti from 'smalti';\nimport * as testing from 'smalti/testing';\n${uses}`,
+    `import * as smalti from 'smalti';\nimport * as testing from 'smalti/testing';\nimport * as s3 from 'smalti/s3';\n${uses}`,
   );
   const options = [
     '--noEmit',
@@ -79,6 +80,23 @@ it('bundles smalti/client for browsers, with no imports left', () => {
     const { output } = await build({ input: './dist/esm/client.js', platform: 'browser', write: false });
     console.log(JSON.stringify(output[0].imports));`;
   expect(run(root, '--input-type=module', '-e', program)).toBe('[]');
+});
+
+it.each(['--experimental-require-module', '--no-experimental-require-module'])(
+  'has smalti/s3 (%s), which names the package that a role needs',
+  (flag) => {
+    const program = `const { openS3Archive, s3Archive } = require('smalti/s3');
+      console.log(s3Archive({ url: 's3://b/x?auth=role' }).location);
+      openS3Archive({ url: 's3://b?auth=role' }).catch((error) => console.log(error.message));`;
+    expect(run(project, flag, '-e', program)).toMatch(
+      /^s3:\/\/b\/x\n.*npm install @aws-sdk\/credential-provider-node/,
+    );
+  },
+);
+
+it('can be bundled from its CommonJS files without the optional packages', () => {
+  const entryPoints = [join(project, 'node_modules/smalti/dist/cjs/index.cjs')];
+  expect(buildSync({ entryPoints, bundle: true, platform: 'node', write: false }).errors).toEqual([]);
 });
 
 describe('the adapters', () => {

@@ -37,6 +37,11 @@ export interface CheckpointArchive {
   /** The name of the archive in messages and in the status, such as `s3://bucket/prefix`. */
   readonly location: string;
   /**
+   * The reasons, found during earlier calls, why the store may lose objects although the calls succeed, such as a lifecycle rule. Each is
+   * a sentence for the operator. The list may change after any call.
+   */
+  readonly warnings?: readonly string[];
+  /**
    * Stores or replaces an object. The object is durable when the call resolves. Readers see the whole object or nothing, even after a
    * failure. The caller does not modify `bytes` afterwards.
    */

@@ -1,0 +1,1 @@
+export { openS3Archive, type S3ArchiveOptions, type S3Credentials, s3Archive } from '@smalti/storage-s3';

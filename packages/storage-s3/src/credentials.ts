@@ -1,0 +1,74 @@
+import { SmaltiError } from '@smalti/core';
+
+/** An access key. The credential providers of the AWS SDK return this shape. */
+export interface S3Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string | undefined;
+}
+
+/** Provides the access key for each request. */
+export interface CredentialSource {
+  get(): Promise<S3Credentials>;
+  /** Loads the code that `get` needs, without sending a request. @throws SmaltiError `BAD_OPTION`. */
+  load?(): Promise<unknown>;
+  /** Called when the server has rejected the key as expired. A source whose key never changes omits it. */
+  expire?(): void;
+}
+
+const ROLE_LIBRARY = '@aws-sdk/credential-provider-node';
+
+/** Returns the credentials that the default provider chain of the AWS SDK finds. The SDK caches them, and renews them before they expire. */
+export function roleCredentials(location: string, region: string): CredentialSource {
+  let provider: (() => Promise<S3Credentials>) | undefined;
+  const load = async () => {
+    // Bundlers accept the import of a missing package only inside `try`.
+    try {
+      return await import('@aws-sdk/credential-provider-node');
+    } catch (cause) {
+      const reason = Object(cause).code ?? String(cause);
+      const message = `${location}: auth=role needs the package ${ROLE_LIBRARY}, which cannot be loaded (${reason}): run npm install ${ROLE_LIBRARY} where Smalti is installed, with --global if Smalti is`;
+      throw new SmaltiError('BAD_OPTION', message, { cause });
+    }
+  };
+  return {
+    load,
+    async get() {
+      const { defaultProvider } = await load();
+      provider ??= defaultProvider({ clientConfig: { region } });
+      return provider();
+    },
+    expire() {
+      provider = undefined;
+    },
+  };
+}
+
+/** Removes the line breaks, blanks and byte order marks that surround a key that was read from a file or written with `echo`. */
+export function trimCredentials(given: Partial<Record<keyof S3Credentials, unknown>>): S3Credentials {
+  const trim = (value: unknown): string => String(value ?? '').trim();
+  return {
+    accessKeyId: trim(given?.accessKeyId),
+    secretAccessKey: trim(given?.secretAccessKey),
+    sessionToken: trim(given?.sessionToken) || undefined,
+  };
+}
+
+/** Describes a part of the credentials that is probably damaged, without showing it; null if there is none. */
+export function flawIn({ accessKeyId, secretAccessKey, sessionToken }: S3Credentials): string | null {
+  const parts = {
+    'access key id': accessKeyId,
+    'secret key': secretAccessKey,
+    'session token': sessionToken,
+  };
+  for (const [name, value] of Object.entries(parts)) {
+    if (value === undefined) continue;
+    if (value === '') return `the ${name} is empty`;
+    if (/[\0\ufffd]/.test(value)) return `the ${name} is not valid text: save its file as UTF-8`;
+    if (/\s/.test(value)) return `the ${name} contains whitespace or a line break`;
+    if (/^["'].*["']$/.test(value)) return `the ${name} includes literal quotation marks`;
+    if (/^\$[({]?[A-Z_]+[)}]?$/.test(value)) return `the ${name} is a variable that was not expanded`;
+    if (/[^!-~]/.test(value)) return `the ${name} contains an invisible or non-ASCII character`;
+  }
+  return null;
+}

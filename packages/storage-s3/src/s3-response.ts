@@ -1,0 +1,155 @@
+/** Interprets the responses of an S3 server, and explains its errors to an operator. */
+import { flawIn, type S3Credentials } from './credentials.ts';
+import type { S3Settings } from './options.ts';
+import { textOf } from './xml.ts';
+
+/** A response, with the facts of its request that explain a refusal. */
+export interface S3Response {
+  readonly what: string;
+  readonly action: string;
+  readonly credentials: S3Credentials;
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Uint8Array;
+}
+
+/** An error document has its code and message within this many bytes. */
+const MAX_ERROR_BYTES = 16 * 1024;
+const MAX_MESSAGE_LENGTH = 300;
+const RETRYABLE_STATUS = new Set([408, 409, 429, 500, 502, 503, 504]);
+const RETRYABLE_CODES = new Set([
+  'RequestTimeout',
+  'SlowDown',
+  'InternalError',
+  'IncompleteBody',
+  'BadDigest',
+  'XAmzContentSHA256Mismatch',
+  'KMS.ThrottlingException',
+]);
+const ENDPOINT_ADVICE = 'a server other than AWS needs ?endpoint=https://HOST after s3://bucket/prefix';
+const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    NoSuchBucket: `create the bucket, or correct its name; ${ENDPOINT_ADVICE}`,
+    NoSuchKey: 'the server takes the bucket for an object: remove the name of the bucket from the endpoint',
+    InvalidAccessKeyId: `the server does not know the access key id: check the credentials, and that a temporary key has its AWS_SESSION_TOKEN; ${ENDPOINT_ADVICE}`,
+    SignatureDoesNotMatch:
+      'check the credentials, especially the secret key, and that no proxy changes the Host header or the path',
+    InvalidToken: 'the session token is invalid: correct AWS_SESSION_TOKEN, or unset it for a permanent key',
+    ExpiredToken: 'the temporary credentials have expired: renew them, or use auth=role, which renews them',
+    InvalidObjectState:
+      'the object is in cold storage, such as Glacier: restore it there first, and exempt the archive from lifecycle transitions',
+  }),
+);
+const DENIAL_HINTS: Readonly<Record<string, string>> = {
+  PutObject: '; the bucket may also require sse, or permission to use its KMS key',
+  GetObject: '; an object under a KMS key also needs kms:Decrypt',
+  DeleteObject: '; Object Lock may also protect the object',
+};
+
+/** Returns the code of an error document, or an empty string. */
+export function codeOf(response: S3Response): string {
+  return /^[\w.]{1,64}$/.exec(textOf(headOf(response), 'Code') ?? '')?.[0] ?? '';
+}
+
+/** A 404 can also mean a missing bucket, or a proxy without a route. */
+export function isAbsent(response: S3Response): boolean {
+  return response.status === 404 && codeOf(response) === 'NoSuchKey';
+}
+
+/**
+ * Returns true if a successful response evidently comes from another kind of server, such as a web console, a login page or a proxy's
+ * default route. S3 sends an ETag with each object, and answers a write with an ETag or without a body.
+ */
+export function isForeign(response: S3Response): boolean {
+  const { action, headers, body } = response;
+  const isPage = /^\s*<(!doctype html|html|head|body)\b/i.test(headOf(response));
+  if (action !== 'GetObject')
+    return isPage || codeOf(response) !== '' || (!headers.has('etag') && /^\s*[^\s<]/.test(headOf(response)));
+  // An object may itself start with HTML.
+  return isPage
+    ? !headers.has('x-amz-request-id') && isHtml(headers)
+    : body.length === 0 && !headers.has('etag');
+}
+
+/** Describes an unexpected response, with its likely cause. */
+export function explainRefusal(
+  response: S3Response,
+  settings: S3Settings,
+): { readonly reason: string; readonly retryable: boolean } {
+  const { status } = response;
+  const code = codeOf(response);
+  const isOutage = RETRYABLE_STATUS.has(status) || RETRYABLE_CODES.has(code);
+  const isRenewable = code === 'ExpiredToken' && settings.credentials.expire !== undefined;
+  const advice = isOutage ? 'the server is overloaded or unavailable' : adviceFor(response, code, settings);
+  return {
+    reason: `${`HTTP ${status} ${code}`.trim()}; ${advice}${messageOf(response)}`,
+    // A proxy may serve a page of its own during an outage.
+    retryable: isOutage || isRenewable || status < 300,
+  };
+}
+
+/** Describes an error of `fetch`. */
+export function explainUnreachable(error: unknown, origin: string): string {
+  const code = String(Object(Object(error).cause).code);
+  let advice = `check that ${origin} is reachable`;
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    advice = `correct the endpoint ${origin}, or use addressing=path`;
+  else if (/SELF_SIGNED|UNABLE_TO_(GET|VERIFY)/.test(code))
+    advice = `set NODE_EXTRA_CA_CERTS to a file with the certificate authority of ${origin}`;
+  else if (/WRONG_VERSION_NUMBER|PACKET_LENGTH/.test(code))
+    return `${origin} does not use TLS; start the endpoint with http://`;
+  return `${reasonOf(error)}; ${advice}`;
+}
+
+/** `fetch` reports every network error as "fetch failed", with the reason as its cause. */
+export function reasonOf(error: unknown): string {
+  const { message, code } = Object(Object(error).cause ?? error);
+  return message || code || String(error);
+}
+
+function adviceFor(response: S3Response, code: string, settings: S3Settings): string {
+  const { status, headers, action, credentials } = response;
+  const region = headers.get('x-amz-bucket-region') ?? textOf(headOf(response), 'Region') ?? '';
+  const isDenied = status === 401 || status === 403;
+  const { origin } = new URL(settings.bucketUrl);
+  const notS3 = `the response does not come from S3; check that the endpoint ${origin} is the S3 API, and not a web console`;
+  if (status < 300) return notS3;
+  if (/^[\w-]+$/.test(region) && region !== settings.region) return `set the region to ${region}`;
+  if (code === 'RequestTimeTooSkewed')
+    return `correct this machine's clock; the server's time is ${headers.get('date') ?? 'unknown'}`;
+  const flaw = /^(Signature|InvalidAccessKey|InvalidToken|Authorization)/.test(code) && flawIn(credentials);
+  const known = flaw || ADVICE_BY_CODE.get(code);
+  if (known) return known;
+  if (code.startsWith('KMS'))
+    return 'check sseKmsKeyId, and that the key is enabled and in the region of the bucket';
+  if (status === 507 || /Quota|StorageFull/.test(code))
+    return 'the store is full: free some space, or raise its quota';
+  if (status === 413) return 'a proxy limits the size of uploads: let it accept 16 MiB';
+  if (status < 400) {
+    const target = URL.parse(headers.get('location') ?? '')?.origin ?? 'another address';
+    return `the server redirects to ${target}, and redirects are not followed: correct the endpoint or the region`;
+  }
+  if (isDenied) return `check the credentials, and that they allow s3:${action}${DENIAL_HINTS[action] ?? ''}`;
+  if (/encrypt|kms/i.test(headOf(response)))
+    return 'check sse and sseKmsKeyId, and that the server supports them';
+  return `check the endpoint ${origin}, the addressing and the region`;
+}
+
+/** Returns the server's own message in brackets, without the credentials, which some servers quote. */
+function messageOf(response: S3Response): string {
+  let message = textOf(headOf(response), 'Message') ?? '';
+  for (const secret of Object.values(response.credentials))
+    if (secret) message = message.replaceAll(secret, '***');
+  message = message.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
+  return message === '' || message === codeOf(response)
+    ? ''
+    : ` (server: ${message.slice(0, MAX_MESSAGE_LENGTH)})`;
+}
+
+function isHtml(headers: Headers): boolean {
+  return headers.get('content-type')?.includes('html') ?? true;
+}
+
+function headOf({ body }: S3Response): string {
+  return new TextDecoder().decode(body.subarray(0, MAX_ERROR_BYTES));
+}

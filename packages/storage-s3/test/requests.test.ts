@@ -1,0 +1,105 @@
+import { createHash } from 'node:crypto';
+import { afterEach, expect, it, vi } from 'vitest';
+import type { S3ArchiveOptions } from '../src/index.ts';
+import { CREDENTIALS, errorBody, mockServer, signal } from './mock-server.ts';
+
+const BYTE = Uint8Array.of(1);
+const SSE = 'x-amz-server-side-encryption';
+const KMS_KEY = `${SSE}-aws-kms-key-id`;
+
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.useRealTimers();
+});
+
+it('sends the checksum that Object Lock requires', async () => {
+  const { archive, requests } = await mockServer(() => [200, '']);
+  const body = Buffer.alloc(2_500_000, 'seven b').subarray(3);
+  await archive.put('a', body, signal);
+  expect(requests[0]?.headers['content-md5']).toBe(createHash('md5').update(body).digest('base64'));
+});
+
+it.each<[Partial<S3ArchiveOptions>, string | undefined, string | undefined]>([
+  [{}, undefined, undefined],
+  [{ url: 's3://b?sse=aes256' }, 'AES256', undefined],
+  [{ url: 's3://b?sse=AES256', sse: 'aws:kms' }, 'aws:kms', undefined],
+  [
+    { url: 's3://b?sse-kms-key-id=arn:aws:kms:eu-west-1:1:key/k' },
+    'aws:kms',
+    'arn:aws:kms:eu-west-1:1:key/k',
+  ],
+])('requests encryption for %j, with uploads only', async (options, sse, key) => {
+  const { archive, requests } = await mockServer(() => [200, '', { etag: '"1"' }], options);
+  await archive.put('a', BYTE, signal);
+  await archive.get('a', null, signal);
+  expect(requests.map(({ headers }) => [headers[SSE], headers[KMS_KEY]])).toEqual([
+    [sse, key],
+    [undefined, undefined],
+  ]);
+  expect(requests[0]?.headers.authorization?.includes(SSE)).toBe(sse !== undefined);
+});
+
+it('ignores line breaks, blanks and byte order marks around credentials from any source', async () => {
+  vi.setSystemTime(Date.UTC(2026, 0));
+  const { accessKeyId, secretAccessKey } = CREDENTIALS;
+  const padded = {
+    accessKeyId: `\ufeff${accessKeyId} `,
+    secretAccessKey: `${secretAccessKey}\r\n`,
+    sessionToken: '\n',
+  };
+  const environment = {
+    AWS_ACCESS_KEY_ID: padded.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: padded.secretAccessKey,
+  };
+  const { archive, requests, endpoint } = await mockServer(() => [200, '']);
+  await archive.put('a', BYTE, signal);
+  for (const credentials of [padded, async () => padded, undefined])
+    await (await mockServer(() => [500, ''], { endpoint, credentials, environment })).archive.put(
+      'a',
+      BYTE,
+      signal,
+    );
+  expect(requests.map(({ headers }) => headers.authorization)).toEqual(
+    Array(4).fill(requests[0]?.headers.authorization),
+  );
+});
+
+it.each([
+  [{ secretAccessKey: '"hidden"' }, /the secret key includes literal quotation marks$/],
+  [{ secretAccessKey: 'hid\nden' }, /the secret key contains whitespace or a line break$/],
+  [{ sessionToken: 'hid\nden' }, /the session token contains whitespace or a line break$/],
+])('names the flaw of the credentials %j', async (flawed, message) => {
+  const credentials = { ...CREDENTIALS, ...flawed };
+  const { archive } = await mockServer(() => [403, errorBody('SignatureDoesNotMatch')], { credentials });
+  await expect(archive.put('a', BYTE, signal)).rejects.toThrow(message);
+});
+
+it('takes the credentials of a role from the AWS SDK, and fetches new ones when the server finds them expired', async () => {
+  let issued = 0;
+  const container = await mockServer(() => {
+    const key = { AccessKeyId: 'ASIAROLE', SecretAccessKey: 'hidden', Token: `token-${++issued}` };
+    return [200, JSON.stringify({ ...key, Expiration: new Date(Date.now() + 3_600_000) })];
+  });
+  // Leave the SDK no source of credentials but this test's server.
+  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
+  for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
+    vi.stubEnv(name, `${import.meta.filename}.none`);
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+  vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', `${container.endpoint}/role`);
+  let expired = '';
+  const { archive, requests } = await mockServer(
+    ({ headers }) =>
+      headers['x-amz-security-token'] === expired ? [400, errorBody('ExpiredToken')] : [200, ''],
+    { url: 's3://b?auth=role', credentials: undefined },
+  );
+  expect(issued).toBe(0);
+  await archive.put('a', BYTE, signal);
+  expired = 'token-1';
+  await expect(archive.put('a', BYTE, signal)).rejects.toMatchObject({ retryable: true });
+  await archive.put('a', BYTE, signal);
+  expect(requests.map(({ headers }) => headers['x-amz-security-token'])).toEqual([
+    'token-1',
+    'token-1',
+    'token-2',
+  ]);
+});
