@@ -1,4 +1,6 @@
+import type { SrvRecord } from 'node:dns';
 import type { Resolver } from 'node:dns/promises';
+import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { type Discovery, SmaltiError } from '@smalti/core';
 
@@ -24,6 +26,8 @@ interface DnsTarget {
  * - `dns:app.internal:9001` finds the A and AAAA records of a name, and adds the port.
  * - `dns:_smalti._tcp.app.internal`, without a port, finds SRV records.
  * - `dns://10.0.0.2:53/app.internal:9001` asks that server instead of the system's.
+ *
+ * Without a server, a short name is completed with the system's search domains, unless it ends with a dot.
  *
  * @throws SmaltiError `BAD_OPTION` if the target has none of these forms.
  */
@@ -76,9 +80,9 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
   const addresses = async (): Promise<string[]> => {
     const { name, port } = target;
     if (port !== null) return (await hostsOf(name)).map((host) => addressOf(host, port));
-    const services = (await recordsOf(resolver.resolveSrv(name))).filter(
-      (each) => each.name !== '' && each.name !== '.',
-    );
+    const domains = target.server === null && !name.endsWith('.') ? await systemSearchDomains() : [];
+    const records = await searchServices((each) => recordsOf(resolver.resolveSrv(each)), name, domains);
+    const services = records.filter((each) => each.name !== '' && each.name !== '.');
     const all = services.map(async (service) => {
       const hosts = await hostsOf(service.name);
       // An SRV target without an address stays in the list, so that the other nodes do not bootstrap without it.
@@ -96,6 +100,32 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
       .then((found) => resolve([...new Set(found)]), reject)
       .finally(() => signal.removeEventListener('abort', abort));
   });
+}
+
+/**
+ * Returns the SRV records of `name`, or else of the first search domain that has any. Node.js applies search domains only to addresses.
+ * A failure for `name` itself does not end the search, because servers often forward a short name to one that refuses it. A failure in a
+ * search domain does, because a later domain may hold another cluster's service.
+ */
+export async function searchServices(
+  query: (name: string) => Promise<SrvRecord[]>,
+  name: string,
+  domains: readonly string[],
+): Promise<SrvRecord[]> {
+  const asGiven = query(name);
+  let records = await asGiven.catch(() => []);
+  for (const domain of domains) if (records.length === 0) records = await query(`${name}.${domain}`);
+  return records.length > 0 ? records : asGiven;
+}
+
+async function systemSearchDomains(): Promise<string[]> {
+  return searchDomainsIn(await readFile('/etc/resolv.conf', 'utf8').catch(() => ''), process.env.LOCALDOMAIN);
+}
+
+/** Returns the search domains of a resolv.conf. Its last `search` or `domain` line counts, unless the variable `LOCALDOMAIN` is set. */
+export function searchDomainsIn(resolvConf: string, localDomain?: string): string[] {
+  const line = [...resolvConf.matchAll(/^(?:search|domain)[ \t]+([^#;\n]*)/gm)].at(-1)?.[1];
+  return (localDomain ?? line ?? '').split(/\s+/).filter((domain) => domain !== '' && domain !== '.');
 }
 
 /**

@@ -28,6 +28,7 @@ type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
 
 /** The number of initial voters if the option `voters` is not given. */
 const DEFAULT_VOTERS = 3;
+const IPV6_ADVICE = '; to be reached at an IPv6 address, a node must listen on [::] instead of 0.0.0.0';
 
 /** The dependencies of {@link DiscoveryBootstrap}, besides the group context. */
 export interface DiscoveryDeps {
@@ -210,7 +211,7 @@ export class DiscoveryBootstrap {
       const key = this.#deps.nodeAt(address);
       // The node that does not answer may be the one that already belongs to a cluster.
       if (key === null)
-        return `the discovered node at ${address} has not answered, or refuses the connection`;
+        return `the discovered node at ${address} has not answered, or refuses the connection${address.startsWith('[') ? IPV6_ADVICE : ''}`;
       nodes.set(key, address);
     }
     return nodes.has(this.#context.self)
