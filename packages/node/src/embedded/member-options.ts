@@ -1,5 +1,6 @@
 import { PORTLESS_ID, PORTLESS_KEY } from '../node/portless.ts';
 import { isWildcard } from '../service/index.ts';
+import { directoryOwner } from '../settings/directory-owner.ts';
 import { type GroupKeys, type MemberSettings, UsageError } from '../settings/index.ts';
 import { keysIn } from '../settings/key-file.ts';
 import { commonSettings, hostId, usesDiscovery } from '../settings/node-settings.ts';
@@ -30,10 +31,12 @@ export function memberSettings(options: Partial<MemberOptions>, storedId?: strin
   }
   const listen = source.require('listen', 'set the HOST:PORT at which the other processes reach this one');
   const discovers = usesDiscovery(common);
-  const ownId =
-    common.id ?? storedId ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
-  const { id, peers } = namesOf(ownId, storedId, common.advertise ?? listen, source.get('peerAddresses'));
   const joins = common.join.length > 0 || discovers;
+  // A process that joins may come back with another host name or address. Processes that bootstrap know each other by their addresses.
+  const stored = storedId ?? (joins && common.id === undefined ? directoryOwner(requireData()) : undefined);
+  const ownId =
+    common.id ?? stored ?? (discovers && isWildcard(common.advertise ?? listen) ? hostId() : undefined);
+  const { id, peers } = namesOf(ownId, stored, common.advertise ?? listen, source.get('peerAddresses'));
   return {
     ...common,
     id,

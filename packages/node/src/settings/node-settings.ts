@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
+import { directoryOwner } from './directory-owner.ts';
 import type { Environment } from './environment.ts';
 import { passwordsIn } from './passwords.ts';
 import { SERVER_LIMITS, settingName } from './schema.ts';
@@ -23,11 +24,12 @@ const ARCHIVE = ['archiveEveryMs', 'archiveGenerations', 'archiveDays'] as const
 export function nodeSettings(flags: Flags, environment: Environment = process.env): ProcessSettings {
   const source = SettingsSource.ofCommand(flags, environment);
   const common = commonSettings(source);
+  const id = common.id ?? (common.data === undefined ? undefined : directoryOwner(common.data));
   const settings: ProcessSettings = {
     ...common,
-    id: usesDiscovery(common)
-      ? (common.id ?? hostId())
-      : source.require('id', 'give the node a name, such as --id n1'),
+    id:
+      id ??
+      (usesDiscovery(common) ? hostId() : source.require('id', 'give the node a name, such as --id n1')),
     listen: source.require('listen', 'set the address for its peers, such as 127.0.0.1:9001'),
     http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
     data: source.require('data', 'set the data directory of this node'),
@@ -100,7 +102,7 @@ export function usesDiscovery({ discover, plugins }: Pick<AllSettings, 'discover
 }
 
 /**
- * Returns the host name as the node id. This suits replicas that all share one configuration, because the host name differs between
+ * Returns the host name as the id of a new node. This suits replicas that all share one configuration, because the host name differs between
  * containers.
  */
 export function hostId(): string {

@@ -88,10 +88,10 @@ export const SETTINGS = {
     flag: 'id',
     option: 'id',
     type: valueType(checks.peerId, 'name'),
-    help: 'The name of this node, such as n1.',
+    help: 'The name of this node, such as n1. Without it, the node keeps the name in its data directory; a new node with discovery takes the host name.',
     optionHelp:
       'The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by ' +
-      'default; set it, together with `join`, if the address may change.',
+      'default. With `join` or `discover`, a process keeps the name in its data directory, so its address may change.',
   },
   data: {
     flag: 'data',

@@ -8,7 +8,7 @@ import type { OpenTelemetryMeter, OpenTelemetryTracer } from '../../telemetry/in
 
 /** The options that make a process a member of a group. */
 export interface MemberOptions extends ServerOptions {
-  /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default; set it, together with `join`, if the address may change. */
+  /** The permanent name of this process in the group: 1 to 64 characters of `A-Z a-z 0-9 . _ -`. It is derived from the address by default. With `join` or `discover`, a process keeps the name in its data directory, so its address may change. */
   readonly id?: string;
   /** The data directory. It is created if it is missing, and no other process may use it. Omit it and `listen` to keep everything in memory. */
   readonly data: string;
