@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
+import { ArchiveVolume } from './archive-volume.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
 
@@ -11,13 +12,18 @@ const TEMPORARY = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_MS = 86_400_000;
 const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST']);
+const READ_ONLY_ADVICE = '; a container needs a volume there, and a systemd unit needs ReadWritePaths';
 
 /**
  * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of
- * several machines, use a network file system that all nodes mount.
+ * several machines, use a network file system that all nodes mount. The archive's `warnings` report a directory that would be lost with
+ * the machine, or with the node's `dataDirectory`. Calls fail while a volume that the archive has used is unmounted.
  */
-export function directoryArchive(directory: string): CheckpointArchive {
-  return new DirectoryArchive(resolve(directory));
+export function directoryArchive(
+  directory: string,
+  { dataDirectory }: { readonly dataDirectory?: string | undefined } = {},
+): CheckpointArchive {
+  return new DirectoryArchive(resolve(directory), new ArchiveVolume(directory, dataDirectory));
 }
 
 class DirectoryArchive implements CheckpointArchive {
@@ -29,10 +35,16 @@ class DirectoryArchive implements CheckpointArchive {
   } as const;
   readonly location: string;
   readonly #queue = new SerialQueue();
+  readonly #volume: ArchiveVolume;
   #isSwept = false;
 
-  constructor(directory: string) {
+  constructor(directory: string, volume: ArchiveVolume) {
     this.location = directory;
+    this.#volume = volume;
+  }
+
+  get warnings(): readonly string[] {
+    return this.#volume.warnings;
   }
 
   put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
@@ -49,7 +61,10 @@ class DirectoryArchive implements CheckpointArchive {
 
   async *list(prefix: string, signal: AbortSignal): AsyncGenerator<ArchiveObject, void> {
     try {
+      await this.#queue.run(signal, () => this.#volume.check());
       yield* this.#listFolder('', prefix, signal);
+      // A volume that was unmounted meanwhile would have cut the listing short.
+      await this.#queue.run(signal, () => this.#volume.check());
     } catch (error) {
       throw this.#failure(`listing ${prefix}`, error);
     }
@@ -59,6 +74,7 @@ class DirectoryArchive implements CheckpointArchive {
     const path = this.#pathOf(key);
     const temporary = join(this.location, TEMPORARY, randomUUID());
     try {
+      await this.#volume.check();
       await makeFolder(dirname(temporary));
       if (!this.#isSwept) await this.#sweep(temporary);
       await writeFile(temporary, bytes, { mode: PRIVATE_FILE, flush: true, signal });
@@ -66,6 +82,7 @@ class DirectoryArchive implements CheckpointArchive {
       await rename(temporary, path);
       // A concurrent put may have created the folders without having synced them yet.
       for (const folder of [...this.#foldersOf(key), this.location]) await syncFolder(folder);
+      await this.#volume.check();
     } catch (error) {
       await rm(temporary, { force: true }).catch(() => {});
       throw this.#failure(`writing ${key}`, error);
@@ -76,7 +93,7 @@ class DirectoryArchive implements CheckpointArchive {
     const path = this.#pathOf(key);
     try {
       const file = await open(path, 'r').catch(nullIfAbsent);
-      if (file === null) return null;
+      if (file === null) return await this.#volume.check().then(() => null);
       try {
         const { size } = await file.stat();
         const { offset, length } = range ?? { offset: 0, length: size };
@@ -98,6 +115,7 @@ class DirectoryArchive implements CheckpointArchive {
   async #delete(key: string): Promise<void> {
     const path = this.#pathOf(key);
     try {
+      await this.#volume.check();
       await rm(path, { force: true });
       // Sync each deletion, because the caller relies on the order of deletions even after a crash.
       await syncFolder(dirname(path)).catch(nullIfAbsent);
@@ -169,11 +187,12 @@ class DirectoryArchive implements CheckpointArchive {
   }
 
   #failure(what: string, error: unknown): SmaltiError {
+    if (error instanceof SmaltiError) return error;
     const { code = String(error) } = error as NodeJS.ErrnoException;
     const retryable = !PERMANENT_CODES.has(code);
     const advice = retryable
       ? 'check the volume and its free space'
-      : 'use a directory that this user may write to';
+      : `use a directory that this user may write to${code === 'EROFS' ? READ_ONLY_ADVICE : ''}`;
     const message = `${this.location}: ${what} failed (${code}); ${advice}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
   }

@@ -13,6 +13,7 @@ import {
   type SettingKey,
   type StartSettings,
   VERSION,
+  withoutSecrets,
 } from '@smalti/node/internal';
 import { Command, CommanderError } from 'commander';
 import type { LastLine } from '../progress/index.ts';
@@ -173,7 +174,8 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
       writeOut: (text) => output.out(text),
       writeErr: (text) => output.error(text),
       outputError: (text, write) => {
-        const line = text
+        const line = args
+          .reduce((shown, arg) => shown.split(arg).join(withoutSecrets(arg)), text)
           .trim()
           .replace(/^error: /, '')
           .replace(/\s*\n\s*/g, ' ');

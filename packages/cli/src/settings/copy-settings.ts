@@ -68,7 +68,7 @@ function parseUrl(text: string): CopySettings['redis'] & Pick<CopySettings, 'dat
   return {
     address: `${url.hostname}:${url.port || REDIS_PORT}`,
     user: decode(url.username) || null,
-    password: decode(url.password) || process.env.REDISCLI_AUTH || null,
+    password: decode(url.password) || process.env.REDISCLI_AUTH?.replace(/[\r\n]+$/, '') || null,
     tls: url.protocol === 'rediss:' ? { ca: null } : null,
     database: url.pathname.length > 1 ? Number(url.pathname.slice(1)) : null,
   };

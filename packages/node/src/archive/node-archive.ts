@@ -12,7 +12,7 @@ import type { NodePlugins } from '../plugins/index.ts';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
 import { type AllSettings, settingName, UsageError } from '../settings/index.ts';
 import { Archiver } from './archiver.ts';
-import { openArchive } from './open-archive.ts';
+import { openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
 /** Retention treats a gap between two checkpoints as a jump of time if it exceeds the backup interval, or a day, by this much. */
@@ -28,6 +28,7 @@ export class NodeArchive {
   readonly #platform: Platform;
   readonly #uploader: ArchiveUploader;
   readonly #everyMs: number;
+  readonly #store: CheckpointArchive;
   #archiver: Archiver | null = null;
   #receivedBytes = 0;
 
@@ -39,6 +40,7 @@ export class NodeArchive {
     const logger = platform.logger.with({ archive: archive.location });
     this.#location = archive.location;
     this.#platform = { ...platform, logger };
+    this.#store = archive;
     this.#everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
     this.#uploader = new ArchiveUploader(new ArchiveClient(archive, platform), {
       retention: { generations, days },
@@ -71,20 +73,23 @@ export class NodeArchive {
       const rule = 'needs a state machine with snapshots, because an archive holds checkpoints';
       throw new UsageError(settingName(settings, 'archive'), undefined, rule);
     }
-    const archive =
-      settings.archive === undefined ? plugins.given.archive : await openArchive(settings.archive);
-    invariant(archive !== undefined, 'an archive is configured');
+    const { archive: location, data } = settings;
+    const store = location === undefined ? plugins.given.archive : await openArchive(location, data);
+    invariant(store !== undefined, 'an archive is configured');
+    const archive = withLoggedWarnings(store, platform.logger);
     plugins.use('archive', [archive]);
     return new NodeArchive(archive, settings, platform);
   }
 
   get status(): ArchiveStatus {
     const unknown = { index: null, ageMs: null, bytes: null, error: null, uploads: { done: 0, failed: 0 } };
+    const status = this.#archiver?.status ?? unknown;
     return {
       location: this.#location,
       logIndex: null,
-      warnings: [],
-      ...(this.#archiver?.status ?? unknown),
+      ...status,
+      // Only the leader writes, so the store's warnings would go stale on a follower.
+      warnings: status.index === null ? [] : (this.#store.warnings ?? []),
       sentBytes: this.#uploader.uploadedBytes,
       receivedBytes: this.#receivedBytes,
     };

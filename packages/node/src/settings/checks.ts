@@ -13,6 +13,7 @@ import {
 import { normalizeEventFlags } from '@smalti/keyspace';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { isLoopback, isWildcard, splitAddress } from '../service/index.ts';
+import { s3UrlIn, whyNoPath } from './archive-location.ts';
 import { mistypedIn, unreplacedIn } from './typing-hints.ts';
 
 /** Parses a value as it was given. @throws RangeError with the rule that the value breaks. */
@@ -38,12 +39,16 @@ export const path: Check<string> = (value) => {
   return name;
 };
 
-/** Accepts a directory or an S3 URL. `@smalti/storage-s3` checks the rest of the URL. */
+/** Accepts a path or an S3 URL. `@smalti/storage-s3` checks the rest of the URL. */
 export const archiveLocation: Check<string> = (value) => {
-  const [, scheme] = /^([a-z][a-z0-9+]+):\/\//i.exec(text(value)) ?? [];
-  if (scheme === undefined) return path(value);
-  if (scheme !== 's3') throw new RangeError('must be a directory, or a URL such as s3://bucket/prefix');
-  return text(value);
+  if (typeof value === 'object' && value !== null)
+    throw new RangeError('must be a string; give the result of s3Archive(options) as plugins.archive');
+  const location = text(value);
+  const url = s3UrlIn(location);
+  if (url !== null) return url;
+  const rule = whyNoPath(location);
+  if (rule !== null) throw new RangeError(rule);
+  return path(location);
 };
 
 const BOOLEANS = new Map([

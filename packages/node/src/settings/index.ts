@@ -15,5 +15,5 @@ export type {
   TlsFiles,
 } from './settings.ts';
 export type { Flags } from './take.ts';
-export { oddWordIn } from './typing-hints.ts';
+export { oddWordIn, withoutSecrets } from './typing-hints.ts';
 export { UsageError } from './usage-error.ts';

@@ -33,7 +33,14 @@ export function unreplacedIn(path: string): string | null {
 export function oddWordIn(args: readonly string[]): { readonly word: string; readonly why: string } | null {
   for (const [i, arg] of args.entries()) {
     const why = /token$/.test(args[i - 1] ?? '') ? null : unseenIn(arg);
-    if (why !== null) return { word: arg.replace(/=.*/s, '=…'), why };
+    if (why !== null) return { word: withoutSecrets(arg).replace(/=.*/s, '=…'), why };
   }
   return null;
+}
+
+/** Hides the parts of a URL that may hold a secret: the user with the password, and the query. The URL may be mistyped. */
+export function withoutSecrets(text: string): string {
+  return text
+    .replace(/[?;](?=[\w-]+=).*/s, (query) => (query.includes('@') ? '@***' : `${query[0]}***`))
+    .replace(/^(.*?:\/+|(?=[^/]*:)).*@/s, '$1***@');
 }

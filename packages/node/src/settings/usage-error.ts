@@ -1,6 +1,8 @@
 import { inspect } from 'node:util';
 import { SmaltiError } from '@smalti/core';
-import { unseenIn } from './typing-hints.ts';
+import { unseenIn, withoutSecrets } from './typing-hints.ts';
+
+const SECRET_FIELD = /secret|password|token|credentials/i;
 
 /** A flag or a key of the config file is invalid. The code is `BAD_OPTION`, and the process exits with status 2. */
 export class UsageError extends SmaltiError {
@@ -19,14 +21,16 @@ export class UsageError extends SmaltiError {
 }
 
 function show(value: unknown): string {
-  const text = serialize(value).replaceAll(/:\/\/[^,\s]*@/g, '://***@');
+  const text =
+    typeof value === 'string' ? serialize(withoutSecrets(value)) : withoutSecrets(serialize(value));
   return text.length > 80 ? `${text.slice(0, 80)}…` : text;
 }
 
 /** JSON cannot show NaN, functions, bigints or circular objects. */
 function serialize(value: unknown): string {
   try {
-    if (typeof value === 'string' || typeof value === 'object') return JSON.stringify(value);
+    if (typeof value === 'string' || typeof value === 'object')
+      return JSON.stringify(value, (key, field) => (SECRET_FIELD.test(key) ? '***' : field));
   } catch {}
   return inspect(value, { depth: 0, breakLength: Number.POSITIVE_INFINITY });
 }
