@@ -6,6 +6,13 @@
 # Their page is at http://127.0.0.1:8001/, and the token for changes is what this prints:
 #
 #   docker compose -f apps/node-cluster/deploy/compose.yaml exec n1 cat /key/admin.token
+#
+# For backups and a password, set the variables under `environment` in the file `.env` beside this one, as in
+#
+#   SMALTI_PASSWORD=...
+#   SMALTI_ARCHIVE=s3://backups/orders?region=eu-west-1
+#   AWS_ACCESS_KEY_ID=...
+#   AWS_SECRET_ACCESS_KEY=...
 name: smalti
 
 x-node: &node
@@ -21,6 +28,15 @@ x-node: &node
       exec smalti node --id="$$HOSTNAME" --peers=n1=n1:9001,n2=n2:9001,n3=n3:9001
       --listen=0.0.0.0:9001 --resp=0.0.0.0:7001 --http=0.0.0.0:8001
       --data=/data --key-file=/key/group.key --admin-token-file=/key/admin.token
+  # These come from the shell or from `.env`, and stay unset otherwise.
+  environment:
+    - SMALTI_PASSWORD
+    - SMALTI_ARCHIVE
+    - AWS_ACCESS_KEY_ID
+    - AWS_SECRET_ACCESS_KEY
+    - AWS_SESSION_TOKEN
+    - AWS_REGION
+    - AWS_ENDPOINT_URL_S3
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true

@@ -4,6 +4,15 @@
 #     --from-literal=group.key="$(openssl rand -hex 32)" --from-literal=admin.token="$(openssl rand -hex 32)"
 #   kubectl apply -f kubernetes.yaml
 #
+# Without the secret `smalti-env`, the nodes make no backups and ask for no password. Its keys become their variables, and can set any flag:
+#
+#   kubectl create secret generic smalti-env \
+#     --from-literal=SMALTI_PASSWORD="$(openssl rand -hex 32)" \
+#     --from-literal=SMALTI_ARCHIVE='s3://backups/orders?region=eu-west-1' \
+#     --from-literal=AWS_ACCESS_KEY_ID=... --from-literal=AWS_SECRET_ACCESS_KEY=...
+#
+# Pods read it when they start: after a change, run `kubectl rollout restart statefulset smalti`.
+#
 # Clients connect to `smalti-clients`, port 7001 for the Redis protocol and 8001 for HTTP.
 apiVersion: v1
 kind: Service
@@ -42,6 +51,8 @@ spec:
     metadata: { labels: { app: smalti } }
     spec:
       terminationGracePeriodSeconds: 30
+      # For an IAM role in place of an access key, name its service account here, and add `&auth=role` to SMALTI_ARCHIVE.
+      # serviceAccountName: smalti
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -60,6 +71,7 @@ spec:
           env:
             - { name: POD, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: POD_IPS, valueFrom: { fieldRef: { fieldPath: status.podIPs } } }
+          envFrom: [{ secretRef: { name: smalti-env, optional: true } }]
           # The first three found the group. Pods that come when there are more replicas join it.
           # [::] accepts IPv4 too, but cannot be bound where IPv6 is disabled.
           command: [sh, -c]

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { NodeSettings } from '@smalti/node/internal';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { runProgram } from '../../src/program/index.ts';
 
@@ -16,6 +16,7 @@ beforeAll(() => {
   for (const name of ['group.key', 'admin.token']) writeFileSync(join(place, name), 'k'.repeat(32));
 });
 
+afterEach(() => vi.unstubAllEnvs());
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 
 /** Returns the arguments that a shell passes to the program. The key and token are in a folder of this test. */
@@ -97,6 +98,24 @@ describe('the deployment files', () => {
       });
     }
     expect(nodes).toHaveLength(3);
+  });
+
+  it.each([
+    ['kubernetes.yaml', /secret generic (\S+) \\\n.*SMALTI_PASSWORD[\s\S]*envFrom: .*secretRef: { name: \1,/],
+    ['smalti.service', /Without the file (\S+),[\s\S]*\nEnvironmentFile=-\1\n/],
+    [
+      'compose.yaml',
+      /\n {2}environment:\n {4}- SMALTI_PASSWORD\n {4}- SMALTI_ARCHIVE\n {4}- AWS_ACCESS_KEY_ID\n/,
+    ],
+  ])('pass the archive and the password that %s shows to the node', async (name, wiring) => {
+    expect(read(name)).toMatch(wiring);
+    for (const [, variable = '', value] of read(name).matchAll(/^#.*\b(SMALTI_\w+)=['"]?([^'"\n]+)/gm))
+      vi.stubEnv(variable, value);
+    const flags = '--id=n1 --bootstrap --listen=9001 --http=8001 --data=/data --key-file=/key/group.key';
+    expect(await settingsOf(wordsOf(`smalti node ${flags}`, {}))).toMatchObject({
+      archive: 's3://backups/orders?region=eu-west-1',
+      passwords: [expect.any(String)],
+    });
   });
 
   it('make Docker build the image once, and never pull it', () => {
