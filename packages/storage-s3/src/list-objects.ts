@@ -85,7 +85,10 @@ async function readPage(
   if (!page.objects.some(({ isCold }) => isCold)) return page;
   // AWS shows restored copies only on request. Other servers may reject that header, so it is sent only when it matters.
   const detailed = await client.send({ ...request, headers: RESTORE_STATUS }, signal);
-  return detailed.status === 200 ? parsePage(client, detailed, prefix) : page;
+  if (detailed.status === 200) return parsePage(client, detailed, prefix);
+  const refusal = client.refusal(detailed);
+  if (refusal.retryable) throw refusal;
+  return page;
 }
 
 function parsePage(client: S3Client, { what, body }: S3Response, prefix: string): Page {

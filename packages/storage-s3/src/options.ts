@@ -62,6 +62,15 @@ const MAX_PAGE_KEYS = 1_000;
 const PARAMETERS = ['endpoint', 'region', 'addressing', 'auth', 'sse', 'sseKmsKeyId'] as const;
 const S3_URL = /^s3:\/\/([^/?]*)([^?]*)(?:\?(.*))?$/is;
 const PREFIX_SEGMENT = /^(?!\.\.?$)[\w.=-]+$/;
+/** The domains of the AWS partitions outside `amazonaws.com`, by the first words of their regions' names. */
+const PARTITION_DOMAINS = Object.entries({
+  'cn-': 'amazonaws.com.cn',
+  'eusc-': 'amazonaws.eu',
+  'us-iso-': 'c2s.ic.gov',
+  'us-isob-': 'sc2s.sgov.gov',
+  'us-isof-': 'csp.hci.ic.gov',
+  'eu-isoe-': 'cloud.adc-e.uk',
+});
 const HOST_ADVICE =
   'name a server other than AWS as in s3://bucket/prefix?endpoint=https://s3.example.com:9000';
 
@@ -87,7 +96,8 @@ export function settingsOf(options: S3ArchiveOptions): S3Settings {
   const addressing =
     oneOf(location, 'addressing', given, ['path', 'virtual']) ??
     (endpoint === '' && /^[a-z0-9-]+$/.test(bucket) ? 'virtual' : 'path');
-  const server = endpoint || `https://s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const domain = PARTITION_DOMAINS.find(([start]) => region.startsWith(start))?.[1] ?? 'amazonaws.com';
+  const server = endpoint || `https://s3.${region}.${domain}`;
   const usesRole = oneOf(location, 'auth', given, ['key', 'role']) === 'role';
   if (usesRole && options.credentials !== undefined)
     throw badOption(`${location}: auth=role cannot be given with credentials; give only one of them`);

@@ -4,7 +4,14 @@ import { SmaltiError, toHex } from '@smalti/core';
 import { AwsV4Signer } from 'aws4fetch';
 import { flawIn, type S3Credentials, trimCredentials } from './credentials.ts';
 import type { S3Settings } from './options.ts';
-import { codeOf, explainRefusal, explainUnreachable, reasonOf, type S3Response } from './s3-response.ts';
+import {
+  codeOf,
+  explainRefusal,
+  explainUnreachable,
+  isExpiredToken,
+  reasonOf,
+  type S3Response,
+} from './s3-response.ts';
 
 /** The maximum size of a response. No valid response is larger. */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024;
@@ -54,7 +61,7 @@ export class S3Client {
   refusal(response: S3Response): SmaltiError {
     const { reason, retryable } = explainRefusal(response, this.settings);
     const code = codeOf(response);
-    if (code === 'ExpiredToken') this.settings.credentials.expire?.();
+    if (isExpiredToken(code)) this.settings.credentials.expire?.();
     return this.failure(
       response.what,
       reason,
@@ -109,7 +116,11 @@ export class S3Client {
  * the newer headers, so those are used only where OpenSSL's FIPS mode forbids MD5.
  */
 async function checksumHeader(body: Uint8Array, sha256: Uint8Array): Promise<Record<string, string>> {
-  if (getFips()) return { 'x-amz-checksum-sha256': Buffer.from(sha256).toString('base64') };
+  if (getFips())
+    return {
+      'x-amz-sdk-checksum-algorithm': 'SHA256',
+      'x-amz-checksum-sha256': Buffer.from(sha256).toString('base64'),
+    };
   const md5 = createHash('md5');
   for (let at = 0; at < body.length; at += MD5_SLICE_BYTES) {
     if (at > 0) await setImmediate();

@@ -16,7 +16,7 @@ export interface S3Response {
 /** An error document has its code and message within this many bytes. */
 const MAX_ERROR_BYTES = 16 * 1024;
 const MAX_MESSAGE_LENGTH = 300;
-const RETRYABLE_STATUS = new Set([408, 409, 429, 500, 502, 503, 504]);
+const RETRYABLE_STATUS = new Set([408, 409, 429, 500, 502, 503, 504, 509]);
 const RETRYABLE_CODES = new Set([
   'RequestTimeout',
   'SlowDown',
@@ -24,8 +24,9 @@ const RETRYABLE_CODES = new Set([
   'IncompleteBody',
   'BadDigest',
   'XAmzContentSHA256Mismatch',
-  'KMS.ThrottlingException',
 ]);
+/** AWS sends these codes with status 400, for example `ThrottlingException` and `KMS.ThrottlingException`. */
+const THROTTLING_CODE = /Throttl(ing|ed)/;
 const ENDPOINT_ADVICE = 'a server other than AWS needs ?endpoint=https://HOST after s3://bucket/prefix';
 const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -35,7 +36,6 @@ const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map(
     SignatureDoesNotMatch:
       'check the credentials, especially the secret key, and that no proxy changes the Host header or the path',
     InvalidToken: 'the session token is invalid: correct AWS_SESSION_TOKEN, or unset it for a permanent key',
-    ExpiredToken: 'the temporary credentials have expired: renew them, or use auth=role, which renews them',
     InvalidObjectState:
       'the object is in cold storage, such as Glacier: restore it there first, and exempt the archive from lifecycle transitions',
   }),
@@ -43,12 +43,17 @@ const ADVICE_BY_CODE: ReadonlyMap<string, string> = new Map(
 const DENIAL_HINTS: Readonly<Record<string, string>> = {
   PutObject: '; the bucket may also require sse, or permission to use its KMS key',
   GetObject: '; an object under a KMS key also needs kms:Decrypt',
-  DeleteObject: '; Object Lock may also protect the object',
+  DeleteObject: '; a bucket policy that denies s3:DeleteObjectVersion may also prevent it',
 };
 
 /** Returns the code of an error document, or an empty string. */
 export function codeOf(response: S3Response): string {
   return /^[\w.]{1,64}$/.exec(textOf(headOf(response), 'Code') ?? '')?.[0] ?? '';
+}
+
+/** Returns true if the error code means that the temporary credentials must be renewed. */
+export function isExpiredToken(code: string): boolean {
+  return code === 'ExpiredToken' || code === 'TokenRefreshRequired';
 }
 
 /** A 404 can also mean a missing bucket, or a proxy without a route. */
@@ -78,8 +83,8 @@ export function explainRefusal(
 ): { readonly reason: string; readonly retryable: boolean } {
   const { status } = response;
   const code = codeOf(response);
-  const isOutage = RETRYABLE_STATUS.has(status) || RETRYABLE_CODES.has(code);
-  const isRenewable = code === 'ExpiredToken' && settings.credentials.expire !== undefined;
+  const isOutage = RETRYABLE_STATUS.has(status) || RETRYABLE_CODES.has(code) || THROTTLING_CODE.test(code);
+  const isRenewable = isExpiredToken(code) && settings.credentials.expire !== undefined;
   const advice = isOutage ? 'the server is overloaded or unavailable' : adviceFor(response, code, settings);
   return {
     reason: `${`HTTP ${status} ${code}`.trim()}; ${advice}${messageOf(response)}`,
@@ -117,6 +122,8 @@ function adviceFor(response: S3Response, code: string, settings: S3Settings): st
   if (/^[\w-]+$/.test(region) && region !== settings.region) return `set the region to ${region}`;
   if (code === 'RequestTimeTooSkewed')
     return `correct this machine's clock; the server's time is ${headers.get('date') ?? 'unknown'}`;
+  if (isExpiredToken(code))
+    return 'the temporary credentials have expired: renew them, or use auth=role, which renews them';
   const flaw = /^(Signature|InvalidAccessKey|InvalidToken|Authorization)/.test(code) && flawIn(credentials);
   const known = flaw || ADVICE_BY_CODE.get(code);
   if (known) return known;

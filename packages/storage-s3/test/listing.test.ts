@@ -117,3 +117,12 @@ it.each([
   });
   expect((await listAll(archive)).filter(({ isCold }) => isCold).map(({ key }) => key)).toEqual(cold);
 });
+
+it('does not mark objects as cold if the request for their restored copies is throttled', async () => {
+  const { archive } = await mockServer(({ headers }) =>
+    'x-amz-optional-object-attributes' in headers
+      ? [503, errorBody('SlowDown')]
+      : listing(entry('a', '<StorageClass>GLACIER</StorageClass>')),
+  );
+  await expect(listAll(archive)).rejects.toMatchObject({ code: 'ARCHIVE_FAILED', retryable: true });
+});

@@ -21,6 +21,13 @@ it.each([
     '',
   ],
   [' "S3://b/x"\r\n', { AWS_REGION: '"eu-west-1"\n' }, 'https://b.s3.eu-west-1.amazonaws.com', 'x/'],
+  ['s3://b?region=us-gov-west-1', {}, 'https://b.s3.us-gov-west-1.amazonaws.com', ''],
+  ['s3://b?region=cn-north-1', {}, 'https://b.s3.cn-north-1.amazonaws.com.cn', ''],
+  ['s3://b?region=eusc-de-east-1', {}, 'https://b.s3.eusc-de-east-1.amazonaws.eu', ''],
+  ['s3://b?region=us-iso-east-1', {}, 'https://b.s3.us-iso-east-1.c2s.ic.gov', ''],
+  ['s3://b?region=us-isob-east-1', {}, 'https://b.s3.us-isob-east-1.sc2s.sgov.gov', ''],
+  ['s3://b?region=eu-isoe-west-1', {}, 'https://b.s3.eu-isoe-west-1.cloud.adc-e.uk', ''],
+  ['s3://b?region=us-isof-south-1', {}, 'https://b.s3.us-isof-south-1.csp.hci.ic.gov', ''],
   ['s3://b?addressing=path', {}, 'https://s3.us-east-1.amazonaws.com/b', ''],
   ['s3://b/x?addressing=virtual', { AWS_ENDPOINT_URL: 'https://s3.test:9/\n' }, 'https://b.s3.test:9', 'x/'],
 ])('resolves %j with the variables %j', (url, variables, bucketUrl, prefix) => {

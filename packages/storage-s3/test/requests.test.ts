@@ -1,5 +1,6 @@
-import { createHash } from 'node:crypto';
-import { afterEach, expect, it, vi } from 'vitest';
+import nodeCrypto, { createHash } from 'node:crypto';
+import { syncBuiltinESMExports } from 'node:module';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { S3ArchiveOptions } from '../src/index.ts';
 import { CREDENTIALS, errorBody, mockServer, signal } from './mock-server.ts';
 
@@ -17,6 +18,22 @@ it('sends the checksum that Object Lock requires', async () => {
   const body = Buffer.alloc(2_500_000, 'seven b').subarray(3);
   await archive.put('a', body, signal);
   expect(requests[0]?.headers['content-md5']).toBe(createHash('md5').update(body).digest('base64'));
+});
+
+it('sends and announces a SHA-256 checksum instead in FIPS mode', async () => {
+  const { archive, requests } = await mockServer(() => [200, '']);
+  const getFips = vi.spyOn(nodeCrypto, 'getFips').mockReturnValue(1);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    getFips.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await archive.put('a', BYTE, signal);
+  expect(requests[0]?.headers).not.toHaveProperty('content-md5');
+  expect(requests[0]?.headers).toMatchObject({
+    'x-amz-sdk-checksum-algorithm': 'SHA256',
+    'x-amz-checksum-sha256': createHash('sha256').update(BYTE).digest('base64'),
+  });
 });
 
 it.each<[Partial<S3ArchiveOptions>, string | undefined, string | undefined]>([
@@ -74,32 +91,34 @@ it.each([
   await expect(archive.put('a', BYTE, signal)).rejects.toThrow(message);
 });
 
-it('takes the credentials of a role from the AWS SDK, and fetches new ones when the server finds them expired', async () => {
-  let issued = 0;
-  const container = await mockServer(() => {
-    const key = { AccessKeyId: 'ASIAROLE', SecretAccessKey: 'hidden', Token: `token-${++issued}` };
-    return [200, JSON.stringify({ ...key, Expiration: new Date(Date.now() + 3_600_000) })];
-  });
-  // Leave the SDK no source of credentials but this test's server.
-  for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
-  for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
-    vi.stubEnv(name, `${import.meta.filename}.none`);
-  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
-  vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', `${container.endpoint}/role`);
-  let expired = '';
-  const { archive, requests } = await mockServer(
-    ({ headers }) =>
-      headers['x-amz-security-token'] === expired ? [400, errorBody('ExpiredToken')] : [200, ''],
-    { url: 's3://b?auth=role', credentials: undefined },
-  );
-  expect(issued).toBe(0);
-  await archive.put('a', BYTE, signal);
-  expired = 'token-1';
-  await expect(archive.put('a', BYTE, signal)).rejects.toMatchObject({ retryable: true });
-  await archive.put('a', BYTE, signal);
-  expect(requests.map(({ headers }) => headers['x-amz-security-token'])).toEqual([
-    'token-1',
-    'token-1',
-    'token-2',
-  ]);
-});
+it.each(['ExpiredToken', 'TokenRefreshRequired'])(
+  'takes the credentials of a role from the AWS SDK, and fetches new ones after %s',
+  async (code) => {
+    let issued = 0;
+    const container = await mockServer(() => {
+      const key = { AccessKeyId: 'ASIAROLE', SecretAccessKey: 'hidden', Token: `token-${++issued}` };
+      return [200, JSON.stringify({ ...key, Expiration: new Date(Date.now() + 3_600_000) })];
+    });
+    // Leave the SDK no source of credentials but this test's server.
+    for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) vi.stubEnv(name, undefined);
+    for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE'])
+      vi.stubEnv(name, `${import.meta.filename}.none`);
+    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+    vi.stubEnv('AWS_CONTAINER_CREDENTIALS_FULL_URI', `${container.endpoint}/role`);
+    let expired = '';
+    const { archive, requests } = await mockServer(
+      ({ headers }) => (headers['x-amz-security-token'] === expired ? [400, errorBody(code)] : [200, '']),
+      { url: 's3://b?auth=role', credentials: undefined },
+    );
+    expect(issued).toBe(0);
+    await archive.put('a', BYTE, signal);
+    expired = 'token-1';
+    await expect(archive.put('a', BYTE, signal)).rejects.toMatchObject({ retryable: true });
+    await archive.put('a', BYTE, signal);
+    expect(requests.map(({ headers }) => headers['x-amz-security-token'])).toEqual([
+      'token-1',
+      'token-1',
+      'token-2',
+    ]);
+  },
+);

@@ -16,6 +16,9 @@ it.each<[string, Response]>([
 
 it.each<[Response, RegExp, boolean]>([
   [[503, errorBody('SlowDown')], /HTTP 503 SlowDown; the server is overloaded/, true],
+  [[400, errorBody('ThrottlingException')], /the server is overloaded/, true],
+  [[400, errorBody('KMS.ThrottlingException')], /the server is overloaded/, true],
+  [[509, ''], /the server is overloaded/, true],
   [[206, 'abc', { 'content-range': 'bytes 0-2/7' }], /wrong range/, true],
   [[404, 'no route'], /HTTP 404; check the endpoint/, false],
   [
@@ -31,6 +34,7 @@ it.each<[Response, RegExp, boolean]>([
   ],
   [[302, '', { location: 'https://login.test/?token=t' }], /redirects to https:\/\/login.test, /, false],
   [[400, errorBody('ExpiredToken')], /credentials have expired/, false],
+  [[400, errorBody('TokenRefreshRequired')], /credentials have expired/, false],
   [[400, errorBody('KMS.DisabledException')], /KMS.DisabledException; check sseKmsKeyId/, false],
   [
     [403, errorBody('AccessDenied', '<Message>AKIATEST may not</Message>')],
@@ -66,6 +70,11 @@ it.each<[string, Record<string, string>]>([
 it('reports an object in cold storage', async () => {
   const { archive } = await mockServer(() => [403, errorBody('InvalidObjectState')]);
   await expect(readRange(archive)).rejects.toMatchObject({ retryable: false, details: { isCold: true } });
+});
+
+it('names the policy that can deny a deletion although s3:DeleteObject is allowed', async () => {
+  const { archive } = await mockServer(() => [403, errorBody('AccessDenied')]);
+  await expect(archive.delete('a', signal)).rejects.toThrow(/s3:DeleteObject;.* s3:DeleteObjectVersion/);
 });
 
 it('takes a denied key for missing only if the listing lacks it', async () => {
