@@ -1,5 +1,5 @@
 import type { NodeParts } from '@smalti/node';
-import { runBackup, runRestore, runVerify } from './backup/index.ts';
+import { forNodeUser, runBackup, runRestore, runVerify } from './backup/index.ts';
 import { runBench } from './bench/index.ts';
 import { runClient } from './client/index.ts';
 import { runDoctor } from './doctor/index.ts';
@@ -41,8 +41,15 @@ export async function runCommand(parts: NodeParts): Promise<void> {
       doctor: (settings) => runDoctor(withParts(settings), output),
       backup: (settings) => runBackup(settings, output),
       verify: (settings) => runVerify(settings, output),
-      restore: (settings, keys) => runRestore(withParts(settings), keys, output),
-      recover: (settings, keys) => runRecover(withParts(settings), keys, output, terminal()),
+      restore: (settings, keys) =>
+        forNodeUser(settings, output, () => runRestore(withParts(settings), keys, output)),
+      recover(settings, keys) {
+        const recover = () => runRecover(withParts(settings), keys, output, terminal());
+        const { into, keyFile, data: predecessor } = settings;
+        return into === null
+          ? recover()
+          : forNodeUser({ data: into.data, keyFile, predecessor }, output, recover);
+      },
     },
     output,
   );

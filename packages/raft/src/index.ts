@@ -43,6 +43,7 @@ export type {
 export type { Order, OrderOptions } from './api/orders.ts';
 export type { CommandPreparer, MachineFork, PreparationLimits, Prepared } from './api/preparer.ts';
 export type { Answerer, GroupQuestions } from './api/questions.ts';
+export type { RestoreRecord } from './api/restore-record.ts';
 export type {
   MachineFailureStatus,
   SkipOptions,

@@ -199,6 +199,8 @@ class Node implements SmaltiNode {
       groups,
       named,
       bootstrap,
+      bootstrapWarning: join.bootstrapWarning,
+      restored: join.restored,
       leadsAloneAtOnce:
         join.leadAloneAtOnce === true &&
         contacts.length === 0 &&

@@ -11,7 +11,15 @@ import {
   toNetworkId,
   toPeerId,
 } from '@smalti/core';
-import { createMachine, DirectoryStores, groupsOf, NodePlugins, recordMachine } from '@smalti/node/internal';
+import {
+  createMachine,
+  DirectoryStores,
+  groupsOf,
+  NodePlugins,
+  RestoreMarker,
+  recordMachine,
+  storeId,
+} from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { Founder } from '@smalti/raft';
 import type { OfflineSettings } from '../settings/index.ts';
@@ -54,6 +62,10 @@ export class NewNode {
     const [group] = groupsOf(toNetworkId(network), keys, platform.hasher, signature);
     invariant(group !== undefined, 'a group must have a key');
     const node = toPeerId(id);
+    const cluster = toHex(platform.random.bytes(16)) as ClusterId;
+    await RestoreMarker.create(data, cluster);
+    // A program that opens the directory would otherwise derive another id from its address.
+    await storeId(data, id);
     const stores = new DirectoryStores(data, new NodePlugins(plugins));
     const log = await stores.openLog(platform, { node }, folder);
     const { incarnation } = log.identity;
@@ -71,7 +83,6 @@ export class NewNode {
       await stores.release();
       throw error;
     }
-    const cluster = toHex(platform.random.bytes(16)) as ClusterId;
     const founder = {
       cluster,
       group,

@@ -18,7 +18,7 @@ import type { RestoreSettings } from '../settings/index.ts';
 import { ArchiveSource } from './archive-source.ts';
 import { BackupFile, type Stdin } from './backup-file.ts';
 import { called, NewNode } from './new-node.ts';
-import { startCommands } from './start-commands.ts';
+import { type MadeNode, startCommands } from './start-commands.ts';
 
 /** A node under construction, and its initial checkpoint. */
 interface Restored extends Target {
@@ -83,7 +83,8 @@ export async function runRestore(
   } finally {
     for (const release of held) await release();
   }
-  printResult({ ...settings, file: name }, restored, output);
+  const fromArchive = source instanceof ArchiveSource ? file : undefined;
+  printResult({ ...settings, file: name, fromArchive }, restored, output);
   if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored.old));
   return ExitCode.done;
 }
@@ -109,7 +110,11 @@ function lossWarning({ cluster, time }: CheckpointRoot): string {
   );
 }
 
-function printResult(settings: RestoreSettings, { node, old, checkpoint }: Restored, output: Output): void {
+function printResult(
+  settings: RestoreSettings & Pick<MadeNode, 'fromArchive'>,
+  { node, old, checkpoint }: Restored,
+  output: Output,
+): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
   const { index } = checkpoint.manifest.anchor;

@@ -1,5 +1,5 @@
-import { splitAddress } from '@smalti/node/internal';
-import { showCommand } from '../program/index.ts';
+import { showCommand, splitAddress } from '@smalti/node/internal';
+import type { UsualSettings } from '../settings/index.ts';
 
 /** A node whose directory was created, and that has yet to be started. */
 export interface MadeNode {
@@ -12,10 +12,13 @@ export interface MadeNode {
   readonly listen: string;
   /** The address at which peers will reach the node; empty if the node determines its address at run time. */
   readonly address: string;
-  /** The config module, which the node needs for its plugins and its state machine. */
+  /** The config file or module, which the node needs for its plugins and its state machine. */
   readonly config?: string | undefined;
   /** Set if the node runs a custom state machine, and therefore has no Redis port. */
   readonly machine?: unknown;
+  readonly usual?: UsualSettings | undefined;
+  /** The location of the archive that the node was restored from, or undefined if it was restored from something else. */
+  readonly fromArchive?: string | undefined;
 }
 
 /** The client port numbers are lower than the peer port by these offsets, as with `smalti start`. */
@@ -24,29 +27,44 @@ const HTTP = 1_000;
 const FIRST_FREE_PORT = 1_024;
 const USUAL_PORT = 9_001;
 
-/** Returns instructions with the complete commands that start the node and join other nodes to its cluster. */
+/** Returns instructions for starting the new cluster: with the flags that its nodes had, or with complete commands. */
 export function startCommands(node: MadeNode): string {
-  const { id, data, cluster, network, keyFile, listen, address } = node;
+  const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const { port } = splitAddress(listen);
   const base = port - RESP < FIRST_FREE_PORT ? USUAL_PORT : port;
-  const advertised = address !== '' && address !== listen ? ['--advertise', address] : [];
   const common = ['--cluster', cluster, '--key-file', keyFile];
-  if (network !== 'smalti') common.push('--network', network);
-  if (node.config !== undefined) common.push('--config', node.config);
-  const resp = (address: string) => (node.machine === undefined ? ['--resp', address] : []);
-  const own = ['--id', id, '--listen', listen, ...advertised, '--data', data, ...common];
-  const clients = [...resp(`127.0.0.1:${base - RESP}`), '--http', `127.0.0.1:${base - HTTP}`];
-  const join = address === '' ? `HOST:${port}` : address;
-  const others = [
-    ...'--id ID --data DIR --listen HOST:PORT'.split(' '),
-    ...resp('HOST:PORT'),
-    '--http',
-    'HOST:PORT',
-  ];
+  if (network !== 'smalti' || usual.network !== undefined) common.push('--network', network);
+  if (node.fromArchive !== undefined && !usual.hasArchive) common.push('--archive', node.fromArchive);
+  const hasResp = node.machine === undefined;
+
+  const own = ['--id', id, '--listen', listen];
+  if (address !== '' && address !== listen) own.push('--advertise', address);
+  own.push('--data', data, ...common);
+  if (config !== undefined) own.push('--config', config);
+  if (hasResp && !usual.hasHttp && !usual.hasResp) own.push('--resp', `127.0.0.1:${base - RESP}`);
+  if (!usual.hasHttp) own.push('--http', `127.0.0.1:${base - HTTP}`);
+
+  const others = ['--join', address === '' ? `HOST:${port}` : address, ...common];
+  // This node's file would give another node this node's advertised address, or make it bootstrap.
+  if (config !== undefined) others.push('--config', usual.isForOneNode ? 'ITS_CONFIG' : config);
+  others.push('--id', 'ID', '--data', 'DIR', '--listen', 'HOST:PORT');
+  if (hasResp) others.push('--resp', 'HOST:PORT');
+  others.push('--http', 'HOST:PORT');
+
+  const pinned =
+    usual.cluster === undefined
+      ? ''
+      : `first change the setting cluster of all nodes from ${usual.cluster} to ${cluster}\n`;
+  const otherNetwork =
+    usual.network === undefined || usual.network === network
+      ? ''
+      : `warning: the node belongs to the network ${network}, but its settings name ${usual.network}; to use that one, restore again with --network\n`;
   return (
-    `start the node with this command, and adjust the client addresses if needed:\n` +
-    `  ${showCommand(['smalti', 'node', ...own, ...clients])}\n` +
-    `start each other node with an empty directory, and replace the words in capitals:\n` +
-    `  ${showCommand(['smalti', 'node', '--join', join, ...common, ...others])}\n`
+    `${otherNetwork}${pinned}start ${id} on this directory and the other nodes on empty ones, with their usual flags and in any order. With --peers or ` +
+    '--discover they form the new cluster; no node of the old one may run\n' +
+    'or start the node with this command, and add its usual flags for addresses, TLS, passwords and the admin token:\n' +
+    `  ${showCommand(['smalti', 'node', ...own])}\n` +
+    'then start each other node with an empty directory, and replace the words in capitals:\n' +
+    `  ${showCommand(['smalti', 'node', ...others])}\n`
   );
 }

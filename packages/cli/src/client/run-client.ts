@@ -18,6 +18,7 @@ export async function runClient(settings: ClientSettings, output: Output): Promi
   if (!answer.ok) return printFailure(answer.failure, settings.json, output);
   if (settings.json) output.out(jsonText(answer.body));
   else output.out(`${summary(command, answer.body)}${showMembers(answer.body)}`);
+  if (typeof answer.body.warning === 'string') output.error(`warning: ${answer.body.warning}\n`);
   return ExitCode.done;
 }
 

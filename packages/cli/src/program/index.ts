@@ -1,3 +1,2 @@
 export { ExitCode } from './exit-codes.ts';
 export { type Actions, errorLine, exitCodeOf, type Output, runProgram } from './program.ts';
-export { showCommand } from './show-command.ts';

@@ -30,6 +30,7 @@ import {
   type DoctorSettings,
   dashed,
   doctorSettings,
+  newNodeFlags,
   type RecoverSettings,
   type RestoreSettings,
   recoverSettings,
@@ -119,16 +120,7 @@ async function runBackupCommand(
   if (name === 'backup') return actions.backup(backupSettings(file, await withNodeConfig(given, ['http'])));
   if (name === 'verify')
     return actions.verify(verifySettings(file, await withNodeConfig(given, ['archive'])));
-  const flags = await withNodeConfig(given, [
-    'id',
-    'data',
-    'listen',
-    'advertise',
-    'keyFile',
-    'network',
-    'group',
-    'archive',
-  ]);
+  const flags = await newNodeFlags(file, given);
   if (name === 'recover') {
     const settings = recoverSettings(file, flags);
     return actions.recover(settings, readKeyFile(settings.keyFile));

@@ -137,7 +137,7 @@ async function makeNode(
 }
 
 function nextSteps(
-  { network, keyFile, config, machine }: RecoverSettings,
+  { network, keyFile, config, machine, usual }: RecoverSettings,
   { directory, id, last, members }: Findings,
   made: NewPlace & { readonly cluster: string },
 ): string {
@@ -149,7 +149,7 @@ function nextSteps(
         'revive the old cluster alongside the new one\n';
   return (
     `${made.data}: created ${id} of the new cluster ${made.cluster}, with the log up to entry ${last.index}\n` +
-    startCommands({ ...made, id, network, keyFile, config, machine }) +
+    startCommands({ ...made, id, network, keyFile, config, machine, usual }) +
     `${directory}: its data is unchanged, but nodes now refuse to start there\n${warning}`
   );
 }

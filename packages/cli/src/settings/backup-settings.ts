@@ -10,6 +10,7 @@ import {
 } from '@smalti/node/internal';
 import { clientAccess } from './client-settings.ts';
 import { type OfflineSettings, offlineSettings } from './config-module.ts';
+import type { UsualSettings } from './new-node-flags.ts';
 
 /** The validated settings of `smalti backup`. */
 export interface BackupSettings {
@@ -60,6 +61,7 @@ export interface RestoreSettings extends OfflineSettings, BackupSource {
   readonly address: string;
   readonly network: string;
   readonly keyFile: string;
+  readonly usual?: UsualSettings;
   readonly json: boolean;
 }
 
@@ -88,6 +90,7 @@ export interface RecoverSettings extends OfflineSettings {
   readonly into: NewPlace | null;
   /** The confirmation phrase; null to prompt for it. */
   readonly yes: string | null;
+  readonly usual?: UsualSettings;
   readonly json: boolean;
 }
 
@@ -117,8 +120,14 @@ export function restoreSettings(file: string | undefined, flags: Flags): Restore
   return {
     ...backupSource(file, flags),
     data: required(flags, 'data', checks.path, 'set the data directory of the new node'),
-    id: required(flags, 'id', checks.peerId, 'give the new node a name, such as --id n1'),
+    id: required(
+      flags,
+      'id',
+      checks.peerId,
+      'give the id that the node will be started with, such as --id n1',
+    ),
     ...reachOf(flags),
+    ...usualOf(flags),
     ...offlineSettings(flags),
     network: take(flags, 'network', checks.networkId, 'smalti'),
     keyFile: required(flags, 'key-file', checks.path, "give the path of the file with the new group's key"),
@@ -133,6 +142,7 @@ export function recoverSettings(directory: string, flags: Flags): RecoverSetting
   return {
     data: checked('DIRECTORY', directory, checks.path),
     ...offlineSettings(flags),
+    ...usualOf(flags),
     id,
     network: take(flags, 'network', checks.networkId, 'smalti'),
     keyFile,
@@ -165,6 +175,11 @@ function backupSource(given: string | undefined, flags: Flags): BackupSource {
     root: optional('root', checks.text),
     list: optional('list', checks.flag),
   };
+}
+
+/** @param flags the result of `newNodeFlags`. */
+function usualOf({ usual }: Flags): { readonly usual?: UsualSettings } {
+  return usual === undefined ? {} : { usual: usual as UsualSettings };
 }
 
 function newPlace(flags: Flags): NewPlace {

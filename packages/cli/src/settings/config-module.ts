@@ -39,28 +39,22 @@ export async function withConfigModule(flags: Flags, environment: Environment = 
   return { ...flags, config: file, [CONFIG_MODULE]: values };
 }
 
+type NodeKey = 'id' | 'data' | 'listen' | 'advertise' | 'keyFile' | 'network' | 'group' | 'http' | 'archive';
+
 /**
  * Returns the flags of an offline command, with values added from a node's configuration: the plugins, the state machine, and the settings in `keys`.
+ * @param environment the variables that count as part of that configuration. Default: none.
  * @throws UsageError.
  */
 export async function withNodeConfig(
   given: Flags,
-  keys: readonly (
-    | 'id'
-    | 'data'
-    | 'listen'
-    | 'advertise'
-    | 'keyFile'
-    | 'network'
-    | 'group'
-    | 'http'
-    | 'archive'
-  )[],
+  keys: readonly NodeKey[],
+  environment?: Environment,
 ): Promise<Flags> {
   const flags = await withConfigModule(given);
-  if (flags.config === undefined) return flags;
-  const source = SettingsSource.ofCommand(flags, {});
-  const settings = keys.map((key) => [dashed(key), source.raw(key)]);
+  if (flags.config === undefined && environment === undefined) return flags;
+  const source = SettingsSource.ofCommand(flags, environment ?? {});
+  const settings = [...keys, 'config' as const].map((key) => [dashed(key), source.raw(key)]);
   return {
     ...Object.fromEntries(settings),
     ...flags,

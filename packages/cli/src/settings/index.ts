@@ -20,6 +20,7 @@ export {
 export { dashed, type OfflineSettings, withConfigModule, withNodeConfig } from './config-module.ts';
 export { type CopySettings, copySettings } from './copy-settings.ts';
 export { type DoctorSettings, doctorSettings } from './doctor-settings.ts';
+export { newNodeFlags, type UsualSettings } from './new-node-flags.ts';
 export { START_SETTINGS, startSettings } from './start-settings.ts';
 export {
   type ChangeCommand,

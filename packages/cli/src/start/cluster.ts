@@ -1,7 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import type { StartSettings } from '@smalti/node/internal';
-import { ExitCode, type Output, showCommand } from '../program/index.ts';
+import { showCommand } from '@smalti/node/internal';
+import { ExitCode, type Output } from '../program/index.ts';
 import { Bar } from '../progress/index.ts';
 import { ChildNode } from './child-node.ts';
 import type { Layout, NodePlace } from './layout.ts';

@@ -1,4 +1,4 @@
-import { open, readFile } from 'node:fs/promises';
+import { lstat, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SmaltiError } from '@smalti/core';
 import { syncFolder } from '../service/index.ts';
@@ -14,13 +14,15 @@ export interface Successor {
   readonly data: string;
 }
 
+const UNKNOWN: Successor = { cluster: 'unknown', data: 'unknown' };
+
 /**
  * Durably marks a directory as superseded by another cluster. Its other contents are unchanged.
  * @throws SmaltiError `STORAGE_ACCESS`.
  */
 export async function giveUp(directory: string, { cluster, data }: Successor): Promise<void> {
   try {
-    const file = await open(join(directory, GIVEN_UP), 'w', 0o600);
+    const file = await open(join(directory, GIVEN_UP), 'w', 0o644);
     try {
       await file.writeFile(`${JSON.stringify({ cluster, data: resolve(data) })}\n`);
       await file.sync();
@@ -43,14 +45,15 @@ export async function successorOf(directory: string): Promise<Successor | null> 
   try {
     text = await readFile(join(directory, GIVEN_UP), 'utf8');
   } catch {
-    return null;
+    // A node must not start here even if another user, such as root, has written the file.
+    return (await lstat(join(directory, GIVEN_UP)).catch(() => null)) === null ? null : UNKNOWN;
   }
   try {
     const { cluster, data } = JSON.parse(text);
     return { cluster: String(cluster), data: String(data) };
   } catch {
     // The file's existence is what matters, even if its content is invalid.
-    return { cluster: 'unknown', data: 'unknown' };
+    return UNKNOWN;
   }
 }
 

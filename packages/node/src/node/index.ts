@@ -10,6 +10,7 @@ export { NodeServers } from './node-servers.ts';
 export { OnlineTracker } from './online-tracker.ts';
 export { type GroupNaming, type GroupsNamed, groupsNamed, groupsOf } from './open-node.ts';
 export type { NodeParts } from './parts.ts';
+export { storeId } from './portless.ts';
 export type {
   LoadProtocols,
   ProtocolDeps,
@@ -17,10 +18,12 @@ export type {
   Protocols,
   ServedSettings,
 } from './protocols.ts';
+export { RestoreMarker } from './restore-marker.ts';
 export {
   beginRestore,
   CHECKPOINTS,
   finishRestore,
+  isUnfinished,
   refuseUnfinished,
   refuseUsed,
 } from './restored-directory.ts';

@@ -39,6 +39,7 @@ import { checkDirectory, makeDirectory } from './data-directory.ts';
 import { DirectoryStores } from './directory-stores.ts';
 import { DiskMeter } from './disk-meter.ts';
 import { DivergedStates } from './diverged-states.ts';
+import type { EarlierBackups } from './earlier-backups.ts';
 import { refuseGivenUp } from './given-up-directory.ts';
 import { joinOptions, joinTicketOptions } from './join-options.ts';
 import { LastOpen } from './last-open.ts';
@@ -51,6 +52,7 @@ import { loadScriptEngine } from './protocols.ts';
 import { refuseItself } from './refuse-itself.ts';
 import { refuseUnreachable } from './refuse-unreachable.ts';
 import { markRemoved, renewIfRemoved } from './removed-directory.ts';
+import { RestoreMarker } from './restore-marker.ts';
 import { refuseUnfinished } from './restored-directory.ts';
 import { servedCheckpoints } from './served-checkpoints.ts';
 import { WatchedLeases } from './watched-leases.ts';
@@ -116,6 +118,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   tracer: KvTracer | null = null;
   audit: AuditLog | null = null;
   archive: NodeArchive | null = null;
+  earlierBackups: EarlierBackups | null = null;
   /** Resolves when the node stops because of a fatal error. It never resolves if the node is closed first. */
   failed: Promise<SmaltiError> = new Promise(() => {});
   /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
@@ -384,11 +387,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     try {
       const claim = settings.data === '' ? {} : await room(() => this.#claimDirectory(settings, platform));
       const named = { ...settings, cluster, group: groupId };
+      const warning = await this.#lookForBackups(settings, platform);
       const group = await room(() =>
         node.join({
           ...joinOptions(named, keys, this.machine, saving, ordered, this.plugins, this.archive?.parts),
           ...joinTicketOptions(settings, servers.tickets, () => platform.clock.wallNow()),
           ...claim,
+          ...warning,
           ...(preparer === null ? {} : { preparer }),
         }),
       );
@@ -441,7 +446,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /** Runs once the directory is locked against other processes. Returns the join options that follow from how it was last used. */
-  async #claimDirectory(settings: MemberSettings, { clock }: Platform): Promise<DirectoryClaim> {
+  async #claimDirectory(settings: MemberSettings, { clock, logger }: Platform): Promise<DirectoryClaim> {
     const { data, id, listen, resp, http, peers, join } = settings;
     await refuseGivenUp(data, settingName(settings, 'data'));
     if (listen === '') await storeId(data, id);
@@ -456,8 +461,34 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
         !usesDiscovery({ ...settings, plugins: this.plugins.given }) &&
         Object.keys(peers).every((peer) => peer === id),
     );
-    // No peer can reach a node without a peer port, so waiting for peers would protect nothing.
-    return { leadAloneAtOnce: isOriginal || listen === '', leasesAreOrphaned: wasPrivate && !hasPort };
+    const restored = await RestoreMarker.open(data, logger);
+    if (restored !== null) this.#closers.push(() => restored.close());
+    return {
+      // No peer can reach a node without a peer port, so waiting for peers would protect nothing.
+      leadAloneAtOnce: isOriginal || listen === '',
+      leasesAreOrphaned: wasPrivate && !hasPort,
+      ...(restored === null ? {} : { restored }),
+    };
+  }
+
+  /** Returns the join option with which this node warns of a new cluster beside an archive with data. */
+  async #lookForBackups(
+    settings: AllSettings,
+    platform: Platform,
+  ): Promise<Pick<AnyJoinOptions, 'bootstrapWarning'>> {
+    const source = settings.archive ?? this.plugins.given.archive;
+    // `smalti restore` cannot fill stores that the program supplies.
+    if (source === undefined || this.#parts.memoryStores !== undefined) return {};
+    const { EarlierBackups } = await import('./earlier-backups.ts');
+    const backups = await EarlierBackups.open(
+      settings,
+      source,
+      platform,
+      () => this.group?.status().cluster ?? null,
+    );
+    this.earlierBackups = backups;
+    this.#closers.push(async () => backups.close());
+    return { bootstrapWarning: () => backups.describe() };
   }
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
@@ -537,7 +568,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 }
 
-type DirectoryClaim = Pick<JoinOptions<unknown, unknown, unknown>, 'leadAloneAtOnce' | 'leasesAreOrphaned'>;
+type AnyJoinOptions = JoinOptions<unknown, unknown, unknown>;
+type DirectoryClaim = Pick<AnyJoinOptions, 'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'>;
 
 /** Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory. */
 function measured(machine: AnyStateMachine): Pick<KvMachine, 'memory' | 'writtenBytes' | 'allowHeap'> {

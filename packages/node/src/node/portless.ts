@@ -18,7 +18,7 @@ export const PORTLESS_KEY = new TextEncoder().encode('smalti: a group without a 
 export const NO_ADDRESS = 'none';
 
 /** The file that holds the node's id. Without this file, a later start with a peer port would derive a different id from the address. */
-const ID_FILE = 'node-id';
+export const ID_FILE = 'node-id';
 
 /** Returns a transport that neither listens nor dials. */
 export function noTransport(): Transport {
@@ -33,7 +33,7 @@ export function noTransport(): Transport {
   };
 }
 
-/** Returns the id under which the directory was opened without a peer port; undefined if it never was. */
+/** Returns the id under which the directory was restored, or opened without a peer port; undefined if it never was. */
 export async function storedId(data: string): Promise<string | undefined> {
   const text = await readFile(join(data, ID_FILE), 'utf8').catch(() => '');
   return text.trim() || undefined;

@@ -8,12 +8,13 @@ import { IDENTITY_FILE, UNFINISHED_IDENTITY_FILE } from '@smalti/core/steps';
 import { syncFolder } from '../service/index.ts';
 import { DIVERGED } from './diverged-states.ts';
 import { contentOf, lockDirectory, NODE_LOCK } from './locked-directory.ts';
+import { ID_FILE } from './portless.ts';
 
 /** The file that marks the directory of a removed member. It holds the cluster id. */
 const MARKER = 'removed';
 /** The folder that holds the contents from before the last removal, including the marker file. */
 const ASIDE = 'before-removal';
-const STAYS: ReadonlySet<string> = new Set([MARKER, ASIDE, DIVERGED, NODE_LOCK, 'lost+found']);
+const STAYS: ReadonlySet<string> = new Set([MARKER, ASIDE, DIVERGED, ID_FILE, NODE_LOCK, 'lost+found']);
 
 /** Marks the directory of a removed member. If that fails, the next start learns of the removal from the group again. */
 export async function markRemoved(data: string, cluster: string): Promise<void> {

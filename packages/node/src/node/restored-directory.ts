@@ -90,7 +90,8 @@ export async function finishRestore(data: string): Promise<void> {
   await syncFolder(data);
 }
 
-async function isUnfinished(data: string): Promise<boolean> {
+/** Returns true if a restore has begun in the directory, and has not finished. */
+export async function isUnfinished(data: string): Promise<boolean> {
   return await access(join(data, UNFINISHED)).then(
     () => true,
     () => false,

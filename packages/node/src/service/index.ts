@@ -18,6 +18,7 @@ export { type KvMemory, memoryAdvice, memoryTrouble, nodeTrouble } from './kv-me
 export {
   calendarTimeOf,
   type KvAudit,
+  type KvEarlierBackups,
   type KvGroup,
   type KvHandle,
   type KvMetrics,
@@ -44,5 +45,6 @@ export {
 export { type Certificate, NodeTls } from './node-tls.ts';
 export { MAX_QUEUES_SCANNED, percentEncoded, queryJson, scanQueues, storedText } from './queue-scan.ts';
 export { areSameSecret, digestOfSecret } from './secrets.ts';
+export { showCommand } from './show-command.ts';
 export { decodeText, encodingOf, type TextEncoding } from './text-encoding.ts';
 export { isOwnAddress, isWildcard, unreachable } from './unreachable.ts';

@@ -25,6 +25,7 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
   const source = SettingsSource.ofCommand(flags, environment);
   const common = commonSettings(source);
   const id = common.id ?? (common.data === undefined ? undefined : directoryOwner(common.data));
+  const configFile = source.get('config');
   const settings: ProcessSettings = {
     ...common,
     id:
@@ -34,6 +35,7 @@ export function nodeSettings(flags: Flags, environment: Environment = process.en
     http: source.require('http', 'set the address for HTTP, such as 127.0.0.1:8001'),
     data: source.require('data', 'set the data directory of this node'),
     keyFile: source.require('keyFile', 'give the path of the file with the group key'),
+    ...(configFile === undefined ? {} : { configFile }),
   };
   checkMembership(settings, source);
   checkPorts(settings, source);

@@ -62,6 +62,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly data: string;
   /** Names the source of the group keys, for messages. */
   readonly keyFile: string;
+  /** The config file or module that the process was started with, for the commands in messages. */
+  readonly configFile?: string;
   /** The comment lines of the key file: see `GroupKeys.comments`. */
   readonly keyComments?: readonly Uint8Array[];
   /** The token for the admin API; null disables that API. */

@@ -31,6 +31,7 @@ import type { CallOptions, Limits, Platform, ReadOptions, Timing } from './optio
 import type { Order } from './orders.ts';
 import type { CommandPreparer } from './preparer.ts';
 import type { GroupQuestions } from './questions.ts';
+import type { RestoreRecord } from './restore-record.ts';
 import type { SkipOptions, SkippedCommand } from './skips.ts';
 import type { GroupStatus } from './status.ts';
 import type { GroupTopics } from './topics.ts';
@@ -159,6 +160,13 @@ export interface JoinOptions<Command, Query, Result> {
    * peers bootstrap together. The option has no effect once a cluster has this node as a member, even if the node's directory is empty.
    */
   readonly bootstrap?: boolean;
+  /**
+   * Returns a reason not to create an empty cluster, such as "the archive has backups", or null. The node calls it when it could bootstrap,
+   * and again when it has become an initial member. It logs the reason, but neither waits for it nor refuses to bootstrap. Default: none.
+   */
+  readonly bootstrapWarning?: () => Promise<string | null>;
+  /** Marks this node as the first one of a cluster from `foundFrom` or `foundFromRemains`, so that its `peers` join it. Default: none. */
+  readonly restored?: RestoreRecord;
   /**
    * Lets a restarted node campaign without waiting for an election timeout. This applies if its log lists it as the only member, and it has
    * no other `peers` and no `join`. Set this option only if no peer can reach the node, or if the store is known not to be an old copy: a

@@ -13,6 +13,7 @@ import {
   type Member,
   type MemberKey,
   membersOf,
+  type PeerId,
   payloadOf,
   type Term,
   type TermStart,
@@ -97,6 +98,13 @@ export class EngineLog {
     return this.#index.configurations.some(
       ({ index, configuration }) => index <= Math.max(commit, this.base.index, 1) && names(configuration),
     );
+  }
+
+  /** Returns the ids of all members for which {@link everNamed} is true, possibly with duplicates. */
+  everNamedIds(commit: Index): PeerId[] {
+    return this.#index.configurations
+      .filter(({ index }) => index <= Math.max(commit, this.base.index, 1))
+      .flatMap(({ configuration }) => membersOf(configuration).map(({ id }) => id));
   }
 
   /** The term of the entry at the index; undefined below the base and above the end. */

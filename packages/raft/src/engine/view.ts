@@ -1,4 +1,4 @@
-import type { Anchor, Configuration, Cursor, Index, MemberKey, Term } from '@smalti/core';
+import type { Anchor, Configuration, Cursor, Index, MemberKey, PeerId, Term } from '@smalti/core';
 import { type Core, isRemoved } from './core.ts';
 import type { Fresh } from './core-parts.ts';
 import { neededBy } from './doubt.ts';
@@ -46,6 +46,8 @@ export interface EngineView {
   peerOf(key: MemberKey): PeerView | null;
   /** Returns true if a committed configuration includes the member, or once did. */
   everNamed(key: MemberKey): boolean;
+  /** Returns the ids of the members of all committed configurations that the log still has. */
+  everNamedIds(): readonly PeerId[];
   /** Follower only: when the leader was last heard, on the engine's monotonic clock; or null. */
   readonly leaderHeardAt: number | null;
 }
@@ -110,6 +112,7 @@ export function viewOf(core: Core): EngineView {
       return { match, mode, inflightBytes, heardAt, heard: isHeard(core, key) };
     },
     everNamed: (key) => core.log.everNamed(key, core.commit),
+    everNamedIds: () => core.log.everNamedIds(core.commit),
     leaderHeardAt: core.leader === null || core.role === 'leader' ? null : core.leaderHeardAt,
   };
 }

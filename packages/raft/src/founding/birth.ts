@@ -41,6 +41,9 @@ export interface Born {
 /** The delay before writing the genesis entry is retried on a full disk, in milliseconds. */
 const AGAIN_MS = 1_000;
 
+/** How long a node waits for a restored node to add it, before it reports that the cluster does not name it, in milliseconds. */
+const INVITATION_MS = 5_000;
+
 /** The dependencies of {@link Birth}, besides the group context. */
 export interface BirthDeps {
   /** True if this node may bootstrap a cluster. */
@@ -49,6 +52,8 @@ export interface BirthDeps {
   readonly machineVersion: number;
   /** Returns the bootstrap decision of a node that uses discovery, or null for any other node. */
   discovered(): Founding | null;
+  /** Called while this node would bootstrap, but still listens for an existing cluster. */
+  imminent(): void;
   /** Returns the connected peers. */
   met(): readonly Met[];
   /** Returns true once the group has ended. */
@@ -88,6 +93,8 @@ export class Birth {
   readonly #parts: BirthDeps;
   readonly #listensUntil: number;
   #timer: Timer | null = null;
+  /** Runs while this node waits for a cluster that does not name it to add it. */
+  #invitationTimer: Timer | null = null;
   #writing = false;
   /** The genesis entry received from a peer, until it is written. */
   #told: Born | null = null;
@@ -133,11 +140,14 @@ export class Birth {
       this.#waits(founding.why, founding.type === 'waits' ? founding.missing : null);
       return;
     }
+    // The cluster that this node has met still exists, even if its member has disconnected.
+    if (this.#invitationTimer !== null) return;
     const leftMs = this.#listensUntil - platform.clock.now();
     if (leftMs <= 0) {
       this.#found(founding.members);
       return;
     }
+    this.#parts.imminent();
     const when = `${listenMs / 1_000} s after its start`;
     this.#waits(`bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`, []);
     this.#again(leftMs, () => this.check());
@@ -158,6 +168,7 @@ export class Birth {
   /** Cancels any pending attempt. */
   close(): void {
     this.#timer?.cancel();
+    this.#invitationTimer?.cancel();
   }
 
   #found(founders: readonly Member[]): void {
@@ -218,16 +229,13 @@ export class Birth {
     const members = membersOf(genesis.configuration);
     const named = isMember || members.some((member) => member.id === memberId(self));
     if (!named && !this.#options.joins) {
-      if (this.#options.bootstrap) {
-        this.#context.fail(alreadyBorn(memberId(self), sender, genesis.cluster));
-        return;
-      }
-      this.#isUnlisted = true;
-      this.#context.note(
-        'warn',
-        `cluster ${genesis.cluster} of ${sender} does not name this node, which stays uninitialized: peers only bootstrap a new cluster. ` +
-          `To add this node, start it with join (--join) and the address of ${sender}, in place of peers`,
-      );
+      // A cluster that began with one member may be a restored one, whose first node is about to add its peers.
+      if (/* mark: may-be-invited */ members.length === 1 && this.#options.named.size > 1) {
+        this.#invitationTimer ??= this.#options.platform.clock.setTimer(INVITATION_MS, () => {
+          this.#invitationTimer = null;
+          if (!this.#writing && !this.#parts.over()) this.#unlisted(sender, genesis.cluster);
+        });
+      } else this.#unlisted(sender, genesis.cluster);
       return;
     }
     if (members.some((member) => member.id === memberId(self) && keyOf(member) !== self)) {
@@ -236,8 +244,23 @@ export class Birth {
       const text = `replacing a node that lost its data: this node catches up, and its votes count once the group adds it${unless}`;
       this.#context.note('warn', text);
     }
+    this.#invitationTimer?.cancel();
     this.#told = born;
     this.#write(born);
+  }
+
+  #unlisted(sender: PeerId, cluster: ClusterId): void {
+    if (this.#options.bootstrap) {
+      this.#context.fail(alreadyBorn(memberId(this.#context.self), sender, cluster));
+      return;
+    }
+    this.#isUnlisted = true;
+    this.check();
+    this.#context.note(
+      'warn',
+      `cluster ${cluster} of ${sender} does not name this node, which stays uninitialized: peers only bootstrap a new cluster, or join a ` +
+        `restored node that lists them. To add this node, start it with join (--join) and the address of ${sender}, in place of peers`,
+    );
   }
 
   #unwanted(genesis: Genesis, group: GroupId): string | null {

@@ -4,12 +4,13 @@ import type { GroupContext } from '../group/context.ts';
 /** The timeout of one lookup, in milliseconds. */
 const LOOKUP_TIMEOUT_MS = 5_000;
 
-/** Queries a discovery plugin periodically while this node knows no leader. A node with a leader has the members' addresses in its log. */
+/** Queries a discovery plugin periodically while its results are needed. */
 export class DiscoveredAddresses {
   readonly #discovery: Discovery;
-  readonly #context: Pick<GroupContext, 'consensus' | 'note'>;
+  readonly #context: Pick<GroupContext, 'note'>;
   readonly #clock: Clock;
   readonly #everyMs: number;
+  readonly #isNeeded: () => boolean;
   readonly #changed: () => void;
   /** The result of the last successful lookup. */
   addresses: readonly string[] = [];
@@ -22,22 +23,23 @@ export class DiscoveredAddresses {
   /** @param changed called after each lookup. */
   constructor(
     discovery: Discovery,
-    context: Pick<GroupContext, 'consensus' | 'note'>,
+    context: Pick<GroupContext, 'note'>,
     clock: Clock,
     everyMs: number,
+    isNeeded: () => boolean,
     changed: () => void,
   ) {
     this.#discovery = discovery;
     this.#context = context;
     this.#clock = clock;
     this.#everyMs = everyMs;
+    this.#isNeeded = isNeeded;
     this.#changed = changed;
   }
 
   /** Looks the addresses up now, and then periodically. */
   poll(): void {
-    const { leads, leader } = this.#context.consensus;
-    if (leads || leader !== null) {
+    if (!this.#isNeeded()) {
       this.#finish([], null);
       return;
     }

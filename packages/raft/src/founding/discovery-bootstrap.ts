@@ -20,6 +20,7 @@ import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { Presences } from '../members/presences.ts';
 import { openBirth } from './birth.ts';
+import type { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveredAddresses } from './discovered-addresses.ts';
 import type { Founding } from './founding.ts';
 
@@ -34,6 +35,9 @@ const IPV6_ADVICE = '; to be reached at an IPv6 address, a node must listen on [
 export interface DiscoveryDeps {
   readonly bonds: Bonds;
   readonly presences: Presences;
+  readonly warning: BootstrapWarning;
+  /** Returns true if this node was restored, and its cluster is still forming. */
+  isForming(): boolean;
   nodeAt(address: string): MemberKey | null;
   dial(addresses: readonly string[]): void;
   /** Evaluates `chooseCluster` and `founding` again. */
@@ -68,7 +72,7 @@ export class DiscoveryBootstrap {
   readonly #options: RuntimeOptions;
   readonly #context: Context;
   readonly #deps: DiscoveryDeps;
-  readonly #found: DiscoveredAddresses;
+  readonly found: DiscoveredAddresses;
   /** Repeats the checks while this node is uninitialized, because a dial that reaches an already connected node causes no event. */
   readonly #retry: Retry;
   readonly #permissions = new Set<Permission>();
@@ -86,20 +90,31 @@ export class DiscoveryBootstrap {
     this.#context = context;
     this.#deps = deps;
     this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => deps.check());
-    this.#found = new DiscoveredAddresses(discovery, context, platform.clock, timing.electionMinMs, () => {
-      const { addresses } = this.#found;
-      for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
-      deps.dial(addresses);
-      deps.check();
-    });
+    // A node with a leader has the members' addresses in its log. A restored node goes on looking for the old cluster.
+    const isNeeded = (): boolean =>
+      /* mark: restored-node-looks */ deps.isForming() ||
+      !(context.consensus.leads || context.consensus.leader !== null);
+    this.found = new DiscoveredAddresses(
+      discovery,
+      context,
+      platform.clock,
+      timing.electionMinMs,
+      isNeeded,
+      () => {
+        const { addresses } = this.found;
+        for (const address of this.#refused) if (!addresses.includes(address)) this.#refused.delete(address);
+        deps.dial(addresses);
+        deps.check();
+      },
+    );
   }
 
   start(): void {
-    this.#found.poll();
+    this.found.poll();
   }
 
   refused({ address }: Refusal): void {
-    if (this.#found.addresses.includes(address)) this.#refused.add(address);
+    if (this.found.addresses.includes(address)) this.#refused.add(address);
   }
 
   /** Handles a genesis entry from a peer. */
@@ -126,7 +141,7 @@ export class DiscoveryBootstrap {
     if (first === undefined) this.#chooseBy = null;
     if (first === undefined || this.#hasChosen || /* mark: discovered-clusters */ this.#clusters().length > 1)
       return;
-    const { addresses, problem } = this.#found;
+    const { addresses, problem } = this.found;
     const isSettled =
       problem === null && addresses.every((each) => this.#refused.has(each) || nodeAt(each) !== null);
     if (!isSettled && this.#options.platform.clock.now() < (this.#chooseBy ?? 0)) return;
@@ -183,7 +198,7 @@ export class DiscoveryBootstrap {
 
   close(): void {
     this.#retry.close();
-    this.#found.close();
+    this.found.close();
     for (const permission of [...this.#permissions]) permission.reject(closed('unknown'));
   }
 
@@ -197,7 +212,7 @@ export class DiscoveryBootstrap {
 
   /** Returns the discovered nodes with their addresses if all have answered and are uninitialized; otherwise the reason why not. */
   #survey(): Map<MemberKey, string> | string {
-    const { addresses, problem } = this.#found;
+    const { addresses, problem } = this.found;
     const pinned = this.#options.cluster;
     if (pinned !== null) return problem ?? `waiting to discover a member of cluster ${pinned}`;
     const clusters = this.#clusters();
@@ -262,8 +277,14 @@ export class DiscoveryBootstrap {
     const { self } = this.#context;
     const keys = [...nodes.keys()].sort();
     if (!keys.some((key) => this.#deps.presences.of(key).permitted)) {
+      const { warning } = this.#deps;
+      warning.expected();
+      const found = `found ${keys.length} nodes and no cluster`;
+      const init = 'run smalti init, or call members.init(), once';
       return waits(
-        `found ${keys.length} nodes and no cluster: to create a new one, run smalti init, or call members.init(), once`,
+        warning.text === null
+          ? `${found}: to create a new one, ${init}`
+          : `${found}. To create an empty one, ${init}; but ${warning.text}`,
       );
     }
     const voters = this.#voters(keys);

@@ -3,13 +3,22 @@ import { hasQuorum } from '../engine/quorum.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
+import type { DiscoveredAddresses } from './discovered-addresses.ts';
 
-type Options = Pick<RuntimeOptions, 'named' | 'identity' | 'platform' | 'timing'>;
+type Options = Pick<RuntimeOptions, 'named' | 'contacts' | 'identity' | 'platform' | 'timing'>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
+
+/** An empty node may join either cluster, so a node that is emptied while another old one runs can end up in the old cluster again. */
+const EMPTY_THE_OLD =
+  'first stop all nodes of the old cluster, then move their data directories aside, and start them with empty ones';
 
 /** The dependencies of {@link ForeignPeers}, besides the group context. */
 export interface ForeignPeersDeps {
   nodeAt(address: string): MemberKey | null;
+  /** Returns true if this node was restored, and its cluster is still forming. */
+  isForming(): boolean;
+  /** Returns the result of discovery, or null if this node does not use it. */
+  discovered(): Pick<DiscoveredAddresses, 'addresses' | 'problem'> | null;
   /** Stops this node from leading, or lets it lead again if `reason` is null. */
   suspend(reason: string | null): void;
 }
@@ -19,6 +28,8 @@ export interface ForeignPeersDeps {
  * grant the same lock. A node that is a quorum by itself therefore probes its peers before it campaigns. Any other node only raises an
  * alarm, because the foreign peer may just be at a reused address.
  *
+ * A restored node also probes its `join` and discovered addresses until its cluster has formed, because the old cluster may have survived.
+ *
  * `WRONG_CLUSTER` is not authenticated. So that refusal counts only in answer to this node's own dial, and stops the node only at startup. After
  * startup, the refusal suspends the node for as long as the refusals continue.
  */
@@ -26,7 +37,7 @@ export class ForeignPeers {
   readonly #options: Options;
   readonly #context: Context;
   readonly #deps: ForeignPeersDeps;
-  readonly #addresses: readonly string[];
+  readonly #named: readonly string[];
   /** The last refusal of each configured address that has not connected since. */
   readonly #refusals = new Map<string, Refusal>();
   readonly #retry: Retry;
@@ -40,7 +51,7 @@ export class ForeignPeers {
     this.#options = options;
     this.#context = context;
     this.#deps = deps;
-    this.#addresses = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
+    this.#named = [...named].filter(([id]) => id !== identity.node).map(([, address]) => address);
     this.#retry = new Retry(platform.clock, timing.heartbeatMs, () => this.check());
   }
 
@@ -49,15 +60,36 @@ export class ForeignPeers {
     return this.#suspension;
   }
 
-  /** A description of a configured peer that belongs to another cluster, or null. */
+  /** The probed addresses at which a node of another cluster answers. */
+  get foreign(): string[] {
+    return [...this.#refusals.values()].flatMap(({ code, address }) =>
+      code === 'WRONG_CLUSTER' ? [address] : [],
+    );
+  }
+
+  /** A description of a configured peer that belongs to another cluster, with advice, or null. */
   get alarm(): string | null {
-    const foreign = [...this.#refusals.values()].find(({ code }) => code === 'WRONG_CLUSTER');
-    return foreign === undefined ? null : `the peer at ${foreign.address} belongs to another cluster`;
+    const [address] = this.foreign;
+    return address === undefined
+      ? null
+      : `${foreignText(address)}. Correct the address; or, if one cluster replaces the other, ${EMPTY_THE_OLD}`;
+  }
+
+  get #addresses(): readonly string[] {
+    if (!this.#deps.isForming()) return this.#named;
+    const discovered = /* mark: probed-discoveries */ this.#deps.discovered()?.addresses ?? [];
+    return [...new Set([...this.#named, ...this.#options.contacts, ...discovered, ...this.foreign])];
+  }
+
+  /** Why discovery may have missed a node that this node must probe, or null. */
+  get #lookupProblem(): string | null {
+    return this.#deps.isForming() ? (this.#deps.discovered()?.problem ?? null) : null;
   }
 
   /** Starts the probe. Called when the engine exists, before it can campaign. */
   begin(): void {
-    if (this.#addresses.length === 0) return;
+    const discovers = this.#deps.isForming() && this.#deps.discovered() !== null;
+    if (this.#addresses.length === 0 && !discovers) return;
     this.#hasBegun = true;
     if (this.#isSoleVoter())
       this.#probeUntil = this.#options.platform.clock.now() + DEFAULT_BOND_LIMITS.handshakeMs;
@@ -77,8 +109,9 @@ export class ForeignPeers {
     const unconnected = this.#addresses.filter((address) => this.#deps.nodeAt(address) === null);
     for (const address of this.#refusals.keys())
       if (!unconnected.includes(address)) this.#refusals.delete(address);
-    const { alarm } = this;
-    const conflict = alarm !== null && this.#isSoleVoter() ? conflictText(alarm) : null;
+    const [foreign] = this.foreign;
+    const conflict =
+      foreign !== undefined && this.#isSoleVoter() ? conflictText(foreign, this.#deps.isForming()) : null;
     if (this.#probeUntil === null) {
       this.#suspend(conflict);
       return;
@@ -87,14 +120,17 @@ export class ForeignPeers {
       this.#context.fail(new SmaltiError('WRONG_CLUSTER', conflict, { retryable: false }));
       return;
     }
-    const isWaiting = unconnected.some((address) => !this.#refusals.has(address));
+    const isWaiting =
+      /* mark: awaited-lookup */ this.#lookupProblem !== null ||
+      unconnected.some((address) => !this.#refusals.has(address));
     if (isWaiting && this.#options.platform.clock.now() < this.#probeUntil) {
       this.#retry.later();
       return;
     }
     this.#probeUntil = null;
-    if (unconnected.length > 0) {
-      const text = `this node is the only voter of its cluster, and cannot reach its peers at ${unconnected.join(', ')}. It opens without them, although they may be running a separate cluster`;
+    if (unconnected.length > 0 || this.#lookupProblem !== null) {
+      const where = unconnected.length > 0 ? ` at ${unconnected.join(', ')}` : `: ${this.#lookupProblem}`;
+      const text = `this node is the only voter of its cluster, and cannot reach its peers${where}. It opens without them, although they may be running a separate cluster`;
       this.#context.note('warn', text);
     }
     this.#suspend(null);
@@ -117,9 +153,14 @@ export class ForeignPeers {
   }
 }
 
-function conflictText(alarm: string): string {
-  return (
-    `this node is the only voter of its cluster, and ${alarm}, so both would grant the same locks. Keep the data of one node, and start ` +
-    'the others with empty directories and join (--join); or correct the address in peers'
-  );
+function foreignText(address: string): string {
+  return `the peer at ${address} belongs to another cluster`;
+}
+
+function conflictText(address: string, isRestored: boolean): string {
+  const conflict = `${foreignText(address)}, so both would grant the same locks`;
+  return isRestored
+    ? `this node is the only voter of a restored cluster, and ${conflict}. To replace that cluster, ${EMPTY_THE_OLD}. Restore only one node`
+    : `this node is the only voter of its cluster, and ${conflict}. Keep the data of one node, and start ` +
+        'the others with empty directories and join (--join); or correct the address in peers';
 }

@@ -20,13 +20,15 @@ import type { PeerWire } from '../group/peer-wire.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
 import { Birth, type Born, birthIn } from './birth.ts';
+import { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
 import { ForeignPeers } from './foreign-peers.ts';
+import { Invitations, type InvitationsDeps } from './invitations.ts';
 
 type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
 
 /** The dependencies of {@link OwnCluster}, besides the group context. */
-export interface OwnClusterDeps {
+export interface OwnClusterDeps extends InvitationsDeps {
   readonly bonds: Bonds;
   readonly wire: PeerWire;
   readonly presences: Presences;
@@ -53,6 +55,8 @@ export interface OwnClusterDeps {
 export class OwnCluster {
   readonly foreignPeers: ForeignPeers;
   readonly #discovery: DiscoveryBootstrap | null;
+  readonly #invitations: Invitations;
+  readonly #warning: BootstrapWarning;
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
   readonly #parts: OwnClusterDeps;
@@ -68,12 +72,24 @@ export class OwnCluster {
     this.#options = options;
     this.#context = context;
     this.#parts = parts;
-    this.foreignPeers = new ForeignPeers(options, context, parts);
+    this.#invitations = new Invitations(options, context, parts);
+    this.#warning = new BootstrapWarning(options.bootstrapWarning, context);
+    const isForming = (): boolean => this.#invitations.isForming;
+    this.foreignPeers = new ForeignPeers(options, context, {
+      ...parts,
+      isForming,
+      discovered: () => this.#discovery?.found ?? null,
+    });
     this.#discovery =
       options.discovery === null
         ? null
         : new DiscoveryBootstrap(options.discovery, options, context, {
             ...parts,
+            warning: this.#warning,
+            isForming,
+            // A node of another cluster may keep serving after discovery has stopped listing it.
+            dial: (addresses) =>
+              parts.dial([...addresses, .../* mark: foreign-addresses */ this.foreignPeers.foreign]),
             check: () => this.check(),
             accept: (bond, body) => this.#accept(bond, body),
           });
@@ -134,6 +150,7 @@ export class OwnCluster {
       throw new SmaltiError('STORAGE_FOREIGN', text, { details: { wanted, found: cluster } });
     }
     if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
+    this.#invitations.start(cluster);
     this.#become(born);
     this.#discovery?.born(cluster);
   }
@@ -146,6 +163,7 @@ export class OwnCluster {
 
   /** Called whenever a peer connection starts or ends, or a peer's presence changes. */
   check(): void {
+    this.#invitations.check();
     this.foreignPeers.check();
     if (this.#birth === null) return;
     this.#discovery?.chooseCluster();
@@ -185,6 +203,8 @@ export class OwnCluster {
   tell(bond: Bond): void {
     const born = this.#born;
     if (born === null || bond.peer.cluster !== null) return;
+    // A peer that this node is about to add would report that the cluster does not name it.
+    if (this.#invitations.awaits(bond.peer.id)) return;
     this.#parts.wire.send(keyOfBond(bond), {
       type: 'birth',
       entry: born.entry.frame,
@@ -192,8 +212,9 @@ export class OwnCluster {
     });
   }
 
-  /** Resends the genesis entry after a membership change, because an uninitialized peer may have become a member. */
-  resendGenesis(): void {
+  /** Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer may have become a member. */
+  configured(): void {
+    this.#invitations.check();
     for (const [, bond] of this.#parts.bonds.entries()) if (this.#has(bond.peer.id)) this.tell(bond);
   }
 
@@ -205,6 +226,7 @@ export class OwnCluster {
   close(): void {
     this.#birth?.close();
     this.#discovery?.close();
+    this.#invitations.close();
     this.foreignPeers.close();
   }
 
@@ -251,6 +273,7 @@ export class OwnCluster {
       founds: this.#founds || this.#discovery !== null,
       discovered: () => this.#discovery?.founding() ?? null,
       machineVersion: oldestVersion,
+      imminent: () => this.#warning.expected(),
       met: () => bonds.entries().map(([, bond]) => ({ peer: bond.peer, founders: foundersOf(bond) })),
       over: () => this.#parts.over(),
       born: (born) => {
@@ -258,6 +281,7 @@ export class OwnCluster {
         this.#context.note('info', `belongs to cluster ${born.genesis.cluster}`);
         const members = membersOf(born.genesis.configuration).map(keyOf);
         this.#isFoundedAlone = members.length === 1 && members[0] === this.#context.self;
+        this.#warning.born(born.genesis.cluster, members.includes(this.#context.self));
         this.#become(born);
         for (const [, bond] of bonds.entries()) this.tell(bond);
         this.#discovery?.born(born.genesis.cluster);

@@ -207,7 +207,7 @@ export class Replica implements ReplicaComponents {
       case 'configuration':
         scheduler.endOfTurn(() => {
           group.membership.changed(event);
-          group.ownCluster.resendGenesis();
+          group.ownCluster.configured();
         });
         return;
       case 'removed':

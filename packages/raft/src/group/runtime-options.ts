@@ -16,6 +16,7 @@ import type { CheckedCheckpoints } from '../api/checkpoint-options.ts';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform, Timing } from '../api/options.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
+import type { RestoreRecord } from '../api/restore-record.ts';
 import type { AnyStateSync } from '../catch-up/strategy-codecs.ts';
 import type { DirectoryMarks } from '../marks/directory-marks.ts';
 import type { MembershipPolicy } from '../members/policy.ts';
@@ -41,6 +42,8 @@ export interface RuntimeOptions {
   readonly groups: readonly GroupId[];
   readonly named: ReadonlyMap<PeerId, string>;
   readonly bootstrap: boolean;
+  readonly bootstrapWarning?: (() => Promise<string | null>) | undefined;
+  readonly restored?: RestoreRecord | undefined;
   /** True if the program set `leadAloneAtOnce`, and its options list no other node. */
   readonly leadsAloneAtOnce?: boolean;
   /** The join option of the same name. */

@@ -161,6 +161,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
       presences: this.presences,
       nodeAt: (address) => this.#nodeAt(address),
       dial: (addresses) => this.membership.discovered(addresses),
+      invite: (member, asOf) => this.membership.invite(member, asOf),
       suspend: (reason) => {
         this.replica?.driver.step({ type: 'suspend', reason });
         this.wake();
@@ -381,7 +382,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     bonds.tell((bonded) => replica.driver.step(bonded));
     replica.begin(restored);
     this.membership.begin();
-    this.ownCluster.resendGenesis();
+    this.ownCluster.configured();
     this.wake();
   }
 }

@@ -41,7 +41,8 @@ export type PlannedRequest =
       readonly changes: readonly MemberChange[];
       readonly force: boolean;
       /**
-       * Set if a node asks for its own addition. It is the configuration index at which the node learned that it is not a member, or 0.
+       * Set if a node asks for its own addition, or a restored node for a peer's. It is the configuration index at which the sender
+       * learned that the node is not a member, or 0.
        * If the membership of that node id has changed since, the request is refused with `details.asOf`.
        */
       readonly asOf?: Index;
@@ -86,7 +87,9 @@ export class ChangePlanner {
   serve(from: MemberKey, request: PlannedRequest): Answer {
     if (request.type === 'change') {
       const { changes, force, asOf } = request;
-      return asOf === undefined ? this.#changeForOperator(changes, force) : this.#admit(changes, force, asOf);
+      return asOf === undefined
+        ? this.#changeForOperator(changes, force)
+        : this.#admit(from, changes, force, asOf);
     }
     const idle = this.probe();
     const { view } = this.#context.consensus;
@@ -154,8 +157,8 @@ export class ChangePlanner {
     return answer;
   }
 
-  /** Adds or updates a node at the node's own request, as opposed to an operator's. */
-  #admit(changes: readonly MemberChange[], force: boolean, asOf: Index): Answer {
+  /** Adds or updates a node at the node's own request or a restored node's, as opposed to an operator's. */
+  #admit(from: MemberKey, changes: readonly MemberChange[], force: boolean, asOf: Index): Answer {
     const { consensus } = this.#context;
     const { extension } = consensus.configuration;
     const member = changes.find((change) => change.type === 'add')?.member;
@@ -174,7 +177,8 @@ export class ChangePlanner {
     const before = consensus.view?.configurationIndex ?? 0;
     const answer = consensus.change([...all, ...flag], force, asOf);
     if (typeof answer === 'number' && answer > before) {
-      this.#audit(all, `${member.id} itself${member.address === '' ? '' : `, from ${member.address}`}`);
+      const itself = `${member.id} itself${member.address === '' ? '' : `, from ${member.address}`}`;
+      this.#audit(all, from === keyOf(member) ? itself : `${memberId(from)}, the restored node`);
     }
     return answer;
   }

@@ -2,6 +2,7 @@ import {
   type ClusterId,
   type Index,
   keyOf,
+  type Member,
   type MemberKey,
   membersOf,
   type SmaltiError,
@@ -155,6 +156,13 @@ export class Membership {
   /** Replaces the dialled addresses that come from discovery. */
   discovered(addresses: readonly string[]): void {
     this.#dialer?.discovered(addresses);
+  }
+
+  /** Asks the leader to add a learner, unless the membership of its id has changed since the configuration at `asOf`. */
+  invite(member: Member, asOf: Index): Promise<Index> {
+    const address = isPlace(this.#options.transport, member.address) ? member.address : '';
+    const changes = [{ type: 'add', member: { ...member, address } }] as const;
+    return this.#requests.ask({ type: 'change', changes, force: false, asOf });
   }
 
   /** Returns the voter that should lead next if another voter is leaving; otherwise null, which leaves the choice to the engine. */

@@ -17,19 +17,21 @@ import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { listenMsOf } from '../../src/api/defaults.ts';
 import { Birth, type Born } from '../../src/founding/birth.ts';
+import type { Met } from '../../src/founding/founding.ts';
 import { StoredClusters } from '../../src/founding/stored-clusters.ts';
 
 const GROUP = toGroupId('ab'.repeat(32));
 const LISTEN_MS = 5_000;
 
 /** Returns a node with an empty directory that will bootstrap its own cluster. */
-function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> = {}) {
+function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> = {}, peers: string[] = []) {
   const sim = new Simulation({ seed: id });
   const born: Born[] = [];
+  const faults: string[] = [];
   const write: GroupLog['write'] = (_, done) => done(null);
   const options = {
     groups: [GROUP],
-    named: new Map([[toPeerId(id), address]]),
+    named: new Map([id, ...peers].map((each) => [toPeerId(each), address])),
     platform: sim.node(id).ports,
     preference: 'normal',
     bootstrap: true,
@@ -42,18 +44,23 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
   const self = `${id}@${toIncarnation('0'.repeat(32))}` as MemberKey;
   const birth = new Birth(
     options as never,
-    { self, note: () => {}, fail: (error) => expect.unreachable(error.message) },
+    { self, note: () => {}, fail: ({ code }) => void faults.push(code) },
     {
       founds: true,
       machineVersion: 1,
       discovered: () => null,
-      met: () => [],
-      over: () => false,
+      imminent: () => {},
+      met: () =>
+        peers.map(
+          (peer) =>
+            ({ peer: { id: peer, incarnation: '1'.repeat(32), cluster: null }, founders: null }) as Met,
+        ),
+      over: () => faults.length > 0,
       born: (one) => born.push(one),
     },
   );
   birth.check();
-  return { sim, birth, born };
+  return { sim, birth, born, faults };
 }
 
 describe('a node without connected peers', () => {
@@ -99,6 +106,17 @@ describe('a node without connected peers', () => {
     const waits = ['n1:9001', ''].map((address) => listenMsOf(store, { address } as Transport));
     expect(waits).toEqual([8_000, 0]);
   });
+});
+
+it('a node does not bootstrap while it waits for a cluster that it has met to add it', () => {
+  const other = blank('n9');
+  other.sim.runSync(LISTEN_MS);
+  const { sim, birth, born, faults } = blank('n1', '', {}, ['n2']);
+  sim.runSync(LISTEN_MS - 1);
+  birth.received(toPeerId('n9'), GROUP, other.born[0]?.entry.frame ?? new Uint8Array(0), false);
+  expect(faults).toEqual([]);
+  sim.runSync(3 * LISTEN_MS);
+  expect([born, faults]).toEqual([[], ['ALREADY_BORN']]);
 });
 
 it('a directory is known to have the log of a cluster when its group is closed', () => {

@@ -15,6 +15,8 @@ import { wholeNumber } from './whole-number.ts';
 const PREFIX = '/admin/';
 /** The maximum number of nodes in one membership change. */
 const MAX_NODES = 256;
+/** How long the response to `init` may wait for the archive's listing. The cluster itself never waits for it. */
+const ARCHIVE_CHECK_MS = 3_000;
 
 /**
  * The routes under `/admin`, which work on every node. Listing the members needs the same access as `/status`. Membership changes,
@@ -78,8 +80,13 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
   app.post('/admin/init', async (context) => {
     const group = groupOf(service);
     const created = group.status().cluster === null;
-    await group.members.init({ timeoutMs: timeoutOf(context), by: askerOf(context) });
-    return context.json({ ...(await membersView(group)), created });
+    const timeoutMs = timeoutOf(context);
+    const checked = created
+      ? service.earlierBackups?.warningWithin(Math.min(ARCHIVE_CHECK_MS, timeoutMs))
+      : null;
+    await group.members.init({ timeoutMs, by: askerOf(context) });
+    const warning = await checked;
+    return context.json({ ...(await membersView(group)), created, ...(warning ? { warning } : {}) });
   });
 
   app.post('/admin/transfer', async (context) => {

@@ -160,7 +160,7 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     path: '/admin/init',
     needs: 'token',
     answer:
-      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one.',
+      'Permits the discovered nodes to create a cluster. `created` is false if this node already belonged to one. `warning` is set if the archive has backups of another cluster, or could not be checked.',
   },
   {
     method: 'POST',

@@ -1,6 +1,6 @@
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { ClusterOverview, FOLLOWED } from '@smalti/node/internal';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { HttpServer } from '../../src/http/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 
@@ -278,4 +278,13 @@ describe('changes through /admin', () => {
       json: { code: 'REMOVED' },
     });
   });
+});
+
+it('POST /admin/init warns of earlier backups only if it creates a cluster', async () => {
+  const warning = 'the archive has backups';
+  Object.assign(service, { earlierBackups: { warningWithin: async () => warning } });
+  expect((await call('POST', '/admin/init')).json).not.toHaveProperty('warning');
+  const status = group.status();
+  vi.spyOn(group, 'status').mockReturnValue({ ...status, cluster: null });
+  expect(await call('POST', '/admin/init')).toMatchObject({ status: 200, json: { created: true, warning } });
 });

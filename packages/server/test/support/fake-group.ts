@@ -101,7 +101,8 @@ export class FakeGroup implements KvGroup {
   waits = 0;
 
   /** The membership requests, in order. */
-  readonly asked: (readonly [readonly MemberChange[] | 'transfer' | 'skip', unknown, unknown?])[] = [];
+  readonly asked: (readonly [readonly MemberChange[] | 'init' | 'transfer' | 'skip', unknown, unknown?])[] =
+    [];
 
   /** Fails with the next of `failures`, and changes nothing. */
   get members(): Members {
@@ -114,6 +115,7 @@ export class FakeGroup implements KvGroup {
     const members: Partial<Members> = {
       change: (changes, options) => ask(changes, options),
       transfer: (to, options) => ask('transfer', to, options),
+      init: (options) => ask('init', options),
     };
     return members as Members;
   }

@@ -1,0 +1,56 @@
+/** Collects the settings of `smalti restore` and `smalti recover` from the flags, and from what the operator has for `smalti node`. */
+import { type Environment, type Flags, SettingsSource } from '@smalti/node/internal';
+import { offlineSettings, withNodeConfig } from './config-module.ts';
+
+const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
+
+/** What the config file and the environment will supply to the new node, so that the printed commands neither override nor lack it. */
+export interface UsualSettings {
+  readonly network?: string;
+  /** The id of the cluster that the settings pin the node to. */
+  readonly cluster?: string;
+  readonly hasArchive?: true;
+  readonly hasHttp?: true;
+  readonly hasResp?: true;
+  /** True if other nodes cannot be started with the same config file. */
+  readonly isForOneNode?: true;
+}
+
+/**
+ * Adds the node's configuration to the flags. The `SMALTI_*` variables count only if the command is incomplete without them, so that
+ * the variables of another node never change a complete command.
+ * @param source the command's argument, if it has one.
+ * @throws UsageError.
+ */
+export async function newNodeFlags(
+  source: string | undefined,
+  given: Flags,
+  environment: Environment = process.env,
+): Promise<Flags> {
+  const explicit = await withNodeConfig(given, NODE_KEYS);
+  const flags = isComplete(source, explicit) ? explicit : await withNodeConfig(given, NODE_KEYS, environment);
+  const usual = usualSettings(flags, environment);
+  return Object.keys(usual).length === 0 ? flags : { ...flags, usual };
+}
+
+function isComplete(source: string | undefined, flags: Flags): boolean {
+  const needed = ['id', 'key-file', ...(flags['dry-run'] ? [] : ['data', 'listen'])];
+  const hasSource = (source ?? flags.archive ?? offlineSettings(flags).plugins?.archive) !== undefined;
+  return hasSource && needed.every((name) => flags[name] !== undefined);
+}
+
+function usualSettings(flags: Flags, environment: Environment): UsualSettings {
+  // The command's own `--cluster` selects a backup, and is no setting of the node.
+  const { cluster: _, network: __, ...rest } = flags;
+  const source = SettingsSource.ofCommand(rest, { ...environment, SMALTI_CONFIG: undefined });
+  const [network, cluster] = [source.raw('network'), source.raw('cluster')];
+  const has = (key: 'archive' | 'http' | 'resp' | 'advertise' | 'bootstrap') => Boolean(source.raw(key));
+  return {
+    ...(typeof network === 'string' ? { network } : {}),
+    ...(typeof cluster === 'string' ? { cluster } : {}),
+    ...(has('archive') || offlineSettings(flags).plugins?.archive ? { hasArchive: true } : {}),
+    ...(has('http') ? { hasHttp: true } : {}),
+    ...(has('resp') ? { hasResp: true } : {}),
+    ...(flags.config !== undefined && (has('advertise') || has('bootstrap')) ? { isForOneNode: true } : {}),
+  };
+}

@@ -1,0 +1,136 @@
+/** Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty cluster for the lost one. */
+import { resolve } from 'node:path';
+import { ArchiveClient, type ArchivedCheckpoint, listCheckpoints } from '@smalti/backup';
+import type { CheckpointArchive, Timer } from '@smalti/core';
+import type { Platform } from '@smalti/raft';
+import { isS3Url, openArchive } from '../archive/open-archive.ts';
+import { type KvEarlierBackups, showCommand } from '../service/index.ts';
+import type { AllSettings } from '../settings/index.ts';
+
+/** The delay before a failed listing is repeated starts at the minimum, and doubles up to the maximum. */
+const MIN_RETRY_MS = 1_000;
+const MAX_RETRY_MS = 60_000;
+/** The peer address that a restored node without a peer port is recorded with. Nothing listens there or dials it. */
+const UNUSED_ADDRESS = '127.0.0.1:9001';
+
+type Ports = Pick<Platform, 'clock' | 'random' | 'hasher'>;
+
+/** Lists the archive in the background when it is first asked, and keeps trying until that succeeds. */
+export class EarlierBackups implements KvEarlierBackups {
+  readonly #settings: AllSettings;
+  readonly #archive: CheckpointArchive;
+  readonly #ports: Ports;
+  readonly #ownCluster: () => string | null;
+  readonly #closed = new AbortController();
+  #listing: Promise<readonly ArchivedCheckpoint[]> | null = null;
+  #retry: Timer | null = null;
+  /** Why there is no listing yet. */
+  #problem = 'it has not answered in time';
+
+  private constructor(
+    settings: AllSettings,
+    archive: CheckpointArchive,
+    ports: Ports,
+    ownCluster: () => string | null,
+  ) {
+    this.#settings = settings;
+    this.#archive = archive;
+    this.#ports = ports;
+    this.#ownCluster = ownCluster;
+  }
+
+  /**
+   * Opens the archive without accessing it.
+   * @param source the archive's location, or the plugin that provides it.
+   * @param ownCluster returns the id of this node's cluster, whose backups do not count.
+   */
+  static async open(
+    settings: AllSettings,
+    source: string | CheckpointArchive,
+    ports: Ports,
+    ownCluster: () => string | null,
+  ): Promise<EarlierBackups> {
+    const archive = typeof source === 'string' ? await openArchive(source) : source;
+    return new EarlierBackups(settings, archive, ports, ownCluster);
+  }
+
+  /** Describes the backups and how to restore them, or returns null if there are none. It stays pending while the archive fails. */
+  async describe(): Promise<string | null> {
+    this.#listing ??= new Promise((listed) => this.#list(listed, MIN_RETRY_MS));
+    const listing = await this.#listing;
+    const own = this.#ownCluster();
+    const others = listing.filter(({ cluster }) => cluster !== own);
+    if (others.length === 0) return null;
+    const { cluster, time } = others.reduce((newest, each) => (each.time >= newest.time ? each : newest));
+    const more = new Set(others.map((each) => each.cluster)).size - 1;
+    const rest = more === 0 ? '' : `, and of ${more} more, which smalti verify --list shows`;
+    return (
+      `the archive ${this.#archive.location} has backups of cluster ${cluster} (last checkpoint ${new Date(time).toISOString()})${rest}. ` +
+      'To get that data back, stop all nodes, move their data directories aside, restore one node, and start all as usual' +
+      restoreAdvice(this.#settings, cluster)
+    );
+  }
+
+  async warningWithin(timeoutMs: number): Promise<string | null> {
+    let timer: Timer | undefined;
+    const late = new Promise<string>((warn) => {
+      timer = this.#ports.clock.setTimer(timeoutMs, () =>
+        warn(
+          `the archive ${this.#archive.location} could not be checked for backups of an earlier cluster (${this.#problem}). ` +
+            'If it has some, smalti restore gets that data back',
+        ),
+      );
+    });
+    const text = await Promise.race([this.describe(), late]).finally(() => timer?.cancel());
+    return text === null ? null : `a new cluster starts empty, and ${text}`;
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#retry?.cancel();
+  }
+
+  #list(listed: (checkpoints: readonly ArchivedCheckpoint[]) => void, retryMs: number): void {
+    const { signal } = this.#closed;
+    listCheckpoints(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
+      if (signal.aborted) return;
+      this.#problem = error.message;
+      const again = () => this.#list(listed, Math.min(MAX_RETRY_MS, 2 * retryMs));
+      this.#retry = this.#ports.clock.setTimer(retryMs, again);
+    });
+  }
+}
+
+/**
+ * Returns the end of a sentence, with the command that restores a cluster into this node. The command always selects the cluster, because
+ * an empty one adds its own backups to the archive.
+ */
+function restoreAdvice(settings: AllSettings, cluster: string): string {
+  const { id, data, listen, archive, network, keyFile, configFile, origin, machine, plugins } = settings;
+  const address = settings.advertise ?? settings.peers[id] ?? listen;
+  const words = ['smalti', 'restore'];
+  if (archive !== undefined) words.push(isS3Url(archive) ? archive : resolve(archive));
+  words.push('--cluster', cluster, '--id', id, '--data', data === '' ? 'DIR' : resolve(data));
+  words.push('--listen', listen || UNUSED_ADDRESS);
+  if (address !== listen) words.push('--advertise', address);
+  if (network !== 'smalti') words.push('--network', network);
+  if (origin !== 'options') {
+    words.push('--key-file', resolve(keyFile));
+    if (configFile !== undefined) words.push('--config', resolve(configFile));
+    return `: ${showCommand(words)}`;
+  }
+  // A program's options are in no file that the command could read.
+  const notes = [
+    `KEY_FILE is a file with the option key${listen === '' ? ', which the program then needs' : ''}`,
+  ];
+  words.push('--key-file', 'KEY_FILE');
+  if (data === '') notes.push('DIR is the option data');
+  if (
+    machine !== undefined ||
+    [plugins?.archive, plugins?.logStore, plugins?.checkpointStore].some(Boolean)
+  ) {
+    notes.push('MODULE exports the options machine and plugins as its default object');
+    words.push('--config', 'MODULE');
+  }
+  return ` (${notes.join('; ')}): ${showCommand(words)}`;
+}

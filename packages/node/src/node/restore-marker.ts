@@ -1,0 +1,96 @@
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Logger, SmaltiError } from '@smalti/core';
+import { retryFileCall } from '@smalti/platform-node';
+import type { RestoreRecord } from '@smalti/raft';
+import { syncFolder } from '../service/index.ts';
+
+/** The file that `smalti restore` and `smalti recover` leave in a data directory: `{"cluster":"ID","joined":["n2"]}`. */
+const FILE = 'restored';
+
+type Content = Pick<RestoreRecord, 'cluster' | 'joined'>;
+
+/** Keeps the {@link RestoreRecord} of a restored node in its data directory, until the new cluster has formed. */
+export class RestoreMarker implements RestoreRecord {
+  readonly cluster: string;
+  readonly joined: readonly string[];
+  readonly #data: string;
+  readonly #logger: Logger;
+  /** The chain of file operations, which run in order. This promise never rejects. */
+  #work: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  private constructor(data: string, { cluster, joined }: Content, logger: Logger) {
+    this.cluster = cluster;
+    this.joined = joined;
+    this.#data = data;
+    this.#logger = logger;
+  }
+
+  /** Marks a directory under construction as that of the first node of `cluster`. @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_FULL`. */
+  static async create(data: string, cluster: string): Promise<void> {
+    await write(data, { cluster, joined: [] }).catch((cause: NodeJS.ErrnoException) => {
+      const code = cause.code === 'ENOSPC' || cause.code === 'EDQUOT' ? 'STORAGE_FULL' : 'STORAGE_ACCESS';
+      throw new SmaltiError(code, `${join(data, FILE)} cannot be written (${cause.code})`, { cause });
+    });
+  }
+
+  /**
+   * Returns null if the directory has no marker. The caller must hold the directory's lock.
+   * @throws SmaltiError `STORAGE_ACCESS`, `STORAGE_CORRUPT`.
+   */
+  static async open(data: string, logger: Logger): Promise<RestoreMarker | null> {
+    const file = join(data, FILE);
+    const text = await readFile(file, 'utf8').catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code === 'ENOENT') return null;
+      const message = `${file} cannot be read (${cause.code}); give the directory to the node's user, with chown -R`;
+      throw new SmaltiError('STORAGE_ACCESS', message, { cause });
+    });
+    if (text === null) return null;
+    const content = parse(text);
+    if (content !== null) return new RestoreMarker(data, content, logger);
+    const message = `${file} is corrupt; delete it, and start the nodes that are not members yet with --join`;
+    throw new SmaltiError('STORAGE_CORRUPT', message, { details: { file } });
+  }
+
+  update(joined: readonly string[]): void {
+    this.#enqueue(() => write(this.#data, { cluster: this.cluster, joined }));
+  }
+
+  end(): void {
+    this.#enqueue(async () => {
+      await rm(join(this.#data, FILE), { force: true });
+      await syncFolder(this.#data);
+    });
+  }
+
+  /** Waits for the pending file operations. The next start makes up for later changes, from the log. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#work;
+  }
+
+  #enqueue(operation: () => Promise<void>): void {
+    if (this.#isClosed) return;
+    this.#work = this.#work.then(operation).catch(({ code }: NodeJS.ErrnoException) => {
+      this.#logger.warn(`${join(this.#data, FILE)} cannot be updated (${code}); the next start tries again`);
+    });
+  }
+}
+
+async function write(data: string, content: Content): Promise<void> {
+  const file = join(data, FILE);
+  await writeFile(`${file}.new`, `${JSON.stringify(content)}\n`, { mode: 0o600, flush: true });
+  await retryFileCall(() => rename(`${file}.new`, file));
+  await syncFolder(data);
+}
+
+function parse(text: string): Content | null {
+  try {
+    const { cluster, joined } = JSON.parse(text);
+    const isValid = Array.isArray(joined) && [cluster, ...joined].every((each) => typeof each === 'string');
+    return isValid ? { cluster, joined } : null;
+  } catch {
+    return null;
+  }
+}

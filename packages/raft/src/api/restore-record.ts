@@ -1,0 +1,17 @@
+/**
+ * The durable record that a node is the first one of a restored or recovered cluster, and that this cluster is still forming. The log
+ * cannot show this: a cluster that was bootstrapped alone has the same first entry.
+ *
+ * While the record exists, the node adds each uninitialized node among its `peers` to the cluster, once. As the only voter, it does not
+ * lead while a node at one of its `join` or discovered addresses belongs to another cluster.
+ */
+export interface RestoreRecord {
+  /** The id of the new cluster. The record is ignored if the log belongs to another one. */
+  readonly cluster: string;
+  /** The ids of the other nodes that have been members, as of the last call of `update`. It is empty at first. */
+  readonly joined: readonly string[];
+  /** Stores a longer list in place of `joined`. It must not throw, and may finish later. */
+  update(joined: readonly string[]): void;
+  /** Deletes the record, because the cluster has formed. It is the last call, must not throw, and may finish later. */
+  end(): void;
+}
