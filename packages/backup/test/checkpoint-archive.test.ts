@@ -99,7 +99,7 @@ describe('an upload', () => {
     bench.corrupt('/packs/');
     const repaired = await bench.upload(checkpointAt(1));
     expect(bench.warnings).toEqual([
-      `generation ${damaged.generation} has a corrupt pack: uploading a full copy`,
+      `generation ${damaged.generation} has a corrupt object: uploading a full copy`,
     ]);
     await bench.verify(repaired);
   });
@@ -110,13 +110,9 @@ describe('an upload', () => {
       bench.archive.put(key, key.includes('/packs/') ? bytes.toReversed() : bytes, signal);
     const uploader = new ArchiveUploader(bench.clientOf({ put }));
     for (let attempt = 0; attempt < 3; attempt++)
-      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/corrupt object twice/);
-    expect([...bench.archive.objects.keys()].map((key) => key.split('/')[3]).sort()).toEqual([
-      'indexes',
-      'indexes',
-      'packs',
-      'packs',
-    ]);
+      await expect(bench.upload(checkpointAt(1), uploader)).rejects.toThrow(/damaged backup twice/);
+    const keys = [...bench.archive.objects.keys()].filter((key) => key.startsWith('v1/'));
+    expect(keys.map((key) => key.split('/')[3]).sort()).toEqual(['indexes', 'indexes', 'packs', 'packs']);
   });
 
   it('warns if the cluster was rolled back', async () => {
@@ -126,7 +122,7 @@ describe('an upload', () => {
     expect(bench.warnings).toEqual([]);
     await bench.upload(checkpointAt(5, 200));
     expect(bench.warnings).toEqual([
-      expect.stringMatching(/higher index 9: the data directories were rolled back/),
+      expect.stringMatching(/up to index 9 .*: data directories were copied or rolled back/),
     ]);
   });
 });

@@ -1,4 +1,5 @@
 export type { ArchiveObject, ByteRange, CheckpointArchive } from './archive/checkpoint-archive.ts';
+export type { CommittedLog } from './archive/committed-log.ts';
 export type { ArchivedParts, PartArchive, PartRead } from './archive/part-archive.ts';
 export {
   CHECKPOINT_VERSION,

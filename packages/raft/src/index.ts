@@ -73,7 +73,8 @@ export {
   type MemberView,
 } from './members/policy.ts';
 export { createNode } from './node.ts';
-export { type Founder, type Founding, foundFrom } from './recovery/found-from.ts';
+export { type ArchivedEntries, appendArchived } from './recovery/append-archived.ts';
+export { type Founder, type Founding, foundFrom, goOnFrom } from './recovery/found-from.ts';
 export { foundFromRemains } from './recovery/found-from-remains.ts';
 export type { GroupStores } from './recovery/group-stores.ts';
 export { findRemains, type Remains, type RootOf } from './recovery/remains.ts';

@@ -3,6 +3,7 @@ import {
   type ByteRange,
   type CheckpointArchive,
   type Clock,
+  type Compressor,
   type Hasher,
   type Random,
   SmaltiError,
@@ -14,6 +15,9 @@ const FIRST_TIMEOUT_MS = 30_000;
 const FIRST_BACKOFF_MS = 100;
 /** With this many attempts, a request outlasts an outage of about 12 seconds. */
 const DEFAULT_ATTEMPTS = 8;
+/** A request counts as hanging after this long. Larger objects get as long as they need at `MIN_BYTES_PER_MS`. */
+const HANGING_MS = 10_000;
+const MIN_BYTES_PER_MS = 100;
 const MAX_CONCURRENT_REQUESTS = 8;
 const MAX_LISTED_OBJECTS = 1_000_000;
 
@@ -22,6 +26,15 @@ export interface ArchivePorts {
   readonly clock: Clock;
   readonly random: Random;
   readonly hasher: Hasher;
+  /** Without a compressor, the log is archived uncompressed, and a compressed log cannot be read. */
+  readonly compressor?: Compressor | undefined;
+}
+
+/** A request that has neither succeeded nor used up its attempts. */
+interface OpenRequest {
+  readonly what: string;
+  readonly hangsAt: number;
+  failure: string | null;
 }
 
 /** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
@@ -30,6 +43,7 @@ export class ArchiveClient {
   readonly ports: ArchivePorts;
   readonly #archive: CheckpointArchive;
   readonly #attempts: number;
+  readonly #open = new Set<OpenRequest>();
 
   /** @param attempts how often a request is tried if it fails with a retryable error. Default: 8. */
   constructor(archive: CheckpointArchive, ports: ArchivePorts, attempts = DEFAULT_ATTEMPTS) {
@@ -39,12 +53,24 @@ export class ArchiveClient {
     this.#attempts = attempts;
   }
 
+  /** Describes a request that is being retried or hangs, long before its call rejects. Null if there is none. */
+  get trouble(): string | null {
+    const now = this.ports.clock.now();
+    for (const { what, hangsAt, failure } of this.#open) {
+      if (failure !== null) return failure;
+      if (now >= hangsAt) return `${this.location}: ${what} hangs; check the network and the store`;
+    }
+    return null;
+  }
+
   put(key: string, bytes: Uint8Array, signal: AbortSignal): Promise<void> {
-    return this.#request(`writing ${key}`, signal, (attempt) => this.#archive.put(key, bytes, attempt));
+    const send = (attempt: AbortSignal) => this.#archive.put(key, bytes, attempt);
+    return this.#request(`writing ${key}`, signal, send, bytes.length);
   }
 
   get(key: string, range: ByteRange | null, signal: AbortSignal): Promise<Uint8Array | null> {
-    return this.#request(`reading ${key}`, signal, (attempt) => this.#archive.get(key, range, attempt));
+    const send = (attempt: AbortSignal) => this.#archive.get(key, range, attempt);
+    return this.#request(`reading ${key}`, signal, send, key.includes('/packs/') ? range?.length : 0);
   }
 
   delete(key: string, signal: AbortSignal): Promise<void> {
@@ -57,7 +83,7 @@ export class ArchiveClient {
       const objects: ArchiveObject[] = [];
       for await (const object of this.#archive.list(prefix, attempt)) {
         if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
-        const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own`;
+        const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own, and the nodes the right to delete`;
         throw new SmaltiError('ARCHIVE_FAILED', message);
       }
       return objects;
@@ -66,6 +92,22 @@ export class ArchiveClient {
 
   async #request<T>(
     what: string,
+    signal: AbortSignal,
+    send: (signal: AbortSignal) => Promise<T>,
+    bytes = 0,
+  ): Promise<T> {
+    const hangsAt = this.ports.clock.now() + Math.max(HANGING_MS, bytes / MIN_BYTES_PER_MS);
+    const open: OpenRequest = { what, hangsAt, failure: null };
+    this.#open.add(open);
+    try {
+      return await this.#retry(open, signal, send);
+    } finally {
+      this.#open.delete(open);
+    }
+  }
+
+  async #retry<T>(
+    open: OpenRequest,
     signal: AbortSignal,
     send: (signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
@@ -82,7 +124,8 @@ export class ArchiveClient {
         return await untilAborted(AbortSignal.any([signal, request.signal]), send);
       } catch (error) {
         signal.throwIfAborted();
-        const failure = this.#failureOf(what, error);
+        const failure = this.#failureOf(open.what, error);
+        open.failure = failure.message;
         if (!failure.retryable || attempt >= this.#attempts) throw failure;
       } finally {
         timer.cancel();

@@ -1,24 +1,15 @@
 import { type CheckpointRoot, type Manifest, openRoot, SmaltiError, toHex } from '@smalti/core';
 import { type PartSource, reachedParts, readAll, requireAgreed } from '../reached-parts.ts';
 import type { ArchiveClient } from './archive-client.ts';
-import {
-  type ArchivedCheckpoint,
-  type Generation,
-  listGenerations,
-  manifestKey,
-  nextGeneration,
-} from './layout.ts';
-import { checksumOf, encodeManifestObject } from './objects.ts';
+import { byIndex, pointOf } from './claims.ts';
+import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
+import { type ArchivedCheckpoint, bytesOf, type Generation, manifestKey, nextGeneration } from './layout.ts';
+import { checksumOf, encodeManifestObject, readManifestObject } from './objects.ts';
+import type { HistoryEvidence, OwnHistory } from './own-history.ts';
 import { type Pack, PackSet } from './pack-set.ts';
 import { PackWriter } from './pack-writer.ts';
-import {
-  DAY_MS,
-  DEFAULT_RETENTION,
-  deleteGeneration,
-  expiredGenerations,
-  type Retention,
-  trustedTime,
-} from './retention.ts';
+import { DAY_MS, DEFAULT_RETENTION, expiredObjects, type Retention, trustedTime } from './retention.ts';
+import { sweep } from './sweep.ts';
 
 const PACK_BYTES = 8 * 1024 * 1024;
 /**
@@ -28,11 +19,13 @@ const PACK_BYTES = 8 * 1024 * 1024;
 const MAX_GROWTH = 3;
 const MAX_GENERATION_MS = 7 * DAY_MS;
 const MAX_GENERATION_CHECKPOINTS = 500;
+/** Retention thins nothing out below the size of this many packs, which is 1 GiB. */
+const MIN_BUDGET_PACKS = 128;
 /** An upload gives up after it has had to move to another generation this many times. */
 const MAX_MOVES = 4;
 /**
- * The minimum interval between full uploads that are triggered by corruption. Without it, an archive that corrupts every pack would fill
- * up quickly.
+ * The minimum interval between full uploads that are triggered by damage. Without it, an archive that corrupts or freezes every pack would
+ * fill up quickly.
  */
 const MIN_REPLACEMENT_INTERVAL_MS = 3_600_000;
 
@@ -60,7 +53,13 @@ export interface Upload {
   readonly leadMs?: number;
   /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
   readonly pace?: () => Promise<void>;
+  /** Lets the uploader recognize the backups of a copied data directory. Without it, only a fork that shows in the archive's keys is seen. */
+  readonly evidence?: HistoryEvidence | undefined;
+  /** True if an earlier upload of this cluster to this archive has succeeded. An empty archive is then reported. */
+  readonly expectsBackups?: boolean;
 }
+
+type Settled = Upload & Required<Pick<Upload, 'pace' | 'leadMs'>>;
 
 /**
  * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
@@ -70,15 +69,18 @@ export class ArchiveUploader {
   /** The total size of the packs that this uploader has sent. */
   uploadedBytes = 0;
   /**
-   * The cluster's newest checkpoint and the size of the cluster's archived objects, according to the last listing. Null before the first
+   * The cluster's newest usable checkpoint and the size of the cluster's archived objects, according to the last listing. Null before the first
    * listing.
    */
   listed: { readonly newest: ArchivedCheckpoint | null; readonly bytes: number } | null = null;
   readonly #client: ArchiveClient;
   readonly #options: Required<UploaderOptions>;
+  readonly #keeper: HistoryKeeper;
+  readonly #warnings = new Map<'second writer' | 'emptied' | 'not deleted', string>();
+  #emptiedAt = 0;
   /** The loaded packs of the last generation that was written to. */
   #packs: PackSet;
-  /** The last generation in which a corrupt pack was found, and the time of the discovery. */
+  /** The last generation in which a corrupt or unreadable object was found, and the time of the discovery. */
   #damaged: { readonly generation: string; readonly at: number } | null = null;
 
   constructor(client: ArchiveClient, options: UploaderOptions = {}) {
@@ -91,6 +93,17 @@ export class ArchiveUploader {
     this.#client = client;
     this.#options = { retention, maxGapMs, packBytes: Math.min(packBytes, PACK_BYTES), warn };
     this.#packs = new PackSet(client);
+    this.#keeper = new HistoryKeeper(client);
+  }
+
+  /** The problems that the last upload found, although they did not fail it. */
+  get warnings(): readonly string[] {
+    return [...this.#warnings.values()];
+  }
+
+  /** Returns true if the archive was emptied or has a new writer since the last upload. Another upload then repairs or reports that. */
+  hasChanged(signal: AbortSignal): Promise<boolean> {
+    return this.#keeper.hasChanged(signal);
   }
 
   /**
@@ -111,75 +124,150 @@ export class ArchiveUploader {
     }
   }
 
-  async #upload(upload: Required<Upload>): Promise<ArchivedCheckpoint> {
-    const { manifest, signal } = upload;
+  async #upload(upload: Settled): Promise<ArchivedCheckpoint> {
+    const { manifest } = upload;
     const [bytes] = await readAll(upload.parts, [manifest.root]);
     const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
-    let generations = await this.#list(root, signal);
+    let { history } = await this.#list(root, upload);
+    this.#checkNotEmptied(history, upload);
     for (let moves = 0; moves <= MAX_MOVES; moves++) {
-      const generation = this.#chooseGeneration(generations.at(-1), root, manifest);
-      const packs = await this.#writePacks(generation, upload);
-      const isIntact = await this.#verifyOne(packs, upload);
-      const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
+      const generation = this.#chooseGeneration(history, root, manifest);
+      this.#noteListing(history);
+      const stored = await this.#store(generation, root, upload);
       // List the generations again. Another uploader that has started a higher generation may delete our generation without ever having
       // seen the new manifest.
-      generations = await this.#list(root, signal);
+      const recorded = await this.#list(root, upload);
+      ({ history } = recorded);
+      const { generations } = history.listing;
       const highest = /* mark: highest-generation */ generations.at(-1);
-      if (highest?.generation !== generation.generation || !packs.every((pack) => isListed(pack, highest)))
-        continue;
-      if (checkpoint !== null) {
-        this.#warnOfFork(checkpoint);
-        await this.#sweep(generations, checkpoint, upload);
+      if (highest?.generation !== generation.generation) continue;
+      if (!stored.packs.every((pack) => isListed(pack, highest))) continue;
+      const { checkpoint, damage } = stored;
+      if (checkpoint === null) this.#abandon(generation, damage);
+      else if (
+        highest.cold.size === 0 &&
+        highest.checkpoints.some((each) => manifestKey(each) === manifestKey(checkpoint))
+      ) {
+        await this.#sweep(recorded, checkpoint, upload);
         return checkpoint;
       }
-      this.#abandon(generation);
     }
     const message = `${this.#client.location} did not return the data that was written to it; check that no other program changes or deletes its objects`;
     throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
   }
 
+  /** Writes a checkpoint into a generation, and checks that it can be read. `checkpoint` is null if the generation has some `damage`. */
+  async #store(
+    generation: Generation,
+    root: CheckpointRoot,
+    upload: Settled,
+  ): Promise<{ packs: readonly Pack[]; checkpoint: ArchivedCheckpoint | null; damage: string }> {
+    const { signal } = upload;
+    let damage = 'a corrupt object';
+    const isReadable = (read: Promise<unknown>): Promise<boolean> =>
+      read.then(
+        (result) => result !== false && result !== null,
+        (error: unknown) => {
+          if (!(error instanceof SmaltiError) || error.code !== 'ARCHIVE_FAILED' || error.retryable)
+            throw error;
+          damage = `an object that cannot be read (${error.message})`;
+          return false;
+        },
+      );
+    if (!(await isReadable(this.#loadPacks(generation, signal))))
+      return { packs: [], checkpoint: null, damage };
+    const packs = await this.#writePacks(generation, upload);
+    const isIntact =
+      (await isReadable(this.#verifyOne(packs, upload))) &&
+      /* mark: packs-are-readable */ (await isReadable(this.#packs.probe(packs, signal)));
+    const checkpoint = isIntact ? await this.#writeManifest(generation, root, packs, upload) : null;
+    const isStored =
+      checkpoint !== null && (await isReadable(readManifestObject(this.#client, checkpoint, signal)));
+    return { packs, checkpoint: isStored ? checkpoint : null, damage };
+  }
+
   /** Makes the next attempt start a new generation. */
-  #abandon({ generation }: Generation): void {
+  #abandon({ generation }: Generation, damage: string): void {
     const at = this.#client.ports.clock.now();
     if (this.#damaged !== null && at - this.#damaged.at < MIN_REPLACEMENT_INTERVAL_MS) {
-      const message = `${this.#client.location} has returned a corrupt object twice within an hour (the second in backup generation ${generation}); check its storage`;
+      const message = `${this.#client.location} has had a damaged backup twice within an hour: generation ${generation} has ${damage}; check its storage, its lifecycle rules and the right to read`;
       throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
     }
     this.#damaged = { generation, at };
-    this.#options.warn(`generation ${generation} has a corrupt pack: uploading a full copy`);
+    this.#options.warn(`generation ${generation} has ${damage}: uploading a full copy`);
   }
 
-  /** Warns if the archive holds a forked history. Within one history, group time never falls as the log index rises. */
-  #warnOfFork({ index, time }: ArchivedCheckpoint): void {
-    const newest = this.listed?.newest ?? null;
-    if (newest === null || newest.index <= index || newest.time >= time) return;
-    this.#options.warn(
-      `the archive has an earlier checkpoint with the higher index ${newest.index}: the data directories were rolled back or copied, so a restore needs --at`,
+  async #list(
+    root: CheckpointRoot,
+    { manifest, leadMs, evidence, signal }: Settled,
+  ): Promise<RecordedHistory> {
+    const point = pointOf({ index: root.anchor.index, time: root.time, root: manifest.root });
+    // A checkpoint from before a jump of time must not get the lead from after it.
+    const isAhead = root.time > this.#client.ports.clock.wallNow();
+    const uploaded = { ...point, leadMs: isAhead ? leadMs : 0, bytes: manifest.bytes };
+    const recorded = await this.#keeper.update(root.cluster, uploaded, evidence, signal);
+    const { history } = recorded;
+    this.#noteListing(history);
+    const other = history.foreignTip;
+    this.#setWarning(
+      'second writer',
+      other &&
+        `another writer has put a second history of this cluster into the archive, up to index ${other.index} at ${new Date(other.time).toISOString()}: data directories were copied or rolled back. Its backups are kept, and a restore needs --history. Give each cluster an archive location of its own`,
     );
+    return recorded;
   }
 
-  async #list({ cluster }: CheckpointRoot, signal: AbortSignal): Promise<readonly Generation[]> {
-    const generations = await listGenerations(this.#client, cluster, signal);
-    const checkpoints = generations.flatMap(({ checkpoints }) => checkpoints.slice(-1));
-    const newest = checkpoints.sort((a, b) => a.index - b.index).at(-1) ?? null;
-    this.listed = { newest, bytes: generations.reduce((sum, { bytes }) => sum + bytes, 0) };
-    return generations;
+  #noteListing(history: OwnHistory): void {
+    const { generations, segments } = history.listing;
+    const usable = generations.filter(
+      (each) => each.cold.size === 0 && each.generation !== this.#damaged?.generation,
+    );
+    const own = usable.flatMap(({ checkpoints }) => checkpoints.filter((each) => history.has(each)));
+    this.listed = {
+      newest: own.sort(byIndex).at(-1) ?? null,
+      bytes: bytesOf(generations) + bytesOf(segments),
+    };
+  }
+
+  #checkNotEmptied({ listing }: OwnHistory, { expectsBackups }: Settled): void {
+    const now = this.#client.ports.clock.now();
+    if (expectsBackups && listing.checkpoints.length === 0) {
+      this.#emptiedAt = now;
+      this.#setWarning(
+        'emptied',
+        'the archive has lost all earlier backups of this cluster: check that its volume is mounted, and that no lifecycle rule or other program deletes its objects',
+      );
+    } else if (now - this.#emptiedAt >= DAY_MS) this.#setWarning('emptied', null);
+  }
+
+  #setWarning(kind: 'second writer' | 'emptied' | 'not deleted', message: string | null): void {
+    if (message !== null && !this.#warnings.has(kind)) this.#options.warn(message);
+    if (message === null) this.#warnings.delete(kind);
+    else this.#warnings.set(kind, message);
   }
 
   /**
    * Chooses the generation to upload into. Reuses the highest generation unless it is full or damaged. A generation without a checkpoint
    * never counts as full, because otherwise a slow upload would never end.
    */
-  #chooseGeneration(highest: Generation | undefined, root: CheckpointRoot, manifest: Manifest): Generation {
+  #chooseGeneration(history: OwnHistory, root: CheckpointRoot, manifest: Manifest): Generation {
+    const highest = history.listing.generations.at(-1);
+    if (highest !== undefined && highest.cold.size > 0 && highest.generation !== this.#damaged?.generation)
+      this.#abandon(highest, 'an object in cold storage');
     if (highest !== undefined && highest.generation !== this.#damaged?.generation) {
       const { checkpoints, bytes } = highest;
+      // All writers share the highest generation. One with a small state must not make another send its large state again and again.
+      const others = history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []);
+      const stateBytes =
+        manifest.bytes +
+        bytesOf(others.filter(({ name }) => checkpoints.some((each) => each.root.startsWith(name))));
       const [first] = checkpoints;
       if (first === undefined || checkpoints.some((each) => each.root === manifest.root)) return highest;
       // A jump of time must not start a generation, because the oldest generation might then be deleted.
       const next = { ...first, index: root.anchor.index, time: root.time };
       const { time } = trustedTime(checkpoints, next, this.#options.maxGapMs);
       const isFull =
-        bytes > Math.max(MAX_GROWTH * manifest.bytes, 2 * this.#options.packBytes) ||
+        bytes > Math.max(MAX_GROWTH * stateBytes, 2 * this.#options.packBytes) ||
         time - first.time > MAX_GENERATION_MS ||
         checkpoints.length >= MAX_GENERATION_CHECKPOINTS;
       if (!isFull) return highest;
@@ -188,13 +276,10 @@ export class ArchiveUploader {
   }
 
   /** Writes the chunks that the generation lacks. Returns the packs that the checkpoint needs. */
-  async #writePacks(
-    generation: Generation,
-    { manifest, parts, signal, pace }: Required<Upload>,
-  ): Promise<Pack[]> {
+  async #writePacks(generation: Generation, { manifest, parts, signal, pace }: Settled): Promise<Pack[]> {
     const client = this.#client;
     const { hasher } = client.ports;
-    const stored = await this.#loadPacks(generation, signal);
+    const stored = this.#packs;
     const name = { cluster: generation.cluster, generation: generation.generation };
     const writer = new PackWriter(client, name, stored, this.#options.packBytes, signal);
     const needed = new Set<Pack>();
@@ -236,40 +321,48 @@ export class ArchiveUploader {
     return checkpoint;
   }
 
-  /** Returns the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */
-  async #loadPacks(generation: Generation, signal: AbortSignal): Promise<PackSet> {
+  /** Loads the generation's usable packs. Indexes that were loaded earlier are reused if all their packs are in this listing. */
+  async #loadPacks(generation: Generation, signal: AbortSignal): Promise<void> {
     if (/* mark: packs-are-foreign */ !this.#packs.packs.every((pack) => isListed(pack, generation)))
       this.#packs = new PackSet(this.#client);
     const loaded = new Set(this.#packs.packs.map(({ id }) => id));
     const others = [...generation.indexes.keys()].filter((id) => !loaded.has(id));
     await this.#packs.load(generation, others, signal);
-    return this.#packs;
   }
 
   /** Reads one random pack back, because a corrupt pack would spoil every later checkpoint of its generation. */
-  #verifyOne(packs: readonly Pack[], { signal, pace }: Required<Upload>): Promise<boolean> {
+  #verifyOne(packs: readonly Pack[], { signal, pace }: Settled): Promise<boolean> {
     const pack = packs[Math.floor(this.#client.ports.random.next() * packs.length)] as Pack;
     return this.#packs.verify(pack, signal, pace);
   }
 
-  /** Deletes expired generations. A failed deletion does not fail the upload. The next upload deletes the rest. */
+  /** Deletes expired objects. A failed deletion does not fail the upload. The next upload deletes the rest. */
   async #sweep(
-    generations: readonly Generation[],
+    { history, recordKey, sizeOf }: RecordedHistory,
     uploaded: ArchivedCheckpoint,
-    { signal, leadMs }: Required<Upload>,
+    { signal, leadMs }: Settled,
   ): Promise<void> {
-    const { retention, maxGapMs } = this.#options;
+    const { retention, maxGapMs, packBytes } = this.#options;
     const dates = [this.#client.ports.clock.wallNow(), uploaded.time - leadMs];
-    try {
-      for (const generation of expiredGenerations(generations, uploaded, retention, { dates, maxGapMs })) {
-        await deleteGeneration(this.#client, generation, signal);
-        if (this.listed !== null)
-          this.listed = { ...this.listed, bytes: this.listed.bytes - generation.bytes };
-      }
-    } catch (error) {
-      if (!signal.aborted)
-        this.#options.warn(`an expired generation was not deleted: ${(error as Error).message}`);
-    }
+    const generations = history.listing.generations.map((each) => ({
+      ...each,
+      checkpoints: each.checkpoints.filter((checkpoint) => history.has(checkpoint)),
+    }));
+    const segments = history.deletableSegments;
+    const holdings = {
+      generations,
+      uploaded,
+      segments,
+      sizeOf,
+      minBudgetBytes: MIN_BUDGET_PACKS * packBytes,
+    };
+    const expired = expiredObjects(holdings, retention, { dates, maxGapMs });
+    const { bytes, failure } = await sweep(this.#client, history, { ...expired, recordKey }, signal);
+    if (this.listed !== null) this.listed = { ...this.listed, bytes: this.listed.bytes - bytes };
+    this.#setWarning(
+      'not deleted',
+      failure && `expired backups were not deleted, so the archive grows: ${failure}`,
+    );
   }
 }
 

@@ -39,6 +39,8 @@ export interface Generation extends GenerationName {
   readonly checkpoints: ArchivedCheckpoint[];
   /** When each checkpoint's manifest was last stored, on the store's clock, by key. It is empty if the store reports no timestamps. */
   readonly storedAt: Map<string, number>;
+  /** The ids of the packs that are in cold storage, or whose index is. */
+  readonly cold: Set<string>;
   /** The size of all objects. */
   bytes: number;
 }
@@ -61,6 +63,10 @@ export function manifestKey({
 }: ArchivedCheckpoint): string {
   const name = [String(index).padStart(16, '0'), time, root, checksum].join('-');
   return `${VERSION}/${cluster}/${generation}/manifests/${name}`;
+}
+
+export function bytesOf(objects: readonly { readonly bytes: number }[]): number {
+  return objects.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
 /** Returns the sequence number of a generation. Two uploaders can start generations with the same number. */
@@ -110,7 +116,7 @@ export async function listCheckpoints(
 /** Groups a listing by generation. Keys that are not part of the layout are ignored, so they are never deleted. */
 function generationsOf(objects: readonly ArchiveObject[]): Generation[] {
   const generations = new Map<string, Generation>();
-  for (const { key, bytes, storedAt } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
+  for (const { key, bytes, storedAt, isCold } of objects.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     const [, cluster = '', generation = '', kind, name = ''] = KEY.exec(key) ?? [];
     const match = (kind === 'manifests' ? MANIFEST_NAME : PACK_ID).exec(name);
     if (match === null) continue;
@@ -128,11 +134,22 @@ function generationsOf(objects: readonly ArchiveObject[]): Generation[] {
         checksum,
       });
       if (storedAt !== undefined) found.storedAt.set(key, storedAt);
-    } else (kind === 'packs' ? found.packs : found.indexes).set(name, bytes);
+    } else {
+      (kind === 'packs' ? found.packs : found.indexes).set(name, bytes);
+      if (isCold) found.cold.add(name);
+    }
   }
   return [...generations.values()];
 }
 
 function emptyGeneration(name: GenerationName): Generation {
-  return { ...name, packs: new Map(), indexes: new Map(), checkpoints: [], storedAt: new Map(), bytes: 0 };
+  return {
+    ...name,
+    packs: new Map(),
+    indexes: new Map(),
+    checkpoints: [],
+    storedAt: new Map(),
+    cold: new Set(),
+    bytes: 0,
+  };
 }

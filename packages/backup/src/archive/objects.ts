@@ -73,8 +73,8 @@ export function encodeManifestObject({ manifest, packs }: ManifestObject): Uint8
   return writer.finish();
 }
 
-export function checksumOf(manifestObject: Uint8Array, hasher: Hasher): string {
-  return toHex(hasher.sha256(manifestObject)).slice(0, 16);
+export function checksumOf(object: Uint8Array, hasher: Hasher): string {
+  return toHex(hasher.sha256(object)).slice(0, 16);
 }
 
 /** Reads a checkpoint's manifest. Returns null if it is missing or corrupt, or does not match its key. */
@@ -94,7 +94,7 @@ export async function readManifestObject(
   });
 }
 
-function decodeOrNull<T>(bytes: Uint8Array, decode: (reader: ByteReader) => T | null): T | null {
+export function decodeOrNull<T>(bytes: Uint8Array, decode: (reader: ByteReader) => T | null): T | null {
   try {
     return decode(new ByteReader(bytes));
   } catch (error) {

@@ -73,6 +73,16 @@ export class PackSet implements ArchivedParts {
     return true;
   }
 
+  /** Returns false if a pack or its index is gone. It reads one byte of each, which also fails if the store refuses to send it. */
+  async probe(packs: readonly Pack[], signal: AbortSignal): Promise<boolean> {
+    let isPresent = true;
+    const keys = packs.flatMap(({ generation, id }) => [packKey(generation, id), indexKey(generation, id)]);
+    await forEachConcurrently(keys, async (key) => {
+      if ((await this.#client.get(key, { offset: 0, length: 1 }, signal))?.length !== 1) isPresent = false;
+    });
+    return isPresent;
+  }
+
   plan(names: Iterable<PartName>, maxBytes: number): readonly PartRead[] {
     const placed: Placed[] = [];
     for (const name of names) {

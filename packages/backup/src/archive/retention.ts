@@ -1,12 +1,5 @@
-import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import {
-  type ArchivedCheckpoint,
-  type Generation,
-  indexKey,
-  manifestKey,
-  numberOf,
-  packKey,
-} from './layout.ts';
+import { type ArchivedCheckpoint, bytesOf, type Generation, manifestKey, numberOf } from './layout.ts';
+import type { Segment } from './log-layout.ts';
 
 export const DAY_MS = 86_400_000;
 /** After a jump of time, ages are frozen for this long. */
@@ -16,8 +9,15 @@ const HOLD_MS = DAY_MS;
  * much, so that a second jump of a wrong clock does not end it.
  */
 const MAX_JUMP_CREDIT_MS = HOLD_MS / 2;
+/** The last day's generations, and its log, are thinned out to these multiples of the largest state of that day. */
+const MAX_RECENT_GENERATION_FACTOR = 30;
+const MAX_LOG_FACTOR = 10;
+/** A checkpoint shows a large drop if it has less than this share of its predecessor's size. */
+const DROP_SHARE = 0.75;
+/** A wall clock may be this far behind the stamps that it gave. */
+const CLOCK_TOLERANCE_MS = 3_600_000;
 
-/** Which generations are kept. A generation is deleted only if neither rule keeps it. */
+/** Which generations are kept. A generation is deleted only if no rule keeps it. */
 export interface Retention {
   /** How many of the newest complete generations are kept; at least 1. */
   readonly generations: number;
@@ -26,9 +26,14 @@ export interface Retention {
    * generation.
    */
   readonly days: number;
+  /**
+   * Also keeps the generations of the last 24 hours, thinned out to 30 times the state's size, and for `days` those around the newest and
+   * the largest drop in size. It has no effect if `days` is 0. Default: false.
+   */
+  readonly keepsLastDay?: boolean;
 }
 
-export const DEFAULT_RETENTION: Retention = Object.freeze({ generations: 2, days: 7 });
+export const DEFAULT_RETENTION: Retention = Object.freeze({ generations: 2, days: 7, keepsLastDay: true });
 
 interface Timing {
   /** The present by each clock that can be corrected: the uploader's wall clock, and the group's calendar time. */
@@ -36,6 +41,34 @@ interface Timing {
   /** See {@link trustedTime}. */
   readonly maxGapMs: number;
 }
+
+/** The objects of one history, as a listing shows them. */
+export interface Holdings {
+  /**
+   * The result of a listing that began after `uploaded` was written. It must contain no generation higher than that of `uploaded`. Every
+   * upload that has succeeded or will succeed in a lower generation is then in that listing: otherwise the upload would see the higher
+   * generation and move there.
+   */
+  readonly generations: readonly Generation[];
+  readonly uploaded: ArchivedCheckpoint;
+  /** In ascending order. */
+  readonly segments: readonly Segment[];
+  /** Returns the size of a checkpoint's state, or 0 if it is unknown. */
+  sizeOf(checkpoint: ArchivedCheckpoint): number;
+  /** Nothing is thinned out below this size. */
+  readonly minBudgetBytes: number;
+}
+
+/** The checkpoints on one clock, and a time that may be the present on that clock. */
+interface ClockView {
+  readonly checkpoints: readonly Dated[];
+  readonly now: number;
+  /** True if the checkpoints after `now` count as recent too. */
+  readonly isOpenEnded: boolean;
+}
+
+/** Two consecutive checkpoints, of which the second is much smaller. */
+type Drop = readonly [ArchivedCheckpoint, ArchivedCheckpoint];
 
 /** A checkpoint, with its time on some clock. */
 type Dated = Pick<ArchivedCheckpoint, 'cluster' | 'generation' | 'index' | 'time'>;
@@ -72,32 +105,71 @@ export function trustedTime(
   return { time: Math.min(newest.time, ...aroundJumps.map(({ time }) => time)), aroundJumps };
 }
 
-/** Returns the generations that hold the last checkpoint of a day in this range. */
-function lastOfDays(
-  checkpoints: readonly Dated[],
-  firstDay: number,
-  lastDay = Number.POSITIVE_INFINITY,
-): string[] {
-  const byDay = new Map(checkpoints.map(({ time, generation }) => [dayOf(time), generation]));
-  return [...byDay].filter(([day]) => day >= firstDay && day <= lastDay).map(([, generation]) => generation);
+/**
+ * Returns the generations and segments that may be deleted. Any node may act on the result at any later time, also after it has lost
+ * leadership. A checkpoint is too old only if all clocks agree.
+ */
+export function expiredObjects(
+  holdings: Holdings,
+  retention: Retention,
+  timing: Timing,
+): { readonly generations: readonly Generation[]; readonly segments: readonly Segment[] } {
+  const { generations, uploaded, sizeOf, minBudgetBytes } = holdings;
+  const complete = generations.filter(({ checkpoints }) => checkpoints.length > 0);
+  const checkpoints = complete.flatMap((each) => each.checkpoints).sort((a, b) => a.index - b.index);
+  const { views, aroundJumps } = clockViews(complete, uploaded, timing);
+  const since = (ms: number): number => firstIndexWithin(views, ms, uploaded.index);
+  const kept = new Set([
+    ...[...complete.slice(-retention.generations), ...aroundJumps].map(({ generation }) => generation),
+    ...views.flatMap((view) => lastOfDays(view, retention.days)),
+  ]);
+  // A restore to the beginning of the last day starts at the checkpoint before it.
+  const lastDay = checkpoints.slice(Math.max(0, lastBefore(checkpoints, since(DAY_MS))));
+  const stateBytes = lastDay.reduce((max, each) => Math.max(max, sizeOf(each)), 0);
+  const budgetOf = (factor: number): number => Math.max(minBudgetBytes, factor * stateBytes);
+  const keepsLastDay = retention.keepsLastDay === true && retention.days > 0;
+  const drops = keepsLastDay
+    ? /* mark: kept-drops */ dropsOf(checkpoints, sizeOf, since(retention.days * DAY_MS))
+    : [];
+  for (const { generation } of drops.flat()) kept.add(generation);
+  if (keepsLastDay) {
+    const recent = new Set(/* mark: last-day */ lastDay.map(({ generation }) => generation));
+    const stay = complete.filter(({ generation }) => kept.has(generation) || recent.has(generation));
+    for (const { generation } of thinned(stay, kept, budgetOf(MAX_RECENT_GENERATION_FACTOR)))
+      kept.add(generation);
+  }
+  const expired = generations.filter(
+    (each) =>
+      each.generation < uploaded.generation &&
+      // Compare the log indexes too: a deposed leader may have uploaded a checkpoint that is older than one in a lower generation.
+      each.checkpoints.every(({ index }) => index <= /* mark: uploaded-index */ uploaded.index) &&
+      /* mark: is-expired */ !kept.has(each.generation),
+  );
+  const gone = new Set(expired.map(({ generation }) => generation));
+  const starts = checkpoints.filter(
+    ({ generation, index }) => !gone.has(generation) && index <= uploaded.index,
+  );
+  const recentStarts = starts.slice(Math.max(0, /* mark: log-start */ lastBefore(starts, since(DAY_MS))));
+  const segments = holdings.segments.filter(
+    ({ first, last }) => !drops.some(([before, after]) => last > before.index && first <= after.index),
+  );
+  return {
+    generations: expired,
+    segments: expiredSegments(segments, recentStarts, budgetOf(MAX_LOG_FACTOR)),
+  };
 }
 
-/** Returns the generations that `days` keeps. A checkpoint is too old only if all clocks agree. */
-function recentGenerations(
+function clockViews(
   complete: readonly Generation[],
   uploaded: ArchivedCheckpoint,
-  days: number,
   { dates, maxGapMs }: Timing,
-): ReadonlySet<string> {
-  const windowAt = (checkpoints: readonly Dated[], now: number): string[] =>
-    lastOfDays(checkpoints, dayOf(now) - days, dayOf(now));
+): { readonly views: readonly ClockView[]; readonly aroundJumps: readonly Dated[] } {
   const inGroupTime = complete.flatMap(({ checkpoints }) => checkpoints);
   const group = trustedTime(inGroupTime, uploaded, maxGapMs);
-  const recent = [
-    ...group.aroundJumps.map(({ generation }) => generation),
-    ...lastOfDays(inGroupTime, dayOf(group.time) - days),
+  const views: ClockView[] = [
+    { checkpoints: inGroupTime, now: group.time, isOpenEnded: true },
     // Group time stays ahead after a wrong clock is corrected, but the checkpoints from before the jump have true dates.
-    ...dates.flatMap((now) => windowAt(inGroupTime, now)),
+    ...dates.map((now) => ({ checkpoints: inGroupTime, now, isOpenEnded: false })),
   ];
   const storedAt = new Map(complete.flatMap((each) => [...each.storedAt]));
   const dated = (checkpoint: ArchivedCheckpoint): Dated[] => {
@@ -105,52 +177,84 @@ function recentGenerations(
     return time === undefined ? [] : [{ ...checkpoint, time }];
   };
   const [newest] = dated(uploaded);
-  if (newest === undefined) return new Set(recent);
+  if (newest === undefined) return { views, aroundJumps: group.aroundJumps };
   // The store's clock can jump too: a local directory has the node's. Either side of a jump may be the true time, so each has a window.
   // The days between the windows are not kept, or a clock that is wrong at every start would stop all deletion.
   const inStoreTime = inGroupTime.flatMap(dated);
-  for (const { generation, time } of [newest, ...trustedTime(inStoreTime, newest, maxGapMs).aroundJumps])
-    recent.push(generation, ...windowAt(inStoreTime, time));
-  return new Set(recent);
+  const presents = [newest, ...trustedTime(inStoreTime, newest, maxGapMs).aroundJumps];
+  for (const { time } of presents) views.push({ checkpoints: inStoreTime, now: time, isOpenEnded: false });
+  return { views, aroundJumps: [...group.aroundJumps, ...presents] };
 }
 
-/**
- * Returns the generations that may be deleted. Any node may act on the result at any later time, also after it has lost leadership.
- *
- * @param generations the result of a listing that began after `uploaded` was written. It must contain no generation higher than that of
- * `uploaded`. Every upload
- *   that has succeeded or will succeed in a lower generation is in that listing: otherwise the upload would see the higher generation and move there.
- */
-export function expiredGenerations(
+/** Returns the generations that hold the last checkpoint of today or of one of the `days` before. */
+function lastOfDays({ checkpoints, now, isOpenEnded }: ClockView, days: number): string[] {
+  const byDay = new Map(checkpoints.map(({ time, generation }) => [dayOf(time), generation]));
+  const isKept = (day: number): boolean => day >= dayOf(now) - days && (isOpenEnded || day <= dayOf(now));
+  return [...byDay].filter(([day]) => isKept(day)).map(([, generation]) => generation);
+}
+
+/** Returns the lowest index of a checkpoint that is at most `ms` old on some clock. */
+function firstIndexWithin(views: readonly ClockView[], ms: number, newest: number): number {
+  let first = newest;
+  for (const { checkpoints, now, isOpenEnded } of views) {
+    for (const { index, time } of checkpoints)
+      if (time >= now - ms && (isOpenEnded || time <= now + CLOCK_TOLERANCE_MS))
+        first = Math.min(first, index);
+  }
+  return first;
+}
+
+function lastBefore(checkpoints: readonly ArchivedCheckpoint[], index: number): number {
+  return checkpoints.findLastIndex((each) => each.index < index);
+}
+
+/** Returns the newest and the largest drop in size from an index on. A later small drop must not displace a mistaken `FLUSHALL`. */
+function dropsOf(
+  checkpoints: readonly ArchivedCheckpoint[],
+  sizeOf: Holdings['sizeOf'],
+  from: number,
+): Drop[] {
+  const drops = checkpoints.flatMap((after, i): Drop[] => {
+    const before = checkpoints[i - 1];
+    const isDrop = before !== undefined && sizeOf(after) > 0 && sizeOf(after) < DROP_SHARE * sizeOf(before);
+    return isDrop && after.index >= from ? [[before, after]] : [];
+  });
+  const lossOf = ([before, after]: Drop): number => sizeOf(before) - sizeOf(after);
+  return [...drops.slice(-1), ...drops.toSorted((a, b) => lossOf(a) - lossOf(b)).slice(-1)];
+}
+
+/** Removes generations until those outside `kept` fit the budget. Each time it takes the one that leaves the smallest hole for its age. */
+function thinned(
   generations: readonly Generation[],
-  uploaded: ArchivedCheckpoint,
-  retention: Retention,
-  timing: Timing,
-): readonly Generation[] {
-  const complete = generations.filter(({ checkpoints }) => checkpoints.length > 0);
-  const kept = new Set(complete.slice(-retention.generations));
-  const recent = recentGenerations(complete, uploaded, retention.days, timing);
-  for (const each of complete) if (recent.has(each.generation)) kept.add(each);
-  return generations.filter(
-    (each) =>
-      each.generation < uploaded.generation &&
-      // Compare the log indexes too: a deposed leader may have uploaded a checkpoint that is older than one in a lower generation.
-      each.checkpoints.every(({ index }) => index <= /* mark: uploaded-index */ uploaded.index) &&
-      /* mark: is-expired */ !kept.has(each),
-  );
+  kept: ReadonlySet<string>,
+  budgetBytes: number,
+): Generation[] {
+  const left = [...generations];
+  const timeAt = (i: number): number => (left[i] ?? left[0])?.checkpoints.at(-1)?.time ?? 0;
+  const costAt = (i: number): number =>
+    (timeAt(i + 1) - timeAt(i - 1)) / (timeAt(left.length - 1) - timeAt(i) + 1);
+  for (;;) {
+    const optional = left.flatMap(({ generation, bytes }, at) =>
+      kept.has(generation) ? [] : [{ at, bytes }],
+    );
+    if (bytesOf(optional) <= budgetBytes) return left;
+    left.splice(optional.reduce((a, b) => (costAt(b.at) < costAt(a.at) ? b : a)).at, 1);
+  }
 }
 
-/** Deletes a generation, manifests first, so that an interrupted deletion leaves no checkpoint without its packs. */
-export async function deleteGeneration(
-  client: ArchiveClient,
-  generation: Generation,
-  signal: AbortSignal,
-): Promise<void> {
-  const manifests = generation.checkpoints.map(manifestKey);
-  const indexes = [...generation.indexes.keys()].map((id) => indexKey(generation, id));
-  const packs = [...generation.packs.keys()].map((id) => packKey(generation, id));
-  for (const keys of /* mark: deletion-order */ [manifests, indexes, packs])
-    await forEachConcurrently(keys, (key) => client.delete(key, signal));
+/** Returns the segments before the first of `starts` whose log fits the budget. The log after the last one always stays. */
+function expiredSegments(
+  segments: readonly Segment[],
+  starts: readonly ArchivedCheckpoint[],
+  budgetBytes: number,
+): readonly Segment[] {
+  let bytes = 0;
+  const tooMuch = segments.findLast((each) => {
+    bytes += each.bytes;
+    return bytes > budgetBytes;
+  });
+  const start = starts.find(({ index }) => index >= (tooMuch?.last ?? 0)) ?? starts.at(-1);
+  return segments.filter(({ last }) => last <= (start?.index ?? 0));
 }
 
 function dayOf(time: number): number {

@@ -1,16 +1,32 @@
-/** Finds and reads the checkpoint that `smalti restore` and `smalti verify` take from an archive. */
+/** Finds and reads the state that `smalti restore` and `smalti verify` take from an archive. */
 import { stat } from 'node:fs/promises';
-import { ArchiveClient, type ArchivedCheckpoint, CheckpointDownload, listCheckpoints } from '@smalti/backup';
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchivedHistory,
+  CheckpointDownload,
+  type LogPoint,
+  listCheckpoints,
+  type RestorePoint,
+} from '@smalti/backup';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { isS3Url, openArchive, UsageError } from '@smalti/node/internal';
 import { nodePlatform } from '@smalti/platform-node';
 import type { BackupSource } from '../settings/index.ts';
 
 /** A command is interrupted by ending its process, so its requests are never aborted. */
-const { signal } = new AbortController();
+export const signal: AbortSignal = new AbortController().signal;
 /** A message names at most this many other checkpoints. */
 const MAX_ALTERNATIVES = 5;
 const SELECTORS = ['at', 'generation', 'root'] as const;
+
+/** A state that is being read from an archive. */
+export interface ArchivedState {
+  readonly download: CheckpointDownload;
+  readonly point: RestorePoint;
+  /** The last group time in the archive, also after `point`. */
+  readonly lastGroupTime: number;
+}
 
 /** The checkpoints of an archive that match the flags of a command. */
 export class ArchiveSource {
@@ -38,7 +54,9 @@ export class ArchiveSource {
   static async open(source: BackupSource): Promise<ArchiveSource | null> {
     const { file, archive: plugin } = source;
     if (plugin === undefined && !isS3Url(file) && !(await isDirectory(file))) {
-      const flag = ([...SELECTORS, 'cluster', 'list'] as const).find((name) => source[name] !== undefined);
+      const flag = ([...SELECTORS, 'to', 'history', 'cluster', 'list'] as const).find(
+        (name) => source[name] !== undefined,
+      );
       if (flag === undefined) return null;
       throw new UsageError(
         `--${flag}`,
@@ -64,21 +82,39 @@ export class ArchiveSource {
     );
   }
 
+  /** Lists the histories of the selected clusters. */
+  async histories(): Promise<readonly ArchivedHistory[]> {
+    const histories: ArchivedHistory[] = [];
+    for (const cluster of new Set(this.checkpoints.map((each) => each.cluster)))
+      histories.push(...(await ArchivedHistory.list(this.#client, cluster, signal)));
+    const { history: name } = this.#source;
+    const named = histories.filter((each) => name === undefined || each.isNamed(name));
+    if (named.length > 0 || name === undefined) return named;
+    throw new UsageError('--history', name, `is not in the archive; use ${historyFlagsOf(histories)}`);
+  }
+
   /**
-   * Passes the selected checkpoint to `use`. If that checkpoint is damaged, the error suggests other checkpoints, but this method never
-   * falls back to one.
+   * Passes the selected state to `use`. If that state is damaged, the error suggests others, but this method never falls back to one.
+   * @param warn receives a message if the archive has later entries that cannot be reached.
    * @throws UsageError if the selection is ambiguous or empty; SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
    */
-  async read<T>(use: (download: CheckpointDownload) => Promise<T>): Promise<T> {
-    const selected = this.#select();
+  async read<T>(use: (state: ArchivedState) => Promise<T>, warn: (message: string) => void): Promise<T> {
+    const { history, point, checkpoints } = await this.#select();
+    if (!this.#selectsCheckpoint() && this.#source.to === undefined && history.end.index > point.index) {
+      const gap = `the archive has entries up to ${showPoint(history.end)}, but they cannot be restored, because entries after ${point.index} are missing`;
+      if (history.hasLostSegmentAfter(point.index))
+        throw new SmaltiError(
+          'STORAGE_CORRUPT',
+          `${this.location}: ${gap}; --to ${point.index} selects the state before them`,
+        );
+      warn(gap);
+    }
     try {
-      return await use(await this.#open(selected));
+      return await use(await this.#open(history, point, checkpoints));
     } catch (error) {
-      if (!(error instanceof SmaltiError) || error.details.generation !== selected.generation) throw error;
-      // The checkpoints of one generation share their packs, so only the last checkpoint of each generation is suggested.
-      const rest = this.checkpoints.filter((each) => each !== selected);
-      const others = [...new Map(rest.map((each) => [each.generation, each])).values()];
-      const advice = others.length === 0 ? 'the archive has no other checkpoint' : `try ${flagsOf(others)}`;
+      if (!(error instanceof SmaltiError)) throw error;
+      const advice = adviceOn(error, history, point);
+      if (advice === null) throw error;
       throw new SmaltiError(error.code, `${error.message}; ${advice}`, {
         cause: error,
         details: error.details,
@@ -86,39 +122,54 @@ export class ArchiveSource {
     }
   }
 
-  /** An upload that replaces a lost pack writes a second manifest for the same state, and only the second manifest has all its packs. */
-  async #open(selected: ArchivedCheckpoint): Promise<CheckpointDownload> {
-    const copies = this.checkpoints.filter(
-      (each) => each !== selected && each.root === selected.root && each.generation === selected.generation,
-    );
-    for (let next: ArchivedCheckpoint | undefined = selected; ; ) {
+  /** If the checkpoint cannot be opened, another manifest of it, or an older checkpoint with a longer log, gives the same state. */
+  async #open(
+    history: ArchivedHistory,
+    selected: RestorePoint,
+    checkpoints: readonly ArchivedCheckpoint[],
+  ): Promise<ArchivedState> {
+    let [left, damage] = [checkpoints, null as unknown];
+    for (let point: RestorePoint | null = selected; point !== null; ) {
+      const { checkpoint } = point;
       try {
-        return await CheckpointDownload.open(this.#client, next, signal);
+        const download = await CheckpointDownload.open(this.#client, checkpoint, signal);
+        return { point, download, lastGroupTime: history.lastGroupTime };
       } catch (error) {
-        next = copies.pop();
-        if (next === undefined || (error as SmaltiError).code !== 'STORAGE_CORRUPT') throw error;
+        if ((error as SmaltiError).code !== 'STORAGE_CORRUPT') throw error;
+        damage ??= error;
       }
+      left = left.filter((each) => each !== checkpoint);
+      point = await history.find({ index: selected.index }, signal, left);
     }
+    throw damage;
   }
 
-  /** Selects by log index, because a deposed leader can write an older checkpoint into the highest generation. */
-  #select(): ArchivedCheckpoint {
-    const { at, generation, root } = this.#source;
-    if (new Set(this.checkpoints.map(({ cluster }) => cluster)).size > 1) {
+  #selectsCheckpoint(): boolean {
+    return SELECTORS.some((name) => this.#source[name] !== undefined);
+  }
+
+  async #select(): Promise<{
+    history: ArchivedHistory;
+    point: RestorePoint;
+    checkpoints: readonly ArchivedCheckpoint[];
+  }> {
+    if (new Set(this.checkpoints.map(({ cluster }) => cluster)).size > 1)
       throw new UsageError(
         '--cluster',
         undefined,
         `is missing: ${this.location} has ${clustersOf(this.checkpoints)}`,
       );
-    }
-    const matches = this.checkpoints.filter(
-      (each) =>
-        each.index === (at ?? each.index) &&
-        each.generation === (generation ?? each.generation) &&
-        each.root === (root ?? each.root),
-    );
-    const selected = matches.at(-1);
-    if (selected === undefined) {
+    const { at, generation, root, to } = this.#source;
+    const matchesOf = ({ checkpoints }: ArchivedHistory): ArchivedCheckpoint[] =>
+      checkpoints.filter(
+        (each) =>
+          each.index === (at ?? each.index) &&
+          each.generation === (generation ?? each.generation) &&
+          each.root === (root ?? each.root),
+      );
+    const histories = (await this.histories()).filter((each) => matchesOf(each).length > 0);
+    const [history] = histories;
+    if (history === undefined) {
       const flag = SELECTORS.find((name) => this.#source[name] !== undefined) ?? 'at';
       throw new UsageError(
         `--${flag}`,
@@ -126,22 +177,54 @@ export class ArchiveSource {
         `matches no checkpoint; use ${flagsOf(this.checkpoints)}`,
       );
     }
-    // Detect a forked history. Within one history, group time never falls as the log index rises.
-    const later = matches.findLast(({ index, time }) => index < selected.index && time > selected.time);
-    if (later !== undefined) {
-      const rule = `is missing: the data directories were rolled back or copied, and the archive has two histories; use ${flagsOf([selected, later])}`;
-      throw new UsageError('--at', undefined, rule);
+    const checkpoints = matchesOf(history);
+    const alone = this.#selectsCheckpoint() && to === undefined ? checkpoints.at(-1) : undefined;
+    // A checkpoint from before the fork belongs to every history.
+    if (histories.length > 1 && histories.some((each) => matchesOf(each).at(-1)?.root !== alone?.root)) {
+      const rule = `is missing: data directories were copied or rolled back, and the archive has ${histories.length} histories of this cluster; use ${historyFlagsOf(histories)}`;
+      throw new UsageError('--history', undefined, rule);
     }
-    const rivals = matches.filter(({ index }) => index === selected.index);
-    if (rivals.every((each) => each.root === selected.root)) return selected;
-    const roots = rivals.map((each) => `${each.root} (${timeOf(each)})`).join(' and ');
-    const rule = `is missing: copies of one data directory have archived different states at index ${selected.index}: ${roots}; choose one with --root`;
-    throw new UsageError('--root', undefined, rule);
+    const point = await history.find(
+      alone === undefined ? (to ?? null) : { index: alone.index },
+      signal,
+      checkpoints,
+    );
+    if (point !== null) return { history, point, checkpoints };
+    const ranges = history.ranges(checkpoints).slice(-MAX_ALTERNATIVES);
+    const shown = ranges.map(({ from, to }) =>
+      from.index === to.index ? showPoint(to) : `${showPoint(from)} to ${showPoint(to)}`,
+    );
+    const rule = `is not in a range that can be restored. The newest ranges are ${shown.join('; ')}. Without --to, the newest state is used`;
+    throw new UsageError('--to', to && ('index' in to ? to.index : timeOf(to)), rule);
   }
 }
 
-export function timeOf({ time }: ArchivedCheckpoint): string {
+export function timeOf({ time }: { readonly time: number }): string {
   return new Date(time).toISOString();
+}
+
+function showPoint(point: LogPoint): string {
+  return `${timeOf(point)} (index ${point.index})`;
+}
+
+/** Suggests flags that avoid the damage. Returns null if the error is not about damage in the archive. */
+function adviceOn(
+  { details }: SmaltiError,
+  history: ArchivedHistory,
+  { checkpoint }: RestorePoint,
+): string | null {
+  if (typeof details.segment === 'number') return `--to ${details.segment - 1} selects the state before them`;
+  if (details.generation === undefined) return null;
+  // The checkpoints of one generation share their packs, so only the last checkpoint of each generation is suggested.
+  const rest = history.checkpoints.filter((each) => each !== checkpoint);
+  const others = [...new Map(rest.map((each) => [each.generation, each])).values()];
+  if (others.length === 0) return 'the archive has no other checkpoint';
+  const withLog = history.ranges(others).some(({ from, to }) => from.index < to.index);
+  return `try ${flagsOf(others)}${withLog ? '; add --to to continue from there with the log' : ''}`;
+}
+
+function historyFlagsOf(histories: readonly ArchivedHistory[]): string {
+  return histories.map(({ name, end }) => `--history ${name}, which ends at ${showPoint(end)}`).join(', or ');
 }
 
 function clustersOf(checkpoints: readonly ArchivedCheckpoint[]): string {

@@ -4,7 +4,8 @@ import { type Failure, printFailure } from '../client/index.ts';
 import { ExitCode, type Output } from '../program/index.ts';
 import { showTime, withProgress } from '../progress/index.ts';
 import type { BackupSettings, VerifySettings } from '../settings/index.ts';
-import { ArchiveSource, timeOf } from './archive-source.ts';
+import { showList } from './archive-list.ts';
+import { type ArchivedState, ArchiveSource, signal } from './archive-source.ts';
 import { BackupFile, type Stdin } from './backup-file.ts';
 import { openDestination, type Stdout } from './destination.ts';
 import { type ArchiveRequest, checkpointsOf, fetchArchive } from './fetch-archive.ts';
@@ -66,7 +67,7 @@ export async function runVerify(settings: VerifySettings, output: Output, stdin?
   const { file, json } = settings;
   const archive = await ArchiveSource.open(settings);
   if (archive !== null) {
-    if (settings.list) printList(archive, json, output);
+    if (settings.list) output.out(await showList(await archive.histories(), json));
     else print(await verifyArchived(archive, json, output), 'whole', json, output);
     return ExitCode.done;
   }
@@ -124,22 +125,16 @@ function verify(source: BackupFile, json: boolean, output: Output): Promise<Veri
 }
 
 function verifyArchived(archive: ArchiveSource, json: boolean, output: Output): Promise<BackupSummary> {
-  return archive.read(async (download) => {
-    await withProgress('verifying', json ? null : output, (progress) => download.verify(progress));
-    return summaryOf(archive.location, download);
-  });
-}
-
-function printList({ checkpoints }: ArchiveSource, json: boolean, output: Output): void {
-  if (json) {
-    output.out(`${JSON.stringify(checkpoints, null, 2)}\n`);
-    return;
-  }
-  const rows = checkpoints.map((each) =>
-    [each.cluster, each.generation, timeOf(each), each.index].join('  '),
-  );
-  const head = `${'cluster'.padEnd(34)}${'generation'.padEnd(21)}${'time'.padEnd(26)}index`;
-  output.out(`${[head, ...rows].join('\n')}\n`);
+  const verify = async ({ download, point }: ArchivedState): Promise<BackupSummary> => {
+    await withProgress('verifying', json ? null : output, async (progress) => {
+      const all = download.bytes + point.logBytes;
+      await download.verify((done) => progress(done, all));
+      for await (const _ of point.entries(signal, (done) => progress(download.bytes + done, all)));
+    });
+    const { index, time, logBytes: bytes } = point;
+    return { ...summaryOf(archive.location, download), ...(bytes > 0 && { log: { index, time, bytes } }) };
+  };
+  return archive.read(verify, (message) => output.error(`warning: ${message}\n`));
 }
 
 function print(summary: BackupSummary, headline: string, json: boolean, output: Output): void {

@@ -1,5 +1,13 @@
-import { restoreArchive, type Target } from '@smalti/backup';
-import { type CheckpointRoot, SmaltiError, versionsOf } from '@smalti/core';
+import { type RestorePoint, restoreArchive, type Target } from '@smalti/backup';
+import {
+  type CheckpointRoot,
+  decodeMachineVersion,
+  type Entry,
+  EntryKind,
+  payloadOf,
+  SmaltiError,
+  versionsOf,
+} from '@smalti/core';
 import {
   auditMade,
   beginRestore,
@@ -11,14 +19,17 @@ import {
   refuseUsed,
 } from '@smalti/node/internal';
 import { nodeHasher } from '@smalti/platform-node';
-import { type Founding, foundFrom } from '@smalti/raft';
+import { appendArchived, type Founding, foundFrom, goOnFrom } from '@smalti/raft';
 import { ExitCode, type Output } from '../program/index.ts';
 import { withProgress } from '../progress/index.ts';
 import type { RestoreSettings } from '../settings/index.ts';
-import { ArchiveSource } from './archive-source.ts';
+import { ArchiveSource, signal } from './archive-source.ts';
 import { BackupFile, type Stdin } from './backup-file.ts';
 import { called, NewNode } from './new-node.ts';
 import { type MadeNode, startCommands } from './start-commands.ts';
+
+/** A smaller lead of the old cluster's time is gone before the new cluster has started. */
+const CLOCK_TOLERANCE_MS = 1_000;
 
 /** A node under construction, and its initial checkpoint. */
 interface Restored extends Target {
@@ -26,12 +37,13 @@ interface Restored extends Target {
   /** The root of the checkpoint in the backup, which belongs to the old cluster. */
   readonly old: CheckpointRoot;
   readonly checkpoint: Founding;
+  /** The state in an archive; null for a backup file. */
+  readonly point: RestorePoint | null;
 }
 
 /**
  * Restores a backup as the first node of a new cluster. A backup file is verified before anything is written. An archive is verified while
- * it is read. No node can start in the
- * directory until the restore is complete. Returns the exit code.
+ * it is read. No node can start in the directory until the restore is complete. Returns the exit code.
  * @throws SmaltiError `STORAGE_LOCKED` if the directory is in use; `STORAGE_FOREIGN` if it is not empty, or the backup belongs to another
  * state machine; `STORAGE_CORRUPT` if the backup is corrupt; `STORAGE_*`.
  */
@@ -48,31 +60,38 @@ export async function runRestore(
   const name = source instanceof ArchiveSource ? source.location : file;
   const begun: NewNode[] = [];
   const held: Release[] = [];
-  const begin = async (old: CheckpointRoot): Promise<Restored> => {
-    checkMachine({ ...settings, file: name }, old);
+  const begin = async (old: CheckpointRoot, point: RestorePoint | null = null): Promise<Restored> => {
+    checkMachine({ ...settings, file: name }, old.machine);
     const { log, release } = await beginRestore(data);
     held.push(release);
     const node = await NewNode.make(log, settings, keys);
     begun.push(node);
-    return { node, old, store: node.store, checkpoint: foundFrom(old, node.founder, nodeHasher) };
+    // Entries need their checkpoint's term and client sessions.
+    const found = hasEntries(point) ? goOnFrom : foundFrom;
+    return { node, old, point, store: node.store, checkpoint: found(old, node.founder, nodeHasher) };
   };
   let restored: Restored;
   try {
     try {
       restored = await withProgress('restoring', json ? null : output, (progress) =>
         source instanceof ArchiveSource
-          ? source.read(async (download) => {
-              const target = await begin(download.root);
-              await download.restore(target, progress);
-              return target;
-            })
+          ? source.read(
+              async ({ download, point, lastGroupTime }) => {
+                if (lastGroupTime > Date.now() + CLOCK_TOLERANCE_MS)
+                  output.error(tokenWarning(lastGroupTime));
+                const target = await begin(download.root, point);
+                const all = download.bytes + point.logBytes;
+                await download.restore(target, (done) => progress(done, all));
+                await writeLog({ ...settings, file: name }, target, (done) =>
+                  progress(download.bytes + done, all),
+                );
+                return target;
+              },
+              (message) => output.error(`warning: ${message}\n`),
+            )
           : restoreArchive(source, { hasher: nodeHasher, progress, begin }),
       );
-      const { manifest, hardState, birth } = restored.checkpoint;
-      // The log starts where the committed checkpoint ends.
-      await restored.node.writeLog((log) =>
-        called((done) => log.resetTo(manifest.anchor, hardState, birth, done)),
-      );
+      if (source instanceof BackupFile) await writeLog(settings, restored, () => {});
     } finally {
       if (source instanceof BackupFile) await source.close();
       for (const each of begun) await each.close();
@@ -85,12 +104,43 @@ export async function runRestore(
   }
   const fromArchive = source instanceof ArchiveSource ? file : undefined;
   printResult({ ...settings, file: name, fromArchive }, restored, output);
-  if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored.old));
+  if (source instanceof ArchiveSource && !json) output.error(lossWarning(restored));
   return ExitCode.done;
 }
 
+function hasEntries(point: RestorePoint | null): point is RestorePoint {
+  return point !== null && point.index > point.checkpoint.index;
+}
+
+/** Starts the log where the committed checkpoint ends, and copies the archived entries into it. */
+function writeLog(
+  settings: RestoreSettings,
+  { node, old, checkpoint, point }: Restored,
+  progress: (bytes: number) => void,
+): Promise<void> {
+  async function* checked(batches: AsyncIterable<readonly Entry[]>): AsyncGenerator<readonly Entry[], void> {
+    for await (const batch of batches) {
+      for (const entry of batch.filter(({ kind }) => kind === EntryKind.version))
+        checkMachine(settings, { ...old.machine, version: decodeMachineVersion(payloadOf(entry)) });
+      yield batch;
+    }
+  }
+  return node.writeLog(async (log) => {
+    await called((done) =>
+      log.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
+    );
+    if (!hasEntries(point)) return;
+    const entries = {
+      checkpoint: old,
+      skips: await point.skips(signal),
+      batches: checked(point.entries(signal, progress)),
+    };
+    await appendArchived(log, node.founder.cluster, entries, nodeHasher);
+  });
+}
+
 /** Rejects a backup that this state machine cannot read. Otherwise the problem would surface only when the node starts. */
-function checkMachine(settings: RestoreSettings, { machine: { signature, version } }: CheckpointRoot): void {
+function checkMachine(settings: RestoreSettings, { signature, version }: CheckpointRoot['machine']): void {
   const { file } = settings;
   const machine = createMachine(settings);
   if (signature !== machine.signature) throw otherMachine(file, signature, machine.signature);
@@ -102,7 +152,8 @@ function checkMachine(settings: RestoreSettings, { machine: { signature, version
   throw new SmaltiError('STORAGE_FOREIGN', message, { details: { file } });
 }
 
-function lossWarning({ cluster, time }: CheckpointRoot): string {
+function lossWarning({ old, point }: Restored): string {
+  const [{ cluster }, { time }] = [old, point ?? old];
   const minutes = Math.max(0, Math.round((Date.now() - time) / 60_000));
   return (
     `warning: this is the state of cluster ${cluster} at ${new Date(time).toISOString()}, ${minutes} min ago. Later writes and lock ` +
@@ -110,15 +161,22 @@ function lossWarning({ cluster, time }: CheckpointRoot): string {
   );
 }
 
+function tokenWarning(groupTime: number): string {
+  return (
+    `warning: the old cluster's time had reached ${new Date(groupTime).toISOString()}, which is ahead of this machine's clock. The new ` +
+    "cluster's fencing tokens can be lower than the old ones: reset the highest token that your resources remember\n"
+  );
+}
+
 function printResult(
   settings: RestoreSettings & Pick<MadeNode, 'fromArchive'>,
-  { node, old, checkpoint }: Restored,
+  { node, old, point }: Restored,
   output: Output,
 ): void {
   const { file, data, id, network, json } = settings;
   const { cluster, group, member } = node.founder;
-  const { index } = checkpoint.manifest.anchor;
-  const facts = { file, data, network, cluster, group, index, time: old.time, ...member };
+  const { index, time } = point ?? { index: old.anchor.index, time: old.time };
+  const facts = { file, data, network, cluster, group, index, time, ...member };
   if (json) output.out(`${JSON.stringify(facts, null, 2)}\n`);
   else {
     const made = `${data}: created ${id} of the new cluster ${cluster}, with the state at index ${index}\n`;

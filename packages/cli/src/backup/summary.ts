@@ -15,6 +15,8 @@ export interface BackupSummary {
   readonly machine: { readonly signature: string; readonly version: number };
   /** The number of items and bytes in each section of the state. */
   readonly sections: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>;
+  /** The last archived entry that was read after the checkpoint, its calendar time, and the size of those entries in the archive. */
+  readonly log?: { readonly index: number; readonly time: number; readonly bytes: number };
   /** Present if `backup` had to use an older checkpoint, which may lack acknowledged writes. */
   readonly stale?: boolean;
   /** The age of a stale backup. */
@@ -43,7 +45,7 @@ export function summaryOf(
 
 /** Formats the summary of a backup for display. */
 export function showSummary(summary: BackupSummary): string {
-  const { bytes, parts, cluster, group, index, term, time, machine, sections } = summary;
+  const { bytes, parts, cluster, group, index, term, time, machine, sections, log } = summary;
   const items = Object.entries(sections).map(([name, section]) => `${section.items} of ${name}`);
   return [
     ['cluster', cluster],
@@ -53,6 +55,9 @@ export function showSummary(summary: BackupSummary): string {
     ['machine', `${machine.signature}, format ${machine.version}`],
     ['items', items.join(', ')],
     ['file', `${bytes} bytes, ${parts} chunks`],
+    ...(log
+      ? [['log', `up to index ${log.index} at ${new Date(log.time).toISOString()}, ${log.bytes} bytes`]]
+      : []),
   ]
     .map(([name = '', value = '']) => `  ${name.padEnd(8)}${value.replaceAll(/[^ -~]/g, '?')}\n`)
     .join('');

@@ -40,7 +40,10 @@ export function addBackupCommands(program: Command, run: Run): void {
     'Verify a backup offline: a file, - (stdin), or an archive in a directory or at s3://.',
     '[file]',
   );
-  addSelection(verify.option(...CONFIG_FLAG)).option('--list', 'only list the checkpoints of an archive');
+  addSelection(verify.option(...CONFIG_FLAG)).option(
+    '--list',
+    'only list the restorable ranges and the checkpoints of an archive',
+  );
   const restore = define(
     'restore',
     'Create the first node of a new cluster from a backup file, - (stdin), or an archive in a directory or at s3://.',
@@ -63,11 +66,22 @@ export function addBackupCommands(program: Command, run: Run): void {
     .option('--yes <words>', 'confirmation phrase, for use in scripts');
 }
 
-/** Adds the flags that select a checkpoint in an archive. */
+/** Adds the flags that select a state in an archive. */
 function addSelection(command: Command): Command {
   return command
     .option('--cluster <id>', 'the cluster to read, if the archive has several')
-    .option('--at <index>', 'the log index of the checkpoint in the archive (default: the highest)')
+    .option(
+      '--to <time|index>',
+      "the state at this time, such as '2026-12-27 10:14:59Z', or after this log index (default: the newest that the archive has)",
+    )
+    .option(
+      '--history <name>',
+      'the history to read, if data directories of the cluster were copied or rolled back',
+    )
+    .option(
+      '--at <index>',
+      'the log index of a checkpoint in the archive; without --to, no later entries are read',
+    )
     .option(
       '--generation <name>',
       'the archive generation to read the checkpoint from (default: the highest that has it)',

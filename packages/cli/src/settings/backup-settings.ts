@@ -1,3 +1,4 @@
+import type { RestoreTarget } from '@smalti/backup';
 import type { CheckpointArchive, GroupId } from '@smalti/core';
 import {
   type ClientTls,
@@ -11,6 +12,7 @@ import {
 import { clientAccess } from './client-settings.ts';
 import { type OfflineSettings, offlineSettings } from './config-module.ts';
 import type { UsualSettings } from './new-node-flags.ts';
+import { restoreTargetOf } from './restore-target.ts';
 
 /** The validated settings of `smalti backup`. */
 export interface BackupSettings {
@@ -43,6 +45,10 @@ export interface BackupSource {
   readonly at?: number | undefined;
   readonly generation?: string | undefined;
   readonly root?: string | undefined;
+  /** The state to restore, with the archived log. Default: the newest, unless `at`, `generation` or `root` selects a checkpoint. */
+  readonly to?: RestoreTarget | undefined;
+  /** The name of the history to read, if the cluster has several. */
+  readonly history?: string | undefined;
   /** List the checkpoints instead of reading one. */
   readonly list?: boolean | undefined;
 }
@@ -173,6 +179,8 @@ function backupSource(given: string | undefined, flags: Flags): BackupSource {
     at: optional('at', checks.wholeNumber(1, Number.MAX_SAFE_INTEGER)),
     generation: optional('generation', checks.text),
     root: optional('root', checks.text),
+    to: flags.to === undefined ? undefined : restoreTargetOf(String(flags.to)),
+    history: optional('history', checks.text)?.trim().toLowerCase(),
     list: optional('list', checks.flag),
   };
 }

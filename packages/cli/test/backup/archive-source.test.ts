@@ -44,10 +44,10 @@ describe('the checkpoint that a command reads from an archive', () => {
     await expect(verify({ at: 15 })).rejects.toThrow(/matches no checkpoint; use --at 20 /);
   });
 
-  it('needs --root if there are two states at one index', async () => {
+  it('needs --history or --root if there are two states at one index', async () => {
     const { root } = await upload(10, 1);
     await upload(10, 2);
-    await expect(verify()).rejects.toThrow(/--root.*different states at index 10/);
+    await expect(verify()).rejects.toThrow(/--history.*2 histories of this cluster/);
     expect(await verify({ root })).toMatchObject({ index: 10 });
   });
 
@@ -59,11 +59,17 @@ describe('the checkpoint that a command reads from an archive', () => {
     expect(await verify({ cluster: OLD_CLUSTER })).toMatchObject({ index: 10 });
   });
 
-  it('needs --at if a lower index has a later time', async () => {
+  it('needs --history or --at if a lower index has a later time', async () => {
     for (const index of [10, 20]) await upload(index);
     const [older = ''] = await manifestKeys();
+    // Release 0.3.0 writes nothing under log/.
+    for (const { key } of [...(await client.list('log/', signal)), { key: older }])
+      await client.delete(key, signal);
     await client.put(older.replace('-1700000000000-', '-1800000000000-'), Uint8Array.of(1), signal);
-    await expect(verify()).rejects.toThrow(/--at.*two histories; use --at 20 .* or --at 10 /);
+    const { message } = (await verify().catch((error) => error)) as Error;
+    const [, history = ''] =
+      /use --history (\w+), which ends at \S+ \(index 20\), or --history/.exec(message) ?? [];
+    expect(await verify({ history })).toMatchObject({ index: 20 });
     expect(await verify({ at: 20 })).toMatchObject({ index: 20 });
   });
 
@@ -78,6 +84,12 @@ describe('the checkpoint that a command reads from an archive', () => {
     for (const index of [10, 20]) await upload(index);
     await client.put((await manifestKeys()).at(-1) ?? '', Uint8Array.of(1), signal);
     await expect(verify()).rejects.toThrow(/index 20 is damaged.*try --at 10 /);
+  });
+
+  it('is never replaced by a nearby one if --to lies in no range', async () => {
+    for (const index of [10, 20]) await upload(index);
+    expect(await verify({ to: { index: 10 } })).toMatchObject({ index: 10 });
+    await expect(verify({ to: { index: 15 } })).rejects.toThrow(/--to.*not in a range.*index 10.*index 20/);
   });
 
   it('is reported as missing in an empty archive', async () => {

@@ -25,8 +25,7 @@ export interface ByteRange {
  * The plugin only stores objects: layout, verification, timeouts, retries and retention are the caller's job.
  *
  * A key consists of segments of `A-Z a-z 0-9 _ -`, joined by `/`. No key is a path prefix (a folder) of another key. Calls may overlap,
- * also from several
- * nodes, but all puts of one key carry the same bytes. Objects have at most about 8 MiB.
+ * also from several nodes, but all puts of one key carry the same bytes. Objects have at most about 8 MiB, unless one log entry is larger.
  *
  * A failed call rejects with a `SmaltiError` whose code is `ARCHIVE_FAILED`. Set `retryable` for outages and throttling, but not for wrong
  * credentials or a missing bucket. Messages must not contain secrets. A call whose signal is aborted may reject with any error.

@@ -1,7 +1,9 @@
-import { type ArchiveUploader, partsOf } from '@smalti/backup';
-import type { Manifest, Timer } from '@smalti/core';
+import { type ArchiveClient, type ArchiveUploader, type LogSource, partsOf } from '@smalti/backup';
+import { type ClusterId, type CommittedLog, invariant, type Manifest, type Timer } from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
+import type { ArchiveMemory } from './archive-memory.ts';
+import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 
 /**
  * How often a leader checks for a checkpoint to upload. It has to poll, because no event is emitted when the leader's own copy of an
@@ -17,11 +19,30 @@ const CHECKPOINT_TIMEOUT_MS = 60_000;
 const LEASE_MS = 600_000;
 /** An upload yields to other work after this long, and pauses if the pacer requires it. */
 const SLICE_MS = 2;
+/** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
+const LAST_UPLOAD_MS = 5_000;
+/** Without calendar time, dates follow the leader's clock once that is this far behind group time. */
+const MIN_ESTIMATED_LEAD_MS = 60_000;
+
+/** The status of a node that does not lead. */
+export const NOT_LEADING: Omit<Archiver['status'], 'uploads'> = {
+  index: null,
+  logIndex: null,
+  ageMs: null,
+  bytes: null,
+  error: null,
+  warnings: [],
+};
 
 export interface ArchiverDeps {
   readonly group: AnyGroup;
   readonly checkpoints: KvCheckpoints;
+  readonly client: Pick<ArchiveClient, 'location' | 'trouble'>;
   readonly uploader: ArchiveUploader;
+  readonly logUploader: (source: LogSource) => LogArchiverDeps['uploader'];
+  readonly memory: ArchiveMemory;
+  /** True if the state machine keeps calendar time. */
+  readonly hasCalendar: boolean;
   /** The maximum time between two checkpoints. */
   readonly everyMs: number;
   readonly platform: Platform;
@@ -29,7 +50,13 @@ export interface ArchiverDeps {
 
 /** The archiver's state during one period of leadership. Times are on the monotonic clock. */
 interface Leadership {
+  readonly cluster: ClusterId;
   readonly ended: AbortController;
+  readonly log: LogArchiver;
+  /** The commit index when the leadership ended. */
+  lastCommit: number;
+  /** True once another node has led since then. */
+  hasSuccessor: boolean;
   /** The index of the last checkpoint that this leader has uploaded. */
   uploaded: number | null;
   /** The archive has every write from before this time. */
@@ -44,70 +71,141 @@ interface Leadership {
 
 /**
  * Backs up a group while this node leads it. Every agreed checkpoint is uploaded, because a new node fetches the newest one. If the last
- * backup is older than `everyMs`, a checkpoint is taken. Failures are logged and retried, and never reach the group.
+ * backup is older than `everyMs`, a checkpoint is taken. The log is uploaded beside the checkpoints. Failures are logged and retried, and never reach the group.
  */
 export class Archiver {
   readonly #deps: ArchiverDeps;
   readonly #uploads = { done: 0, failed: 0 };
+  readonly #log: CommittedLog;
   #leadership: Leadership | null = null;
+  /** The last leadership that has ended, which may still be uploading its log. */
+  #previous: Leadership | null = null;
   /** The promise of the previous backup, which may still be cleaning up after an abort. */
   #running = Promise.resolve();
   #timer: Timer | null = null;
   #isClosed = false;
 
   constructor(deps: ArchiverDeps) {
+    invariant(deps.group.log !== undefined, 'the group of a node has a log');
     this.#deps = deps;
+    this.#log = deps.group.log;
     this.#check();
   }
 
-  get status(): Pick<ArchiveStatus, 'index' | 'ageMs' | 'bytes' | 'error' | 'uploads'> {
-    const { uploader, platform } = this.#deps;
-    const listed = this.#leadership === null ? null : uploader.listed;
-    const newest = listed?.newest ?? null;
-    // Until its first upload has succeeded, a leader knows only what its predecessors have left in the archive.
-    const completeAt =
-      this.#leadership?.completeAt ?? (newest === null ? null : this.#localTime(newest.time));
+  get status(): Pick<
+    ArchiveStatus,
+    'index' | 'logIndex' | 'ageMs' | 'bytes' | 'error' | 'warnings' | 'uploads'
+  > {
+    const { client, uploader, platform } = this.#deps;
+    const leadership = this.#leadership;
+    const uploads = { ...this.#uploads };
+    if (leadership === null) return { ...NOT_LEADING, uploads };
+    const { log } = leadership;
+    const newest = uploader.listed?.newest ?? null;
+    // Before its first upload, and after that was lost or damaged, a leader knows only what the listing shows.
+    const hasUpload = leadership.uploaded !== null && (newest?.index ?? 0) >= leadership.uploaded;
+    const listedAt = newest === null ? null : this.#localTime(newest.time);
+    const checkpointAt = hasUpload ? leadership.completeAt : listedAt;
+    // While checkpoints fail, the one that the log follows may be unreadable.
+    const logAt =
+      leadership.error === null && (hasUpload || leadership.uploaded === null) ? log.completeAt : null;
+    const completeAt = checkpointAt === null ? null : Math.max(checkpointAt, logAt ?? checkpointAt);
     return {
       index: newest?.index ?? null,
+      logIndex: newest === null ? null : Math.max(newest.index, log.restorableIndex ?? 0),
       ageMs: completeAt === null ? null : Math.round(platform.clock.now() - completeAt),
-      bytes: listed?.bytes ?? null,
-      error: this.#leadership?.error ?? null,
-      uploads: { ...this.#uploads },
+      bytes: uploader.listed?.bytes ?? null,
+      error: leadership.error ?? log.error ?? client.trouble,
+      warnings: [...uploader.warnings, ...(log.gap === null ? [] : [log.gap])],
+      uploads,
     };
   }
 
   heard({ type }: GroupEvent): void {
+    // The log is compacted after a checkpoint.
+    if (type === 'checkpoint') this.#leadership?.log.hurry();
+    if (type === 'leader' && this.#previous !== null)
+      this.#previous.hasSuccessor ||= this.#knowsOtherLeader();
     if (type === 'role' || type === 'checkpoint' || type === 'stopped') this.#check();
   }
 
-  /** Aborts the upload in progress, without waiting for the archive. */
+  /** Aborts the uploads in progress, without waiting for the archive. */
   close(): void {
     this.#isClosed = true;
     this.#check();
+    this.#previous?.log.abort();
+  }
+
+  /**
+   * Uploads the entries that this node has committed as leader, warns if that fails or takes too long, and closes the archiver. The group
+   * must still be open.
+   */
+  async finish(): Promise<void> {
+    const { client, memory, platform } = this.#deps;
+    this.#check();
+    const last = this.#leadership ?? this.#previous;
+    const commit = (): number => (last === this.#leadership ? this.#log.commit : (last?.lastCommit ?? 0));
+    const isArchived = (): boolean => (last?.log.restorableIndex ?? 0) >= commit();
+    const hasSuccessor = last?.hasSuccessor === true || this.#knowsOtherLeader();
+    // A successor takes over the backups, so a rolling restart need not wait for a store that is failing.
+    if (last !== null && !isArchived() && !(hasSuccessor && (last.log.error ?? client.trouble) !== null)) {
+      let timer: Timer | undefined;
+      const late = new Promise<void>((resolve) => {
+        timer = platform.clock.setTimer(LAST_UPLOAD_MS, resolve);
+      });
+      await Promise.race([this.#uploadRest(last, isArchived), late]);
+      timer?.cancel();
+      if (!isArchived() && !hasSuccessor) {
+        const reason = last.error ?? last.log.error ?? client.trouble ?? 'the upload did not finish in time';
+        const fields = {
+          archivedIndex: last.log.restorableIndex ?? last.uploaded,
+          commitIndex: commit(),
+          reason,
+        };
+        platform.logger.warn(
+          'the archive may lack the last writes: keep the data directory of this node',
+          fields,
+        );
+      }
+    }
+    this.close();
+    await memory.close();
+  }
+
+  async #uploadRest(last: Leadership, isArchived: () => boolean): Promise<void> {
+    await last.log.flush();
+    if (last === this.#leadership && last.log.restorableIndex === null) {
+      // The archive has no checkpoint yet that the log can follow.
+      last.retryAt = 0;
+      this.#check();
+      await this.#running;
+      await last.log.flush();
+    }
+    // More entries may be committed during an upload.
+    for (let reached: number | null = null; !isArchived() && last.log.restorableIndex !== reached; ) {
+      reached = last.log.restorableIndex;
+      await last.log.flush();
+    }
+  }
+
+  #knowsOtherLeader(): boolean {
+    const { role, leader } = this.#deps.group.status();
+    return role !== 'leader' && leader !== null;
   }
 
   #check(): void {
     const { group, platform, everyMs } = this.#deps;
     const status = this.#isClosed ? null : group.status();
     this.#timer?.cancel();
-    if (status?.role !== 'leader' || status.checkpoints?.diverged != null) {
-      this.#leadership?.ended.abort();
-      this.#leadership = null;
+    if (status?.role !== 'leader' || status.cluster === null || status.checkpoints?.diverged != null) {
+      this.#endLeadership();
       return;
     }
     const now = platform.clock.now();
     this.#timer = platform.clock.setTimer(CHECK_EVERY_MS, () => this.#check());
-    this.#leadership ??= {
-      ended: new AbortController(),
-      uploaded: null,
-      completeAt: null,
-      takenAt: now,
-      error: null,
-      retryAt: now,
-      retryMs: MIN_RETRY_MS,
-      isBusy: false,
-    };
+    this.#leadership ??= this.#beginLeadership(status.cluster);
     const leadership = this.#leadership;
+    leadership.log.check();
     if (leadership.isBusy || now < leadership.retryAt) return;
     const newest = this.#newest();
     const isNew = newest !== undefined && newest.anchor.index !== leadership.uploaded;
@@ -119,8 +217,83 @@ export class Archiver {
     this.#running = this.#running.then(() => this.#backUp(leadership, isScheduled));
   }
 
+  #beginLeadership(cluster: ClusterId): Leadership {
+    const { checkpoints, uploader, logUploader, everyMs, platform } = this.#deps;
+    const now = platform.clock.now();
+    this.#previous?.log.abort();
+    this.#previous = null;
+    const log: LogArchiver = new LogArchiver({
+      uploader: logUploader({
+        cluster,
+        log: this.#log,
+        checkpoints: () => checkpoints.store.manifests().filter(({ agreed }) => agreed),
+        leadMs: () => this.#leadMs(),
+        warn: (message) => platform.logger.warn(message),
+      }),
+      checkpoints: {
+        hasChanged: async (signal) =>
+          !leadership.isBusy && (await uploader.hasChanged(signal)) && !leadership.isBusy,
+      },
+      everyMs,
+      platform,
+      onChange: () => {
+        leadership.uploaded = null;
+        log.refresh();
+      },
+      onFailure: () => {
+        this.#uploads.failed += 1;
+      },
+    });
+    const leadership: Leadership = {
+      cluster,
+      ended: new AbortController(),
+      log,
+      lastCommit: 0,
+      hasSuccessor: false,
+      uploaded: null,
+      completeAt: null,
+      takenAt: now,
+      error: null,
+      retryAt: now,
+      retryMs: MIN_RETRY_MS,
+      isBusy: false,
+    };
+    this.#rememberElection(leadership).catch(() => {});
+    return leadership;
+  }
+
+  /** A leader that has lost its quorum may be the only one that can still upload the last committed entries. */
+  #endLeadership(): void {
+    const leadership = this.#leadership;
+    if (leadership === null) return;
+    leadership.ended.abort();
+    leadership.lastCommit = this.#log.commit;
+    [this.#leadership, this.#previous] = [null, leadership];
+    if (!this.#isClosed) void (/* mark: last-flush */ leadership.log.flush());
+  }
+
+  /** If this node is a copy, the original's later backups contradict the index and time of its election. */
+  async #rememberElection({ cluster, ended }: Leadership): Promise<void> {
+    await this.#readBarrier(ended.signal);
+    const [entry] = await this.#log.read(this.#log.commit, 1);
+    if (entry !== undefined && !ended.signal.aborted)
+      this.#deps.memory.noteElection(cluster, { index: entry.index, time: entry.stamp });
+  }
+
+  async #readBarrier(signal: AbortSignal): Promise<void> {
+    const { group } = this.#deps;
+    invariant(group.readBarrier !== undefined, 'the group of a node has a read barrier');
+    await group.readBarrier({ signal });
+  }
+
+  #leadMs(): number {
+    const { leadMs, aheadMs } = this.#deps.group.status().clock;
+    const behindMs = -Math.round(aheadMs ?? 0);
+    return leadMs ?? (!this.#deps.hasCalendar && behindMs >= MIN_ESTIMATED_LEAD_MS ? behindMs : 0);
+  }
+
   async #backUp(leadership: Leadership, isScheduled: boolean): Promise<void> {
-    const { checkpoints, platform } = this.#deps;
+    const { checkpoints, client, memory, platform } = this.#deps;
     const { clock, logger } = platform;
     const { signal } = leadership.ended;
     try {
@@ -130,7 +303,9 @@ export class Archiver {
       if (isScheduled) await checkpoints.take({ timeoutMs: CHECKPOINT_TIMEOUT_MS, signal });
       const manifest = this.#newest();
       if (manifest === undefined) throw new Error('this node has no agreed checkpoint');
-      const { index, time } = await this.#upload(manifest, signal);
+      const { index, time } = await this.#upload(manifest, leadership);
+      memory.noteUpload(leadership.cluster, client.location, { index, time });
+      leadership.log.refresh();
       const completeAt = isScheduled ? startedAt : this.#localTime(time);
       if (index !== leadership.uploaded || leadership.error !== null)
         logger.info('archived a checkpoint', { index });
@@ -154,8 +329,8 @@ export class Archiver {
     }
   }
 
-  async #upload(manifest: Manifest, signal: AbortSignal) {
-    const { group, checkpoints, uploader, platform } = this.#deps;
+  async #upload(manifest: Manifest, { cluster, ended: { signal } }: Leadership) {
+    const { checkpoints, client, uploader, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
     let yieldedAt = clock.now();
     const lease = checkpoints.store.lease(manifest.root, yieldedAt + LEASE_MS);
@@ -172,8 +347,19 @@ export class Archiver {
       yieldedAt = clock.now();
     };
     try {
-      const leadMs = group.status().clock.leadMs ?? 0;
-      return await uploader.upload({ manifest, parts: partsOf(checkpoints.store), signal, pace, leadMs });
+      return await uploader.upload({
+        manifest,
+        parts: partsOf(checkpoints.store),
+        signal,
+        pace,
+        leadMs: this.#leadMs(),
+        evidence: {
+          log: this.#log,
+          remembered: memory.pointsOf(cluster),
+          readBarrier: (stop) => this.#readBarrier(stop),
+        },
+        expectsBackups: memory.hasUploaded(cluster, client.location),
+      });
     } finally {
       lease.release();
     }

@@ -1,4 +1,4 @@
-import { ArchiveClient, ArchiveUploader, DEFAULT_RETENTION, partArchive } from '@smalti/backup';
+import { ArchiveClient, ArchiveUploader, DEFAULT_RETENTION, LogUploader, partArchive } from '@smalti/backup';
 import {
   type AnyStateMachine,
   type CheckpointArchive,
@@ -11,7 +11,8 @@ import type { Platform } from '@smalti/raft';
 import type { NodePlugins } from '../plugins/index.ts';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
 import { type AllSettings, settingName, UsageError } from '../settings/index.ts';
-import { Archiver } from './archiver.ts';
+import { ArchiveMemory } from './archive-memory.ts';
+import { Archiver, NOT_LEADING } from './archiver.ts';
 import { openArchive, withLoggedWarnings } from './open-archive.ts';
 
 const DEFAULT_EVERY_MS = 15 * 60_000;
@@ -24,7 +25,9 @@ const CATCH_UP_ATTEMPTS = 3;
 /** The checkpoint archive of a node: a source of chunks while the node catches up, and the target of its backups while it leads. */
 export class NodeArchive {
   readonly parts: PartArchive;
-  readonly #location: string;
+  readonly #client: ArchiveClient;
+  readonly #memory: ArchiveMemory;
+  readonly #hasCalendar: boolean;
   readonly #platform: Platform;
   readonly #uploader: ArchiveUploader;
   readonly #everyMs: number;
@@ -32,18 +35,30 @@ export class NodeArchive {
   #archiver: Archiver | null = null;
   #receivedBytes = 0;
 
-  private constructor(archive: CheckpointArchive, settings: AllSettings, platform: Platform) {
+  private constructor(
+    archive: CheckpointArchive,
+    settings: AllSettings,
+    machine: AnyStateMachine,
+    memory: ArchiveMemory,
+    platform: Platform,
+  ) {
     const {
       archiveGenerations: generations = DEFAULT_RETENTION.generations,
       archiveDays: days = DEFAULT_RETENTION.days,
     } = settings;
     const logger = platform.logger.with({ archive: archive.location });
-    this.#location = archive.location;
+    this.#client = new ArchiveClient(archive, platform);
+    this.#memory = memory;
+    this.#hasCalendar = machine.calendarLead !== undefined;
     this.#platform = { ...platform, logger };
     this.#store = archive;
     this.#everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
-    this.#uploader = new ArchiveUploader(new ArchiveClient(archive, platform), {
-      retention: { generations, days },
+    this.#uploader = new ArchiveUploader(this.#client, {
+      retention: {
+        generations,
+        days,
+        keepsLastDay: (settings.archiveGenerations ?? Infinity) > DEFAULT_RETENTION.generations,
+      },
       maxGapMs: Math.min(this.#everyMs, DAY_MS) + GAP_TOLERANCE_MS,
       warn: (message) => logger.warn(message),
     });
@@ -78,32 +93,35 @@ export class NodeArchive {
     invariant(store !== undefined, 'an archive is configured');
     const archive = withLoggedWarnings(store, platform.logger);
     plugins.use('archive', [archive]);
-    return new NodeArchive(archive, settings, platform);
+    return new NodeArchive(archive, settings, machine, await ArchiveMemory.open(settings.data), platform);
   }
 
   get status(): ArchiveStatus {
-    const unknown = { index: null, ageMs: null, bytes: null, error: null, uploads: { done: 0, failed: 0 } };
-    const status = this.#archiver?.status ?? unknown;
+    const status = this.#archiver?.status ?? { ...NOT_LEADING, uploads: { done: 0, failed: 0 } };
+    // Only the leader writes, so the store's warnings would go stale on a follower.
+    const ofStore = status.bytes === null ? [] : (this.#store.warnings ?? []);
     return {
-      location: this.#location,
-      logIndex: null,
+      location: this.#client.location,
       ...status,
-      // Only the leader writes, so the store's warnings would go stale on a follower.
-      warnings: status.index === null ? [] : (this.#store.warnings ?? []),
+      warnings: [...(status.warnings ?? []), ...ofStore],
       sentBytes: this.#uploader.uploadedBytes,
       receivedBytes: this.#receivedBytes,
     };
   }
 
   /**
-   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and closes the archiver before the
-   * group.
+   * Starts the backups of a group. The caller passes the group's events to the returned archiver, and lets the archiver finish before it
+   * closes the group.
    */
   serve(group: AnyGroup, checkpoints: KvCheckpoints): Archiver {
     this.#archiver = new Archiver({
       group,
       checkpoints,
+      client: this.#client,
       uploader: this.#uploader,
+      logUploader: (source) => new LogUploader(this.#client, source),
+      memory: this.#memory,
+      hasCalendar: this.#hasCalendar,
       everyMs: this.#everyMs,
       platform: this.#platform,
     });

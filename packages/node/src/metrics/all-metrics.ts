@@ -373,7 +373,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
     counterOfGroup(
       'archive.uploads',
       '{upload}',
-      'Finished uploads of a checkpoint.',
+      'Finished uploads of a checkpoint, and failed uploads of the log.',
       ({ service }) =>
         Object.entries(service.archive?.status.uploads ?? {}).map(([outcome, value]) => ({
           value,

@@ -551,7 +551,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     };
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
     const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
-    if (archiver) this.#closers.push(async () => archiver.close());
+    if (archiver) this.#closers.push(() => archiver.finish());
     void broadcastEvents(group.events(), [
       this.overview,
       this.metrics,

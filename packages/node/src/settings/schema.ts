@@ -420,7 +420,7 @@ export const SETTINGS = {
     option: 'archive',
     type: valueType(checks.archiveLocation, 'location'),
     help:
-      'Back up every checkpoint to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from ' +
+      'Back up every checkpoint and the log to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from ' +
       'the AWS_* variables.',
   },
   archiveEveryMs: {
@@ -435,7 +435,7 @@ export const SETTINGS = {
     option: 'archiveGenerations',
     type: valueType(count(1_000), 'count', 'number'),
     defaultText: '2',
-    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments.',
+    help: 'How many of the newest generations the archive keeps. Each is a full copy with its increments. If this is set to 1 or 2, the other generations of the last 24 hours are not kept.',
   },
   archiveDays: {
     flag: 'archive-days',

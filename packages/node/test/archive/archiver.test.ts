@@ -3,43 +3,77 @@ import { cursor, type Manifest, type PartName, silentLogger } from '@smalti/core
 import type { Platform } from '@smalti/raft';
 import { Simulation } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
+import { ArchiveMemory } from '../../src/archive/archive-memory.ts';
 import { Archiver } from '../../src/archive/archiver.ts';
 import type { AnyGroup, KvCheckpoints } from '../../src/service/index.ts';
 
 const EVERY_MS = 60_000;
 const UPLOAD_MS = 3_000;
+const LOG_UPLOAD_MS = 500;
 
-/** An archiver on virtual time, with a scripted group and uploader. */
+/** An archiver on virtual time, with a scripted group and uploaders. */
 class Bench {
-  readonly sim = new Simulation();
+  readonly sim = new Simulation({ microtaskTurns: 64 });
   role = 'leader';
   /** The log index of the last write. */
   written = 1;
   isArchiveDown = false;
+  isArchiveHanging = false;
   leases = 0;
+  /** The last log index that a restore reaches. */
+  archived = 0;
+  readonly warnings: string[] = [];
   readonly uploaded: number[] = [];
   readonly manifests: Manifest[] = [];
   readonly archiver: Archiver;
+  readonly uploader: { listed: { newest: object | null } | null } = { listed: null };
   readonly #ports = this.sim.node('n1').ports;
   readonly #times = new Map<number, number>();
 
-  constructor() {
+  constructor(memory: ArchiveMemory) {
     const lease = () => {
       this.leases += 1;
       return { renew: () => {}, release: () => this.leases-- };
     };
+    const log = Object.defineProperty({ base: 0, read: async () => [] }, 'commit', {
+      get: () => this.written,
+    });
+    const logUploader = {
+      uploadedSegments: 0,
+      restorableIndex: null as number | null,
+      gap: null,
+      refresh: () => {},
+      upload: async () => {
+        const commit = this.written;
+        if (this.uploaded.length === 0 || commit === this.archived) return;
+        await this.#request(LOG_UPLOAD_MS);
+        logUploader.uploadedSegments += 1;
+        [logUploader.restorableIndex, this.archived] = [commit, commit];
+      },
+    };
+    const logger = { ...silentLogger, info: () => {}, warn: (text: string) => this.warnings.push(text) };
     this.archiver = new Archiver({
-      group: { status: () => ({ role: this.role, clock: {} }), time: 0 } as unknown as AnyGroup,
+      group: {
+        status: () => ({ role: this.role, cluster: 'c', leader: null, clock: {} }),
+        time: 0,
+        log,
+        readBarrier: async () => {},
+      } as unknown as AnyGroup,
+      client: { location: 'memory', trouble: null },
+      logUploader: () => logUploader,
+      memory,
+      hasCalendar: true,
       checkpoints: {
         store: { manifests: () => this.manifests, lease },
         take: async () => this.checkpoint(),
       } as unknown as KvCheckpoints,
-      uploader: {
-        listed: null,
+      uploader: Object.assign(this.uploader, {
+        warnings: [],
+        hasChanged: async () => false,
         upload: (upload: Upload) => this.#upload(upload),
-      } as unknown as ArchiveUploader,
+      }) as unknown as ArchiveUploader,
       everyMs: EVERY_MS,
-      platform: { ...this.#ports, logger: silentLogger } as unknown as Platform,
+      platform: { ...this.#ports, logger } as unknown as Platform,
     });
   }
 
@@ -56,17 +90,24 @@ class Bench {
     });
   }
 
-  async #upload({ manifest: { anchor }, signal }: Upload) {
-    await new Promise<void>((resolve) => this.sim.schedule(UPLOAD_MS, 'upload', resolve));
-    signal.throwIfAborted();
+  async #request(ms: number): Promise<void> {
+    if (this.isArchiveHanging) await new Promise(() => {});
+    await new Promise<void>((resolve) => this.sim.schedule(ms, 'upload', resolve));
     if (this.isArchiveDown) throw new Error('connection refused');
+  }
+
+  async #upload({ manifest: { anchor }, signal }: Upload) {
+    await this.#request(UPLOAD_MS);
+    signal.throwIfAborted();
     this.uploaded.push(anchor.index);
-    return { index: anchor.index, time: this.#times.get(anchor.index) };
+    const newest = { index: anchor.index, time: this.#times.get(anchor.index) };
+    this.uploader.listed = { newest };
+    return newest;
   }
 }
 
 async function afterFirstBackup(): Promise<Bench> {
-  const bench = new Bench();
+  const bench = new Bench(await ArchiveMemory.open(''));
   await bench.sim.runFor(5_000);
   expect(bench.uploaded).toEqual([1]);
   return bench;
@@ -102,8 +143,9 @@ describe('the archiver of a leader', () => {
     const bench = await afterFirstBackup();
     [bench.written, bench.isArchiveDown] = [2, true];
     await bench.sim.run(10 * EVERY_MS);
-    expect(bench.archiver.status).toMatchObject({ ageMs: 10 * EVERY_MS, error: 'connection refused' });
-    expect(bench.archiver.status.uploads.failed).toBeLessThan(20);
+    expect(bench.archiver.status.error).toBe('connection refused');
+    expect(bench.archiver.status.ageMs).toBeGreaterThanOrEqual(10 * EVERY_MS - 5_000);
+    expect(bench.archiver.status.uploads.failed).toBeLessThan(80);
     [bench.written, bench.isArchiveDown] = [3, false];
     await bench.sim.runFor(EVERY_MS + 10_000);
     expect(bench.uploaded.at(-1)).toBe(3);
@@ -111,13 +153,64 @@ describe('the archiver of a leader', () => {
     expect(bench.archiver.status.ageMs).toBeLessThan(EVERY_MS + 5_000);
   });
 
+  it('reports no good backup while the archive lists no checkpoint', async () => {
+    const bench = await afterFirstBackup();
+    bench.uploader.listed = { newest: null };
+    expect(bench.archiver.status).toMatchObject({ ageMs: null, logIndex: null });
+  });
+
   it('leases the checkpoint during an upload, and aborts when leadership ends', async () => {
-    const bench = new Bench();
+    const bench = new Bench(await ArchiveMemory.open(''));
     await bench.sim.runFor(500);
     expect(bench.leases).toBe(1);
     bench.role = 'follower';
     await bench.sim.runFor(2 * EVERY_MS);
     expect([bench.leases, bench.uploaded]).toEqual([0, []]);
     expect(bench.archiver.status).toMatchObject({ ageMs: null, uploads: { done: 0, failed: 0 } });
+  });
+});
+
+describe('the log of a leader', () => {
+  it('is in the archive at most 12 seconds after a write', async () => {
+    const bench = await afterFirstBackup();
+    for (let second = 0; second < 100; second++) {
+      bench.written += 1;
+      await bench.sim.runFor(1_000);
+      expect(bench.written - bench.archived).toBeLessThanOrEqual(12);
+    }
+  });
+
+  it('is uploaded once more when the leader steps down', async () => {
+    const bench = await afterFirstBackup();
+    [bench.written, bench.role] = [2, 'follower'];
+    await bench.sim.runFor(2_000);
+    expect(bench.archived).toBe(2);
+  });
+
+  it.each([
+    ['after the first backup', 5_000],
+    ['before the first backup', 0],
+  ])('is uploaded at a clean stop %s', async (_, ms) => {
+    const bench = new Bench(await ArchiveMemory.open(''));
+    await bench.sim.runFor(ms);
+    bench.written = 2;
+    await bench.sim.complete(bench.archiver.finish());
+    expect([bench.archived, bench.warnings]).toEqual([2, []]);
+  });
+
+  it('is uploaded again if a write is committed during the last upload', async () => {
+    const bench = await afterFirstBackup();
+    bench.written = 2;
+    bench.sim.schedule(LOG_UPLOAD_MS / 2, 'write', () => bench.written++);
+    await bench.sim.complete(bench.archiver.finish());
+    expect([bench.archived, bench.warnings]).toEqual([3, []]);
+  });
+
+  it('delays a stop by five seconds if the store hangs, and warns', async () => {
+    const bench = await afterFirstBackup();
+    [bench.written, bench.isArchiveHanging] = [2, true];
+    await bench.sim.complete(bench.archiver.finish());
+    expect(bench.sim.now).toBe(10_000);
+    expect(bench.warnings.at(-1)).toMatch(/the archive may lack the last writes/);
   });
 });

@@ -5,6 +5,7 @@ import type {
   BootNonce,
   ClientSessionId,
   CommandId,
+  CommittedLog,
   Cursor,
   Discovery,
   GroupId,
@@ -395,6 +396,8 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   readonly topics?: GroupTopics;
   /** Lists this node's checkpoints and takes new ones. */
   readonly checkpoints: Checkpoints;
+  /** Reads this node's committed entries, for example to archive them. Every group that `join` returns has it. */
+  readonly log?: CommittedLog;
   handle(): GroupHandle<Command, Query, Result>;
   /**
    * Resolves the unknown outcome of a command that was sent on any node. `id` is the `details.id` of its error. Ask only once, because the

@@ -2,7 +2,9 @@ import {
   type ClientSessionId,
   type Clock,
   type CommandId,
+  type CommittedLog,
   type Cursor,
+  type Entry,
   type ErrorCode,
   type GroupId,
   type SmaltiError,
@@ -31,6 +33,7 @@ import { eventStream } from '../status/events.ts';
 import { statusOf } from '../status/status.ts';
 import { GroupWhen } from '../status/when.ts';
 import type { GroupRuntime } from './runtime.ts';
+import { settled } from './settled.ts';
 
 /** The error codes that mean that a command's outcome is known, although it has no result. */
 const KNOWN: ReadonlySet<ErrorCode> = new Set(['REJECTED', 'COMMAND_SKIPPED', 'REPLY_GONE']);
@@ -42,6 +45,7 @@ export class GroupFacade<Command, Query, Result>
 {
   readonly when: When;
   readonly checkpoints: Checkpoints;
+  readonly log: CommittedLog;
   readonly #runtime: GroupRuntime;
   readonly #clock: Clock;
   readonly #closed: (closing: Promise<void>) => void;
@@ -55,6 +59,7 @@ export class GroupFacade<Command, Query, Result>
       list: () => runtime.replica?.checkpoints?.status().kept ?? [],
       take: (signal) => this.#takeCheckpoint(signal),
     };
+    this.log = committedLogOf(runtime);
     this.when = new GroupWhen(runtime.events, runtime, clock);
   }
 
@@ -197,4 +202,25 @@ export class GroupFacade<Command, Query, Result>
   override async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
+}
+
+function committedLogOf(runtime: GroupRuntime): CommittedLog {
+  const { log } = runtime.options;
+  return {
+    get base() {
+      return log.base.index;
+    },
+    get commit() {
+      return runtime.consensus.commit;
+    },
+    async read(first, maxBytes) {
+      const { commit } = runtime.consensus;
+      if (first <= log.base.index || first > commit) return [];
+      const entries = await settled<readonly Entry[]>((done) =>
+        log.read(toIndex(first), commit, maxBytes, done),
+      );
+      // A compaction can overtake the read.
+      return entries[0]?.index === first ? entries : [];
+    },
+  };
 }

@@ -1,0 +1,217 @@
+/*
+ * A copy of a data directory has the same cluster id, and can reach the same terms and indexes. So the objects of one cluster can belong to
+ * several histories, which only their content tells apart.
+ */
+import type { ClusterId } from '@smalti/core';
+import type { ArchiveClient } from './archive-client.ts';
+import { type HistoryRecord, readRecords } from './history-record.ts';
+import { type ArchivedCheckpoint, type Generation, listGenerations } from './layout.ts';
+import {
+  checkpointsOn,
+  endsOf,
+  listSegments,
+  type Path,
+  pathsOf,
+  type Segment,
+  shortName,
+} from './log-layout.ts';
+
+/** A position in a log, and its group time. */
+export interface LogPoint {
+  readonly index: number;
+  readonly time: number;
+}
+
+/** A checkpoint or the end of a segment, with its short name or id. */
+export interface NamedPoint extends LogPoint {
+  readonly name: string;
+}
+
+/** Everything that an archive holds of one cluster. */
+export interface ClusterListing {
+  readonly generations: readonly Generation[];
+  /** The checkpoints of all generations, in ascending order of log index and then of generation. */
+  readonly checkpoints: readonly ArchivedCheckpoint[];
+  readonly segments: readonly Segment[];
+  readonly recordKeys: readonly string[];
+  readonly records: readonly HistoryRecord[];
+}
+
+/** Lists the manifests first. A writer stores its record before its manifest, so the records then cover every listed manifest. */
+export async function listCluster(
+  client: ArchiveClient,
+  cluster: ClusterId,
+  signal: AbortSignal,
+): Promise<ClusterListing> {
+  const generations = await listGenerations(client, cluster, signal);
+  const segments = await listSegments(client, cluster, signal);
+  const { keys: recordKeys, records } = await readRecords(client, cluster, signal);
+  const checkpoints = generations.flatMap((each) => each.checkpoints).sort(byIndex);
+  return { generations, checkpoints, segments, recordKeys, records };
+}
+
+/** The evidence from which a {@link Claim} is made. */
+interface Evidence {
+  readonly checkpoints: readonly NamedPoint[];
+  readonly entries?: readonly LogPoint[];
+  readonly path?: Path;
+  readonly record?: HistoryRecord;
+}
+
+/** States that are known to belong to one history. */
+export class Claim {
+  readonly path: Path | null;
+  readonly record: HistoryRecord | null;
+  /** The checkpoints and the ends of the segments, in ascending order. */
+  readonly states: readonly NamedPoint[];
+  readonly names: ReadonlySet<string>;
+  readonly #roots: ReadonlyMap<number, string>;
+  readonly #points: readonly LogPoint[];
+
+  constructor({ checkpoints, entries = [], path, record }: Evidence) {
+    const ends = (path ?? []).map(({ last, lastTime, id }) => ({ index: last, time: lastTime, name: id }));
+    this.path = path ?? null;
+    this.record = record ?? null;
+    this.states = [...checkpoints, ...ends].sort(byIndex);
+    this.names = new Set(this.states.map(({ name }) => name));
+    this.#roots = new Map(checkpoints.toSorted(byIndex).map(({ index, name }) => [index, name]));
+    this.#points = [...this.states, ...entries].sort(byIndex);
+  }
+
+  get tip(): NamedPoint {
+    return this.states.at(-1) as NamedPoint;
+  }
+
+  /** Returns an index at which the histories of the two claims certainly differ, or null if they can be one history. */
+  forkWith(other: Claim): number | null {
+    // Each change of leader can leave a short branch on a long path, so the common segments are not compared.
+    const from = commonEnd(this.path ?? [], other.path ?? []) + 1;
+    const countOf = (claim: Claim): number => claim.#points.length - claim.#positionOf(from);
+    const [small, large] = countOf(this) < countOf(other) ? [this, other] : [other, this];
+    const points = small.#points.slice(small.#positionOf(from));
+    const isContradicted =
+      /* mark: times-conflict */ points.some((point) => !large.#allows(point)) ||
+      this.#excludes(other, from) ||
+      other.#excludes(this, from);
+    const forks = [...this.#namedForeign(other), ...other.#namedForeign(this)].map(({ index }) => index);
+    if (isContradicted) forks.push(...[this, other].map((each) => (each.#points.at(-1) as LogPoint).index));
+    return forks.length === 0 ? null : Math.min(...forks);
+  }
+
+  #namedForeign({ states }: Claim): NamedPoint[] {
+    const foreign = /* mark: recorded-as-foreign */ this.record?.foreign ?? [];
+    return foreign.length === 0 ? [] : states.filter(({ name }) => foreign.includes(name));
+  }
+
+  #excludes(other: Claim, from: number): boolean {
+    const ends = this.path && endsOf(this.path);
+    for (const [index, name] of other.#roots) {
+      if (index < from) continue;
+      if (index > (this.#points.at(-1) as LogPoint).index) break;
+      if ((this.#roots.get(index) ?? name) !== name) return true;
+      // A segment ends at every checkpoint marker.
+      const isPassed = ends !== null && ends.head.first <= index && index <= ends.tip.last;
+      if (isPassed && this.#points[this.#positionOf(index)]?.index !== index) return true;
+    }
+    return false;
+  }
+
+  #allows(point: LogPoint): boolean {
+    const at = this.#positionOf(point.index);
+    const [before, after] = [this.#points[at - 1], this.#points[at]];
+    return (
+      (before === undefined || precedes(before, point)) && (after === undefined || precedes(point, after))
+    );
+  }
+
+  /** Returns the position of the first point whose index is at least `index`. */
+  #positionOf(index: number): number {
+    let [low, high] = [0, this.#points.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#points[middle] as LogPoint).index < index) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** The claims that are taken to be one history, and those that this rules out. */
+export class Lineage {
+  readonly members: Claim[] = [];
+  readonly #claims: readonly Claim[];
+  readonly #excluded = new Set<Claim>();
+  /** The names of the states that are known to lie outside this history. */
+  readonly #outside = new Set<string>();
+
+  constructor(claims: readonly Claim[], first: Claim) {
+    this.#claims = claims;
+    this.add(first);
+  }
+
+  add(member: Claim): void {
+    this.members.push(member);
+    for (const claim of this.#claims) {
+      const fork = claim === member ? null : claim.forkWith(member);
+      if (fork !== null) this.#exclude(claim, fork);
+    }
+  }
+
+  excludes(claim: Claim): boolean {
+    return this.#excluded.has(claim);
+  }
+
+  /** Rules out a claim's states from an index on. A claim that shares one of them follows, although it may conflict with nothing itself. */
+  #exclude(excluded: Claim, from: number): void {
+    this.#excluded.add(excluded);
+    const added = excluded.states.filter(({ index, name }) => index >= from && !this.#outside.has(name));
+    for (const { name } of added) this.#outside.add(name);
+    for (const claim of /* mark: shared-exclusion */ this.#claims) {
+      const shared = added.find(({ name }) => claim.names.has(name));
+      if (shared !== undefined) this.#exclude(claim, shared.index);
+    }
+  }
+}
+
+/** Returns the claims of a listing, in descending order of their last index. */
+export function claimsOf({ checkpoints, segments, records }: ClusterListing): Claim[] {
+  const claims = records.map((record) => new Claim({ checkpoints: record.checkpoints, record }));
+  // Release 0.3.0 writes no records. Its checkpoints form one sequence, unless a fork shows.
+  const sequences: NamedPoint[][] = [];
+  for (const point of checkpoints.map(pointOf)) {
+    if (claims.some(({ names }) => names.has(point.name))) continue;
+    const continues = (last: NamedPoint): boolean =>
+      precedes(last, point) && (last.index < point.index || last.name === point.name);
+    const sequence = sequences.find((each) => continues(each.at(-1) as NamedPoint));
+    if (sequence === undefined) sequences.push([point]);
+    else sequence.push(point);
+  }
+  for (const sequence of sequences) claims.push(new Claim({ checkpoints: sequence }));
+  for (const path of pathsOf(segments))
+    claims.push(new Claim({ checkpoints: checkpointsOn(path, checkpoints).map(pointOf), path }));
+  return claims.sort((a, b) => byIndex(b.tip, a.tip));
+}
+
+export function pointOf(checkpoint: Pick<ArchivedCheckpoint, 'index' | 'time' | 'root'>): NamedPoint {
+  return { index: checkpoint.index, time: checkpoint.time, name: shortName(checkpoint) };
+}
+
+export function byIndex(a: { readonly index: number }, b: { readonly index: number }): number {
+  return a.index - b.index;
+}
+
+/** Returns the last index of the segments with which both paths begin, or 0. */
+function commonEnd(a: Path, b: Path): number {
+  let [low, high] = [0, Math.min(a.length, b.length)];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (a[middle] === b[middle]) low = middle + 1;
+    else high = middle;
+  }
+  return a[low - 1]?.last ?? 0;
+}
+
+/** Within one history, group time never falls as the log index rises. `a` must not have a higher index than `b`. */
+function precedes(a: LogPoint, b: LogPoint): boolean {
+  return a.index === b.index ? a.time === b.time : a.time <= b.time;
+}

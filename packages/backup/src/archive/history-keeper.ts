@@ -1,0 +1,75 @@
+import type { ClusterId } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { byIndex, listCluster, pointOf } from './claims.ts';
+import { encodeRecord, type RecordedCheckpoint } from './history-record.ts';
+import type { ArchivedCheckpoint } from './layout.ts';
+import { listRecordKeys, shortName } from './log-layout.ts';
+import { readManifestObject } from './objects.ts';
+import { type HistoryEvidence, OwnHistory } from './own-history.ts';
+
+/** An uploader's history in an archive, with the record that describes it. */
+export interface RecordedHistory {
+  readonly history: OwnHistory;
+  readonly recordKey: string;
+  /** Returns the size of a checkpoint's state, or 0 if it is unknown. */
+  sizeOf(checkpoint: ArchivedCheckpoint): number;
+}
+
+/** Keeps the record of an uploader's history up to date, and notices when the archive's records change. */
+export class HistoryKeeper {
+  readonly #client: ArchiveClient;
+  #last: (RecordedHistory & { readonly cluster: ClusterId }) | null = null;
+
+  constructor(client: ArchiveClient) {
+    this.#client = client;
+  }
+
+  /** Lists the archive, finds the history of `uploaded` in it, and writes that history's record unless the archive has it. */
+  async update(
+    cluster: ClusterId,
+    uploaded: RecordedCheckpoint,
+    evidence: HistoryEvidence | undefined,
+    signal: AbortSignal,
+  ): Promise<RecordedHistory> {
+    const client = this.#client;
+    const listing = await listCluster(client, cluster, signal);
+    const history = await OwnHistory.of(listing, uploaded, evidence, signal);
+    const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
+    const known = new Map([uploaded, ...recorded].map((each) => [each.name, each]));
+    const own = new Map(
+      listing.checkpoints.filter((each) => history.has(each)).map((each) => [shortName(each), each]),
+    );
+    await forEachConcurrently(own, async ([name, checkpoint]) => {
+      if (known.has(name)) return;
+      // Release 0.3.0 has uploaded this checkpoint. Its size only guides retention, so an unreadable manifest is no reason to fail.
+      const object = await readManifestObject(client, checkpoint, signal).catch(() => null);
+      known.set(name, { ...pointOf(checkpoint), leadMs: 0, bytes: object?.manifest.bytes ?? 0 });
+    });
+    const checkpoints = [...known.values()]
+      .filter(({ name }) => own.has(name) || name === uploaded.name)
+      .sort(byIndex);
+    const { key, object } = encodeRecord(
+      cluster,
+      { checkpoints, foreign: history.foreignNames },
+      client.ports.hasher,
+    );
+    if (!listing.records.some((each) => each.key === key)) await client.put(key, object, signal);
+    this.#last = {
+      cluster,
+      history,
+      recordKey: key,
+      sizeOf: (each) => known.get(shortName(each))?.bytes ?? 0,
+    };
+    return this.#last;
+  }
+
+  /** Returns true if the last record is gone, or an unknown writer has added one. It costs one short listing. */
+  async hasChanged(signal: AbortSignal): Promise<boolean> {
+    if (this.#last === null) return false;
+    const { cluster, history, recordKey } = this.#last;
+    const keys = await listRecordKeys(this.#client, cluster, signal);
+    const isKnown = (key: string): boolean => key === recordKey || history.listing.recordKeys.includes(key);
+    // A second writer that is already known changes its record all the time.
+    return !keys.includes(recordKey) || (history.foreign.length === 0 && !keys.every(isKnown));
+  }
+}

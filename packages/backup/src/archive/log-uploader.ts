@@ -1,0 +1,219 @@
+import {
+  type ClusterId,
+  type CommittedLog,
+  type Entry,
+  joinFrames,
+  type Manifest,
+  SmaltiError,
+} from '@smalti/core';
+import type { ArchiveClient } from './archive-client.ts';
+import { type ArchivedCheckpoint, listGenerations } from './layout.ts';
+import {
+  checkpointsOn,
+  endsOf,
+  listSegments,
+  type Path,
+  pathsOf,
+  type Segment,
+  segmentKey,
+  shortName,
+} from './log-layout.ts';
+import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from './segment.ts';
+
+/** The replica whose log a {@link LogUploader} archives. */
+export interface LogSource {
+  readonly cluster: ClusterId;
+  readonly log: CommittedLog;
+  /** Returns the agreed checkpoints on this node, oldest first. */
+  checkpoints(): readonly Manifest[];
+  /** Returns how far group time is ahead of calendar time, in milliseconds. */
+  leadMs(): number;
+  /** Called with the text of `gap` when a gap opens. */
+  warn(message: string): void;
+}
+
+/** The end of the path that an uploader extends. */
+type Tip = Pick<Segment, 'last' | 'id' | 'leadMs'>;
+
+/**
+ * Uploads committed entries to an archive. Like the upload of a checkpoint, this needs no proof of leadership. The caller runs one
+ * upload at a time.
+ */
+export class LogUploader {
+  /** The number of segments that this uploader has sent. */
+  uploadedSegments = 0;
+  /** A message about entries that were compacted before they were archived. It is null again once a later checkpoint is in the archive. */
+  gap: string | null = null;
+  readonly #client: ArchiveClient;
+  readonly #source: LogSource;
+  #tip: Tip | null = null;
+  #path: Segment[] = [];
+  /** The archive's checkpoints at the last listing; null if the next upload must list the archive. */
+  #checkpoints: readonly ArchivedCheckpoint[] | null = null;
+  /** Counts the calls of `refresh`, which may come during a listing. */
+  #refreshes = 0;
+  #isRestorable = false;
+
+  constructor(client: ArchiveClient, source: LogSource) {
+    this.#client = client;
+    this.#source = source;
+  }
+
+  /** The last entry that a restore reaches, or null if no archived checkpoint is known to lead to the uploaded entries. */
+  get restorableIndex(): number | null {
+    return this.#isRestorable ? (this.#tip?.last ?? null) : null;
+  }
+
+  /** Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint. */
+  refresh(): void {
+    this.#checkpoints = null;
+    this.#refreshes += 1;
+  }
+
+  /**
+   * Uploads the entries that are committed now. It does nothing while the node has no agreed checkpoint to begin with.
+   * @throws SmaltiError `ARCHIVE_FAILED`, or the errors of the log.
+   */
+  async upload(signal: AbortSignal): Promise<void> {
+    const { log } = this.#source;
+    const checkpoints = this.#checkpoints ?? (await this.#resume(signal));
+    const { commit } = log;
+    try {
+      for (;;) {
+        if (this.#tip === null || this.#tip.last < log.base) this.#begin(checkpoints);
+        const tip = this.#tip;
+        if (tip === null || tip.last >= commit) return;
+        const entries = await log.read(tip.last + 1, SEGMENT_BYTES);
+        if (entries.length === 0 && tip.last >= log.base) return;
+        if (entries.length > 0) await this.#append(tip, entries, signal);
+      }
+    } finally {
+      this.#isRestorable ||= this.#leadsFrom(checkpoints);
+      if (this.#isRestorable) this.gap = null;
+    }
+  }
+
+  async #append(tip: Tip, read: readonly Entry[], signal: AbortSignal): Promise<void> {
+    const client = this.#client;
+    const { entries, leadMs } = this.#dated(
+      tip,
+      read.slice(0, read.findIndex(endsSegment) + 1 || read.length),
+    );
+    const place = { cluster: this.#source.cluster, parent: tip.id, leadMs };
+    const { segment, object } = await encodeSegment(entries, place, client.ports);
+    const key = segmentKey(segment);
+    await client.put(key, object, signal);
+    const end = await client.get(key, { offset: object.length - 1, length: 1 }, signal);
+    if (end?.[0] !== object.at(-1)) {
+      const message = `${client.location} did not return ${key} after it was written; check that no other program changes or deletes its objects`;
+      throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true });
+    }
+    this.uploadedSegments += 1;
+    this.#path.push(segment);
+    this.#tip = segment;
+  }
+
+  /**
+   * Returns the first entries that share a lead. Entries from before a jump of time must keep the old lead, or they would seem older than
+   * they are. So a larger lead applies only from the first entry that would otherwise lie in the future.
+   */
+  #dated(tip: Tip, entries: readonly Entry[]): { entries: readonly Entry[]; leadMs: number } {
+    const leadMs = this.#source.leadMs();
+    const now = this.#client.ports.clock.wallNow();
+    const future = leadMs <= tip.leadMs ? 0 : entries.findIndex(({ stamp }) => stamp - tip.leadMs > now);
+    if (future === 0) return { entries, leadMs };
+    return { entries: future < 0 ? entries : entries.slice(0, future), leadMs: tip.leadMs };
+  }
+
+  /** Finds the path to extend, and returns the archive's checkpoints. */
+  async #resume(signal: AbortSignal): Promise<readonly ArchivedCheckpoint[]> {
+    const { cluster, log } = this.#source;
+    const refreshes = this.#refreshes;
+    const generations = await listGenerations(this.#client, cluster, signal);
+    const checkpoints = generations.flatMap((each) => (each.cold.size > 0 ? [] : each.checkpoints));
+    const segments = await listSegments(this.#client, cluster, signal);
+    const paths = pathsOf(segments)
+      .flatMap((path) => [path, this.#knownPartOf(path)])
+      .filter((path) => path.length > 0 && endsOf(path).tip.last <= log.commit)
+      .sort((a, b) => endsOf(b).tip.last - endsOf(a).tip.last);
+    const start = this.#startOf(checkpoints)?.anchor.index ?? 0;
+    let own: Path | undefined;
+    for (const path of paths) {
+      // A path that has lost a segment since the checkpoint is of no use. The log still has those entries.
+      const isWhole = endsOf(path).head.first <= start + 1 && !path.some((s) => s.last > start && s.isCold);
+      if (!isWhole || endsOf(path).tip.last < log.base || !(await this.#isOwn(path))) continue;
+      own = path;
+      break;
+    }
+    const known = this.#tip ?? (paths[0] && endsOf(paths[0]).tip);
+    // Retention may have deleted the end of the path, together with its checkpoint. That is no gap.
+    const isListed = segments.some(({ id }) => id === known?.id);
+    if (own === undefined && known !== undefined && (isListed || known.last < log.base))
+      this.#noteGap(known, start);
+    this.#path = [...(own ?? [])];
+    this.#tip = this.#path.at(-1) ?? null;
+    this.#isRestorable = false;
+    if (refreshes === this.#refreshes) this.#checkpoints = checkpoints;
+    return checkpoints;
+  }
+
+  /** Returns the path up to the last segment that this node recognizes. A copy of the cluster may have continued it from there. */
+  #knownPartOf(path: Path): Path {
+    const known = new Set([...this.#path.map(({ id }) => id), ...this.#source.checkpoints().map(shortName)]);
+    return path.slice(
+      0,
+      path.findLastIndex(({ id, agreed }) => known.has(id) || known.has(agreed?.name ?? '')) + 1,
+    );
+  }
+
+  /**
+   * Compares a path with this node's log. A copy of the cluster can write an identical segment, such as a single tick. So the comparison
+   * goes back to a checkpoint that the path names, whose root covers all earlier entries.
+   */
+  async #isOwn(path: Path): Promise<boolean> {
+    const { log } = this.#source;
+    const uploaded = new Set(this.#path.map(({ id }) => id));
+    const since = path.findLast(({ agreed }) => agreed !== null)?.agreed?.index ?? 0;
+    const roots = new Set(this.#source.checkpoints().map(shortName));
+    for (const segment of path.toReversed()) {
+      if (uploaded.has(segment.id)) return true;
+      const entries: Entry[] = [];
+      while (entries.length <= segment.last - segment.first) {
+        const read = await log.read(segment.first + entries.length, SEGMENT_BYTES);
+        if (read.length === 0) return false;
+        for (const entry of read) if (entry.index <= segment.last) entries.push(entry);
+      }
+      if (segmentIdOf(segment.parent, joinFrames(entries), this.#client.ports.hasher) !== segment.id)
+        return false;
+      if (segment.first <= since + 1 && since > 0) return true;
+    }
+    return roots.has(endsOf(path).head.parent);
+  }
+
+  /** Begins a new path at a checkpoint of this node. */
+  #begin(checkpoints: readonly ArchivedCheckpoint[]): void {
+    const start = this.#startOf(checkpoints);
+    if (start !== undefined && this.#tip !== null) this.#noteGap(this.#tip, start.anchor.index);
+    this.#path = [];
+    this.#tip = start === undefined ? null : { last: start.anchor.index, id: shortName(start), leadMs: 0 };
+    this.#isRestorable = false;
+  }
+
+  /** Prefers a checkpoint that the archive has, because the entries after it can be restored at once. */
+  #startOf(checkpoints: readonly ArchivedCheckpoint[]): Manifest | undefined {
+    const usable = this.#source.checkpoints().filter(({ anchor }) => anchor.index >= this.#source.log.base);
+    return usable.findLast(({ root }) => checkpoints.some((each) => each.root === root)) ?? usable.at(-1);
+  }
+
+  #noteGap({ last }: Tip, start: number): void {
+    if (last >= start || this.gap !== null) return;
+    this.gap = `the archived log has a gap: the entries ${last + 1} to ${start} were compacted before they were uploaded, so a restore cannot reach the states between them`;
+    this.#source.warn(this.gap);
+  }
+
+  #leadsFrom(checkpoints: readonly ArchivedCheckpoint[]): boolean {
+    return this.#path.length === 0
+      ? checkpoints.some((each) => shortName(each) === this.#tip?.id)
+      : checkpointsOn(this.#path, checkpoints).length > 0;
+  }
+}

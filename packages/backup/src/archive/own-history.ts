@@ -1,0 +1,143 @@
+import type { CommittedLog } from '@smalti/core';
+import {
+  byIndex,
+  Claim,
+  type ClusterListing,
+  claimsOf,
+  Lineage,
+  type LogPoint,
+  type NamedPoint,
+  pointOf,
+} from './claims.ts';
+import type { ArchivedCheckpoint } from './layout.ts';
+import { type Segment, shortName } from './log-layout.ts';
+
+/** The facts by which an uploader recognizes its own history in an archive. */
+export interface HistoryEvidence {
+  readonly log: CommittedLog;
+  /** Committed entries that the node remembers, although its log may have compacted them. */
+  readonly remembered: readonly LogPoint[];
+  /** Resolves once `log.commit` covers every entry that was committed before the call. This needs a quorum. */
+  readBarrier(signal: AbortSignal): Promise<unknown>;
+}
+
+/** Divides the objects of a cluster into those of the uploader's history, and the others. */
+export class OwnHistory {
+  readonly listing: ClusterListing;
+  /** The claims of this history. */
+  readonly adopted: readonly Claim[];
+  /** The claims that certainly belong to another history. */
+  readonly foreign: readonly Claim[];
+  /** The index of the last checkpoint that another history may share, or 0. */
+  readonly sharedIndex: number;
+  readonly #own: ReadonlySet<string>;
+  readonly #others: ReadonlySet<string>;
+
+  /** @param undecided claims that may be of this history, such as those that a successor of this leader has made. */
+  private constructor(listing: ClusterListing, adopted: Claim[], foreign: Claim[], undecided: Claim[]) {
+    this.listing = listing;
+    this.adopted = adopted;
+    this.foreign = foreign;
+    this.#own = new Set(adopted.flatMap(({ names }) => [...names]));
+    this.#others = new Set([...foreign, ...undecided].flatMap(({ names }) => [...names]));
+    const shared = listing.checkpoints.filter((each) => this.has(each) && this.#others.has(shortName(each)));
+    this.sharedIndex = shared.at(-1)?.index ?? 0;
+  }
+
+  /** @param uploaded the checkpoint that the caller is uploading. */
+  static async of(
+    listing: ClusterListing,
+    uploaded: NamedPoint,
+    evidence: HistoryEvidence | undefined,
+    signal: AbortSignal,
+  ): Promise<OwnHistory> {
+    const claims = claimsOf(listing);
+    const commitOf = (): number => Math.max(uploaded.index, evidence?.log.commit ?? 0);
+    const isAhead = ({ tip }: Claim): boolean => tip.index > commitOf();
+    const isCurrent =
+      claims.some(isAhead) &&
+      (await evidence?.readBarrier(signal).then(
+        () => true,
+        () => false,
+      ));
+    const ahead = new Set(claims.filter(isAhead));
+    const checked: LogPoint[] = [];
+    const base = evidence?.log.base ?? 0;
+    const indexes = [...claims.map(({ tip }) => tip), ...listing.checkpoints].map(({ index }) => index);
+    for (const index of new Set([base + 1, commitOf(), ...indexes.filter((each) => each > base)])) {
+      const [entry] = (await evidence?.log.read(index, 1)) ?? [];
+      if (entry !== undefined) checked.push({ index, time: entry.stamp });
+    }
+    const entries = [.../* mark: own-entries */ checked, ...(evidence?.remembered ?? [])];
+    const lineage = new Lineage(claims, new Claim({ checkpoints: [uploaded], entries }));
+    const [foreign, undecided] = [[] as Claim[], [] as Claim[]];
+    const isForeign = (claim: Claim): boolean =>
+      /* mark: is-foreign */ lineage.excludes(claim) || (isCurrent === true && ahead.has(claim));
+    const isChecked = ({ tip }: Claim): boolean =>
+      [uploaded, ...entries].some(({ index }) => index === tip.index);
+    for (const claim of claims.filter(isChecked)) {
+      if (isForeign(claim)) foreign.push(claim);
+      else lineage.add(claim);
+    }
+    const adopted = [...lineage.members];
+    const open: Claim[] = [];
+    for (const claim of claims.filter((each) => !isChecked(each)))
+      (isForeign(claim) ? foreign : open).push(claim);
+    // If two claims conflict and this node knows nothing about either, it must not guess which is its past.
+    for (const claim of open) {
+      const isDisputed = open.some((each) => each !== claim && each.forkWith(claim) !== null);
+      (isDisputed || ahead.has(claim) ? undecided : adopted).push(claim);
+    }
+    // A copy may have replaced the record of the common past with its own. Up to a checkpoint of this history, its claims are shared.
+    const isOwn = ({ index, time, name }: NamedPoint): boolean =>
+      adopted.some(({ names }) => names.has(name)) ||
+      entries.some((each) => each.index === index && each.time === time);
+    const known = new Set(
+      listing.checkpoints
+        .map(pointOf)
+        .filter(isOwn)
+        .map(({ name }) => name),
+    );
+    for (const { states } of foreign) {
+      const past = states.slice(
+        0,
+        /* mark: common-past */ states.findLastIndex(({ name }) => known.has(name)) + 1,
+      );
+      if (past.length > 0) adopted.push(new Claim({ checkpoints: past }));
+    }
+    return new OwnHistory(listing, adopted, foreign, undecided);
+  }
+
+  has(checkpoint: ArchivedCheckpoint): boolean {
+    return this.#own.has(shortName(checkpoint));
+  }
+
+  /** Returns true if the checkpoint belongs to this history and to no other. */
+  mayDelete(checkpoint: ArchivedCheckpoint): boolean {
+    return this.has(checkpoint) && checkpoint.index > /* mark: shared-index */ this.sharedIndex;
+  }
+
+  /** The segments that belong to this history and to no other, in ascending order. */
+  get deletableSegments(): Segment[] {
+    return this.listing.segments.filter(
+      ({ id, last }) => this.#own.has(id) && !this.#others.has(id) && last > this.sharedIndex,
+    );
+  }
+
+  /** The names that this history's record lists as foreign: the ends of the foreign claims, now and at earlier uploads. */
+  get foreignNames(): string[] {
+    const earlier = this.adopted.flatMap(({ record }) => record?.foreign ?? []);
+    const names = new Set([...earlier, ...this.foreign.map(({ tip }) => tip.name)]);
+    return [...names].filter((name) => this.#others.has(name) && !this.#own.has(name));
+  }
+
+  /** The newest state of another history, or null. */
+  get foreignTip(): NamedPoint | null {
+    return (
+      this.foreign
+        .map(({ tip }) => tip)
+        .sort((a, b) => a.time - b.time || byIndex(a, b))
+        .at(-1) ?? null
+    );
+  }
+}

@@ -1,0 +1,307 @@
+import { type ClusterId, type Entry, EntryKind, SmaltiError } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import {
+  byIndex,
+  type Claim,
+  type ClusterListing,
+  claimsOf,
+  Lineage,
+  type LogPoint,
+  listCluster,
+} from './claims.ts';
+import { type ArchivedCheckpoint, bytesOf } from './layout.ts';
+import { checkpointsOn, endsOf, type Path, type Segment, shortName } from './log-layout.ts';
+import { readManifestObject } from './objects.ts';
+import { readSegment } from './segment.ts';
+
+/** How many segments are fetched at once. */
+const SEGMENTS_PER_BATCH = 8;
+
+/** A part of a history in which every index and every time can be restored. Times are calendar times. */
+export interface RestorableRange {
+  readonly from: LogPoint;
+  readonly to: LogPoint;
+  /** The size of the range's segments in the archive. */
+  readonly logBytes: number;
+}
+
+/** The state to restore: the one after an entry, or the one at a calendar time. Null selects the newest. */
+export type RestoreTarget = { readonly index: number } | { readonly time: number } | null;
+
+/** A checkpoint, or the checkpoints on a path with its segments from the first of them on. */
+interface Stretch extends RestorableRange {
+  readonly checkpoints: readonly ArchivedCheckpoint[];
+  readonly segments: readonly Segment[];
+}
+
+/** One history of a cluster in an archive. There are several if data directories were copied or rolled back. */
+export class ArchivedHistory {
+  /** Eight hex digits that select this history. */
+  readonly name: string;
+  /** In ascending order of log index and then of generation. */
+  readonly checkpoints: readonly ArchivedCheckpoint[];
+  readonly #client: ArchiveClient;
+  readonly #listing: ClusterListing;
+  readonly #paths: readonly Path[];
+  /** The names of the states that no other history has, in ascending order. */
+  readonly #exclusive: readonly string[];
+  readonly #leads: ReadonlyMap<string, number>;
+
+  private constructor(client: ArchiveClient, listing: ClusterListing, claims: Claim[], others: Claim[]) {
+    const states = claims.flatMap(({ states }) => states).sort(byIndex);
+    const own = new Set(states.map(({ name }) => name));
+    this.#client = client;
+    this.#listing = listing;
+    this.checkpoints = listing.checkpoints.filter((each) => own.has(shortName(each)));
+    this.#paths = claims.flatMap(({ path }) => (path === null ? [] : [path]));
+    this.#exclusive = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
+    this.name = (this.#exclusive[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
+    const recorded = claims.flatMap(({ record }) => record?.checkpoints ?? []);
+    this.#leads = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
+  }
+
+  /**
+   * Lists the histories of a cluster that have a checkpoint, the one with the highest index first.
+   * @throws SmaltiError `ARCHIVE_FAILED`.
+   */
+  static async list(
+    client: ArchiveClient,
+    cluster: ClusterId,
+    signal: AbortSignal,
+  ): Promise<ArchivedHistory[]> {
+    const listing = await listCluster(client, cluster, signal);
+    // Records come first, because only they can name the states of another history.
+    const claims = claimsOf(listing).sort((a, b) => Number(a.record === null) - Number(b.record === null));
+    const groups: Claim[][] = [];
+    for (const first of claims) {
+      if (groups.some((group) => group.includes(first))) continue;
+      const lineage = new Lineage(claims, first);
+      const related = claims.filter(({ states }) => states.some(({ name }) => first.names.has(name)));
+      for (const claim of new Set([...related, ...claims]))
+        if (claim !== first && !lineage.excludes(claim)) lineage.add(claim);
+      groups.push(lineage.members);
+    }
+    const othersOf = (group: Claim[]): Claim[] => groups.filter((each) => each !== group).flat();
+    return groups
+      .map((group) => new ArchivedHistory(client, listing, group, othersOf(group)))
+      .filter(({ checkpoints }) => checkpoints.length > 0);
+  }
+
+  /** Returns true if `name` selects this history. A name stays valid while the cluster goes on writing. */
+  isNamed(name: string): boolean {
+    return name === this.name || this.#exclusive.some((each) => each.slice(0, 8) === name);
+  }
+
+  /** The last archived entry or checkpoint. It cannot be restored if entries before it are missing. */
+  get end(): LogPoint {
+    const ends = this.#paths.map((path) => endOf(endsOf(path).tip));
+    return [...this.checkpoints.map((each) => this.pointOf(each)), ...ends].sort(byIndex).at(-1) as LogPoint;
+  }
+
+  /** The group time of `end`. */
+  get lastGroupTime(): number {
+    const times = this.#paths.map((path) => endsOf(path).tip.lastTime);
+    return Math.max(...times, this.checkpoints.at(-1)?.time ?? 0);
+  }
+
+  /** Returns true if a segment after `index` was lost. The entries after a checkpoint whose upload never finished do not count. */
+  hasLostSegmentAfter(index: number): boolean {
+    return this.#paths.some((path) => {
+      const { head } = endsOf(path);
+      return head.first > index + 1 && !path.some(({ agreed }) => agreed?.name === head.parent);
+    });
+  }
+
+  /** Returns the index and the calendar time of a checkpoint. */
+  pointOf(checkpoint: ArchivedCheckpoint): LogPoint {
+    return { index: checkpoint.index, time: checkpoint.time - (this.#leads.get(shortName(checkpoint)) ?? 0) };
+  }
+
+  /** Reads the manifests, and returns the size of each checkpoint whose objects are all listed and not in cold storage. */
+  async wholeCheckpoints(signal: AbortSignal): Promise<ReadonlyMap<ArchivedCheckpoint, number>> {
+    const sizes = new Map<ArchivedCheckpoint, number>();
+    const generations = new Map(this.#listing.generations.map((each) => [each.generation, each]));
+    await forEachConcurrently(this.checkpoints, async (checkpoint) => {
+      const listed = generations.get(checkpoint.generation);
+      const object = await readManifestObject(this.#client, checkpoint, signal).catch((error) => {
+        if (!(error instanceof SmaltiError) || error.retryable) throw error;
+        return null;
+      });
+      const isReadable = (id: string) =>
+        listed?.packs.has(id) && listed.indexes.has(id) && !listed.cold.has(id);
+      if (object?.packs.every(isReadable)) sizes.set(checkpoint, object.manifest.bytes);
+    });
+    return sizes;
+  }
+
+  /** Returns the ranges that can be restored from these checkpoints without cold storage, in ascending order. */
+  ranges(checkpoints = this.checkpoints): RestorableRange[] {
+    const ranges: RestorableRange[] = [];
+    const stretches = this.#stretches(checkpoints, this.#paths.flatMap(warmParts));
+    for (const { from, to, segments } of stretches.sort((a, b) => byIndex(a.from, b.from))) {
+      const last = ranges.at(-1);
+      if (last === undefined || from.index > /* mark: range-end */ last.to.index)
+        ranges.push({ from, to, logBytes: bytesOf(segments) });
+      else if (to.index > last.to.index) {
+        const added = bytesOf(segments.filter((each) => each.last > last.to.index));
+        ranges[ranges.length - 1] = { from: last.from, to, logBytes: last.logBytes + added };
+      }
+    }
+    return ranges;
+  }
+
+  /**
+   * Finds the way to a state from one of these checkpoints. Returns null if the state lies in no range.
+   * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_CORRUPT`.
+   */
+  async find(
+    target: RestoreTarget,
+    signal: AbortSignal,
+    checkpoints = this.checkpoints,
+  ): Promise<RestorePoint | null> {
+    const stretches = this.#stretches(checkpoints).sort((a, b) => byIndex(b.to, a.to));
+    const wanted = target ?? stretches[0]?.to;
+    const index =
+      wanted && ('index' in wanted ? wanted.index : await this.#indexAt(wanted.time, stretches, signal));
+    if (index === undefined) return null;
+    const ways = stretches
+      .filter(({ from, to }) => from.index <= index && index <= to.index)
+      .map(({ checkpoints, segments }) => ({
+        start: checkpoints.findLast((each) => each.index <= index),
+        segments,
+      }));
+    // Of two copies of a checkpoint, the one in the higher generation comes last.
+    const order = (start?: ArchivedCheckpoint): number =>
+      this.checkpoints.indexOf(start as ArchivedCheckpoint);
+    const way = ways.sort((a, b) => order(a.start) - order(b.start)).at(-1);
+    if (way?.start === undefined) return null;
+    const { start } = way;
+    const segments = way.segments.filter(({ first, last }) => last > start.index && first <= index);
+    const skips = [...new Set(this.#paths.flat())].filter(
+      ({ hasSkip, last }) => hasSkip && last > start.index,
+    );
+    return new RestorePoint(this.#client, start, this.pointOf(start), index, segments, skips);
+  }
+
+  /** Returns the last entry up to a calendar time. After a wrong clock was corrected, a time can occur twice; the later one counts. */
+  async #indexAt(
+    time: number,
+    stretches: readonly Stretch[],
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    for (const { from, to, segments } of stretches) {
+      if (time > to.time) continue;
+      const segment = segments.findLast(({ firstTime, leadMs }) => firstTime - leadMs <= time);
+      if (segment === undefined) {
+        if (from.time <= time) return from.index;
+        continue;
+      }
+      const entries = await readSegment(this.#client, segment, signal);
+      return entries.findLast(({ stamp }) => /* mark: entry-time */ stamp - segment.leadMs <= time)?.index;
+    }
+    return undefined;
+  }
+
+  #stretches(checkpoints: readonly ArchivedCheckpoint[], paths = this.#paths): Stretch[] {
+    const stretches: Stretch[] = checkpoints.map((each) => {
+      const point = this.pointOf(each);
+      return { from: point, to: point, logBytes: 0, checkpoints: [each], segments: [] };
+    });
+    for (const path of paths) {
+      const starts = /* mark: path-checkpoints */ checkpointsOn(path, checkpoints);
+      const [first] = starts;
+      if (first === undefined) continue;
+      const segments = path.filter(({ last }) => last > first.index);
+      const [from, to] = [this.pointOf(first), endOf(endsOf(path).tip)];
+      stretches.push({ from, to, logBytes: bytesOf(segments), checkpoints: starts, segments });
+    }
+    return stretches;
+  }
+}
+
+/** A state in an archive: a checkpoint, and the entries that lead from it to `index`. */
+export class RestorePoint {
+  readonly checkpoint: ArchivedCheckpoint;
+  readonly index: number;
+  /** The calendar time of the checkpoint, or of the last entry that `entries` has yielded. */
+  time: number;
+  readonly #client: ArchiveClient;
+  readonly #segments: readonly Segment[];
+  readonly #skipSegments: readonly Segment[];
+
+  /** Use {@link ArchivedHistory.find}. */
+  constructor(
+    client: ArchiveClient,
+    checkpoint: ArchivedCheckpoint,
+    start: LogPoint,
+    index: number,
+    segments: readonly Segment[],
+    skipSegments: readonly Segment[],
+  ) {
+    this.#client = client;
+    this.checkpoint = checkpoint;
+    this.time = start.time;
+    this.index = index;
+    this.#segments = segments;
+    this.#skipSegments = skipSegments;
+  }
+
+  /** The size of the segments to read. */
+  get logBytes(): number {
+    return bytesOf(this.#segments);
+  }
+
+  /**
+   * Returns the skip entries after the checkpoint, also those after `index`.
+   * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the first index that cannot be read.
+   */
+  async skips(signal: AbortSignal): Promise<readonly Entry[]> {
+    const skips = new Map<number, Entry>();
+    for (const segment of this.index > this.checkpoint.index ? this.#skipSegments : []) {
+      const entries = await readSegment(this.#client, segment, signal).catch((error) => {
+        // Damage after the point must not prevent its restore. The new node then stops at the command, and the operator skips it again.
+        if (segment.first > this.index && error instanceof SmaltiError && !error.retryable) return [];
+        throw error;
+      });
+      for (const entry of entries) if (entry.kind === EntryKind.skip) skips.set(entry.index, entry);
+    }
+    return [...skips.values()].sort(byIndex);
+  }
+
+  /** Yields the verified entries after the checkpoint, in order. It throws as `skips` does. */
+  async *entries(
+    signal: AbortSignal,
+    progress = (_bytes: number): void => {},
+  ): AsyncGenerator<readonly Entry[], void> {
+    let bytes = 0;
+    for (let at = 0; at < this.#segments.length; at += SEGMENTS_PER_BATCH) {
+      const batch = this.#segments.slice(at, at + SEGMENTS_PER_BATCH);
+      const results = await Promise.allSettled(batch.map((each) => readSegment(this.#client, each, signal)));
+      for (const [i, result] of results.entries()) {
+        if (result.status === 'rejected') throw result.reason;
+        const segment = batch[i] as Segment;
+        const entries = result.value.filter(
+          ({ index }) => index > this.checkpoint.index && index <= this.index,
+        );
+        this.time = (entries.at(-1) as Entry).stamp - segment.leadMs;
+        yield entries;
+        bytes += segment.bytes;
+        progress(bytes);
+      }
+    }
+  }
+}
+
+function endOf({ last, lastTime, leadMs }: Segment): LogPoint {
+  return { index: last, time: lastTime - leadMs };
+}
+
+/** Splits a path at its segments in cold storage. */
+function warmParts(path: Path): Path[] {
+  const parts: Segment[][] = [[]];
+  for (const segment of path) {
+    if (segment.isCold) parts.push([]);
+    else parts.at(-1)?.push(segment);
+  }
+  return parts.filter(({ length }) => length > 0);
+}

@@ -1,0 +1,116 @@
+/* A segment's object is one byte for its codec, followed by the frames of its entries: 0 for plain frames, and 1 for frames in gzip. */
+import {
+  type ClusterId,
+  type CompressorCallback,
+  DecodeError,
+  decodeOutcome,
+  type Entry,
+  EntryKind,
+  FRAME_HEADER_BYTES,
+  Framer,
+  fromHex,
+  type Hasher,
+  joinFrames,
+  MAX_PAYLOAD_BYTES,
+  payloadOf,
+  SmaltiError,
+  toHex,
+} from '@smalti/core';
+import type { ArchiveClient, ArchivePorts } from './archive-client.ts';
+import { type Segment, segmentKey, shortName } from './log-layout.ts';
+
+/** A segment holds at most this many bytes of frames, unless its only entry is larger. */
+export const SEGMENT_BYTES = 4 * 1024 * 1024;
+const MAX_FRAMES_BYTES = FRAME_HEADER_BYTES + MAX_PAYLOAD_BYTES;
+/** Every supported runtime reads gzip. Node.js 22.13 could not restore segments in zstd. */
+const [PLAIN, GZIP] = [0, 1];
+
+/** Returns true if a segment must end with this entry, so that the keys show where checkpoints lie. */
+export function endsSegment(entry: Entry): boolean {
+  return entry.kind === EntryKind.marker || agreedBy(entry) !== null;
+}
+
+export function segmentIdOf(parent: string, frames: Uint8Array, hasher: Hasher): string {
+  return toHex(hasher.sha256(fromHex(parent), frames)).slice(0, 16);
+}
+
+/** Encodes one or more consecutive entries. */
+export async function encodeSegment(
+  entries: readonly Entry[],
+  place: { readonly cluster: ClusterId; readonly parent: string; readonly leadMs: number },
+  { hasher, compressor }: ArchivePorts,
+): Promise<{ readonly segment: Segment; readonly object: Uint8Array }> {
+  const [first, last] = [entries[0] as Entry, entries.at(-1) as Entry];
+  const frames = joinFrames(entries);
+  const packed = compressor ? await coded((done) => compressor.compress('deflate', frames, done)) : null;
+  const body = packed !== null && packed.length < frames.length ? packed : frames;
+  const object = new Uint8Array(1 + body.length);
+  object[0] = body === frames ? PLAIN : GZIP;
+  object.set(body, 1);
+  const segment = {
+    ...place,
+    first: first.index,
+    last: last.index,
+    firstTime: first.stamp,
+    lastTime: last.stamp,
+    id: segmentIdOf(place.parent, frames, hasher),
+    checksum: hasher.crc32(object).toString(16).padStart(8, '0'),
+    agreed: agreedBy(last),
+    hasSkip: entries.some(({ kind }) => kind === EntryKind.skip),
+    bytes: object.length,
+    isCold: false,
+  };
+  return { segment, object };
+}
+
+/**
+ * Reads the entries of a segment, and verifies them against its key.
+ * @throws SmaltiError `ARCHIVE_FAILED`; `STORAGE_CORRUPT`, whose `details.segment` is the segment's first index.
+ */
+export async function readSegment(
+  client: ArchiveClient,
+  segment: Segment,
+  signal: AbortSignal,
+): Promise<readonly Entry[]> {
+  const { cluster, first, last, parent, id } = segment;
+  const { hasher } = client.ports;
+  const object = await client.get(segmentKey(segment), { offset: 0, length: 1 + MAX_FRAMES_BYTES }, signal);
+  const frames = object && (await framesOf(object, client.ports));
+  try {
+    const isIntact = frames !== null && segmentIdOf(parent, frames, hasher) === id;
+    const entries = isIntact ? new Framer(cluster, hasher).open(frames) : [];
+    if (entries.length === last - first + 1 && entries.every(({ index }, i) => index === first + i))
+      return entries;
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+  }
+  const message = `${client.location}: the log entries ${first} to ${last} are missing or corrupt in ${segmentKey(segment)}`;
+  throw new SmaltiError('STORAGE_CORRUPT', message, { details: { segment: first } });
+}
+
+async function framesOf(object: Uint8Array, { compressor }: ArchivePorts): Promise<Uint8Array | null> {
+  const body = object.subarray(1);
+  if (object[0] !== GZIP) return object[0] === PLAIN ? body : null;
+  if (compressor === undefined)
+    throw new SmaltiError(
+      'BAD_OPTION',
+      'the archived log is compressed: give the ArchiveClient a compressor',
+    );
+  return await coded((done) => compressor.decompress('deflate', body, MAX_FRAMES_BYTES, done));
+}
+
+/** Resolves with the compressor's result, or with null if it fails. */
+function coded(start: (done: CompressorCallback) => void): Promise<Uint8Array | null> {
+  return new Promise((resolve) => start((error, bytes) => resolve(error === null ? bytes : null)));
+}
+
+function agreedBy(entry: Entry): Segment['agreed'] {
+  if (entry.kind !== EntryKind.outcome) return null;
+  try {
+    const outcome = decodeOutcome(payloadOf(entry));
+    return outcome.verdict === 'agreed' ? { index: outcome.marker, name: shortName(outcome) } : null;
+  } catch {
+    // Replicas ignore an outcome that they cannot decode.
+    return null;
+  }
+}

@@ -1,0 +1,56 @@
+import { SmaltiError } from '@smalti/core';
+import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
+import { bytesOf, type Generation, indexKey, manifestKey, packKey } from './layout.ts';
+import { type Segment, segmentKey } from './log-layout.ts';
+import type { OwnHistory } from './own-history.ts';
+
+/** The objects that retention has given up. The generations list only the checkpoints of the uploader's history. */
+interface Expired {
+  readonly generations: readonly Generation[];
+  readonly segments: readonly Segment[];
+  /** The key of the uploader's record, which replaces the earlier records of its history. */
+  readonly recordKey: string;
+}
+
+/**
+ * Deletes expired objects, except those that another history needs. A generation that the store refuses to delete does not hold up the
+ * others. Returns the deleted bytes, and the message of a failure or null.
+ */
+export async function sweep(
+  client: ArchiveClient,
+  history: OwnHistory,
+  { generations, segments, recordKey }: Expired,
+  signal: AbortSignal,
+): Promise<{ readonly bytes: number; readonly failure: string | null }> {
+  const records = history.adopted.flatMap(({ record }) =>
+    record && record.key < recordKey ? [record.key] : [],
+  );
+  const deletions = [
+    { steps: [records], bytes: 0 },
+    ...generations.map((each) => deletionOf(each, history)),
+    { steps: [segments.map(segmentKey)], bytes: bytesOf(segments) },
+  ];
+  const result = { bytes: 0, failure: null as string | null };
+  for (const { steps, bytes } of deletions) {
+    try {
+      for (const keys of steps) await forEachConcurrently(keys, (key) => client.delete(key, signal));
+      result.bytes += bytes;
+    } catch (error) {
+      if (signal.aborted) break;
+      result.failure = (error as Error).message;
+      if (!(error instanceof SmaltiError) || error.retryable) break;
+    }
+  }
+  return result;
+}
+
+/** The manifests go first, so that an interrupted deletion leaves no checkpoint without its packs. */
+function deletionOf(generation: Generation, history: OwnHistory): { steps: string[][]; bytes: number } {
+  const manifests = generation.checkpoints.filter((each) => history.mayDelete(each)).map(manifestKey);
+  const listed = history.listing.generations.find((each) => each.generation === generation.generation);
+  if (/* mark: generation-is-shared */ manifests.length !== listed?.checkpoints.length)
+    return { steps: [manifests], bytes: 0 };
+  const indexes = [...generation.indexes.keys()].map((id) => indexKey(generation, id));
+  const packs = [...generation.packs.keys()].map((id) => packKey(generation, id));
+  return { steps: /* mark: deletion-order */ [manifests, indexes, packs], bytes: generation.bytes };
+}

@@ -1,0 +1,276 @@
+import { readFileSync } from 'node:fs';
+import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
+import { MemoryArchive } from '@smalti/storage-memory';
+import { describe, expect, it } from 'vitest';
+import { ArchivedHistory, CheckpointDownload, type RestoreTarget } from '../src/index.ts';
+import { CLUSTER, Replica, START, signal } from './replica.ts';
+
+const HOUR_MS = 3_600_000;
+
+function historiesOf({ client }: Replica): Promise<ArchivedHistory[]> {
+  return ArchivedHistory.list(client, CLUSTER, signal);
+}
+
+async function historyOf(replica: Replica): Promise<ArchivedHistory> {
+  const histories = await historiesOf(replica);
+  expect(histories).toHaveLength(1);
+  return histories[0] as ArchivedHistory;
+}
+
+/** Returns the first and the last index of each range that `smalti verify --list` would offer. */
+async function rangesOf(history: ArchivedHistory): Promise<number[][]> {
+  const whole = await history.wholeCheckpoints(signal);
+  const ranges = history.ranges(history.checkpoints.filter((each) => whole.has(each)));
+  return ranges.map(({ from, to }) => [from.index, to.index]);
+}
+
+/** Reads a state, checks that it is the replica's, and returns its index. Null if the archive does not have it. */
+async function restored(replica: Replica, history: ArchivedHistory, target: RestoreTarget) {
+  const point = await history.find(target, signal);
+  if (point === null) return null;
+  await (await CheckpointDownload.open(replica.client, point.checkpoint, signal)).verify();
+  const entries: Entry[] = [];
+  for await (const batch of point.entries(signal)) entries.push(...batch);
+  const framesOf = (all: Entry[]): string[] => all.map(({ frame }) => Buffer.from(frame).toString('hex'));
+  expect(framesOf(entries)).toEqual(framesOf(replica.entries.slice(point.checkpoint.index, point.index)));
+  return point.index;
+}
+
+function segmentKeys({ objects }: MemoryArchive): string[] {
+  return [...objects.keys()].filter((key) => key.includes('/segments-1/')).sort();
+}
+
+/** Returns a replica with a checkpoint at index 1, and the commands 3 to 12 in two segments. Command `i` has the time `i - 2` s. */
+async function established(archive = new MemoryArchive()): Promise<Replica> {
+  const replica = new Replica(archive);
+  await replica.backUp();
+  for (let round = 0; round < 2; round++) {
+    replica.write(5);
+    await replica.uploadLog();
+  }
+  return replica;
+}
+
+describe('the archived log', () => {
+  it('leads to every index, across checkpoints and leaders', async () => {
+    const next = (await established()).copy();
+    next.write(3);
+    await next.backUp();
+    next.write(3);
+    await next.uploadLog();
+    const history = await historyOf(next);
+    expect(await rangesOf(history)).toEqual([[1, 20]]);
+    for (let index = 1; index <= 20; index++) expect(await restored(next, history, { index })).toBe(index);
+    expect(await restored(next, history, null)).toBe(20);
+    expect(await restored(next, history, { index: 21 })).toBeNull();
+    expect([next.logUploader.restorableIndex, next.warnings]).toEqual([20, []]);
+  });
+
+  it.each([
+    [-1, null],
+    [999, 2],
+    [1_000, 3],
+    [5_999, 7],
+    [10_000, 12],
+    [10_001, null],
+  ])('gives for the time %i ms the index %s', async (ms, index) => {
+    const replica = await established();
+    expect(await restored(replica, await historyOf(replica), { time: START + ms })).toBe(index);
+  });
+
+  it('is selected by calendar time while group time is ahead', async () => {
+    const replica = await established();
+    replica.leadMs = 1_000 * HOUR_MS;
+    replica.now += replica.leadMs;
+    replica.write(5);
+    await replica.uploadLog();
+    expect(await restored(replica, await historyOf(replica), { time: START + 12_500 })).toBe(14);
+  });
+
+  it('keeps the dates from before a jump of time, if it is uploaded after the correction', async () => {
+    const replica = await established();
+    replica.write(5);
+    replica.now += HOUR_MS;
+    replica.write(5);
+    replica.leadMs = HOUR_MS;
+    await replica.uploadLog();
+    const history = await historyOf(replica);
+    for (const second of [3, 13, 18])
+      expect(await restored(replica, history, { time: START + second * 1_000 })).toBe(second + 2);
+  });
+
+  it('is compressed, and costs no request while the group is idle', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    const keys = segmentKeys(archive);
+    const raw = replica.entries.slice(-5).reduce((sum, { frame }) => sum + frame.length, 0);
+    expect(archive.objects.get(keys.at(-1) ?? '')?.length).toBeLessThan(raw / 4);
+    const refuse = () => expect.fail('a request was sent');
+    Object.assign(archive, { put: refuse, get: refuse, list: refuse });
+    await replica.uploadLog();
+  });
+
+  it('has a reported gap if entries were compacted before their upload', async () => {
+    const replica = await established();
+    replica.write(5);
+    replica.checkpoint();
+    replica.compact();
+    await replica.uploadLog();
+    expect(replica.warnings).toEqual([expect.stringContaining('the entries 13 to 18 were compacted')]);
+    expect(replica.logUploader.restorableIndex).toBeNull();
+    expect((await historyOf(replica)).hasLostSegmentAfter(12)).toBe(false);
+    await replica.backUp();
+    expect(await rangesOf(await historyOf(replica))).toEqual([
+      [1, 12],
+      [20, 21],
+    ]);
+    expect(replica.logUploader.gap).toBeNull();
+  });
+
+  it('ends before a missing segment, which the next leader uploads again', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    archive.objects.delete(segmentKeys(archive)[1] ?? '');
+    const damaged = await historyOf(replica);
+    expect([await rangesOf(damaged), damaged.end.index]).toEqual([[[1, 2]], 12]);
+    expect(damaged.hasLostSegmentAfter(2)).toBe(true);
+    await replica.copy().uploadLog();
+    expect(await restored(replica, await historyOf(replica), null)).toBe(12);
+  });
+
+  it('reports a flipped bit, with the first index that it affects', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    const object = archive.objects.get(segmentKeys(archive)[2] ?? '') as Uint8Array;
+    object[20] = (object[20] ?? 0) ^ 1;
+    const history = await historyOf(replica);
+    await expect(restored(replica, history, null)).rejects.toMatchObject({
+      code: 'STORAGE_CORRUPT',
+      details: { segment: 8 },
+    });
+    expect(await restored(replica, history, { index: 7 })).toBe(7);
+  });
+
+  // The sample must never be regenerated: every later release has to read it.
+  it('is read from the sample of segments 1 and histories 1', async () => {
+    const archive = new MemoryArchive();
+    const sample = readFileSync(new URL('archived-log-1.sample.json', import.meta.url), 'utf8');
+    for (const [key, hex] of Object.entries<string>(JSON.parse(sample)))
+      archive.objects.set(key, fromHex(hex));
+    const histories = await historiesOf(new Replica(archive));
+    expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 7]], [[1, 5]]]);
+    const point = await histories[0]?.find({ index: 5 }, signal);
+    const commands: string[] = [];
+    for await (const batch of point?.entries(signal) ?? [])
+      commands.push(...batch.map((entry) => Buffer.from(payloadOf(entry)).toString('latin1', 0, 9)));
+    expect(commands.slice(1)).toEqual(['command 3', 'command 4', 'command 5']);
+  });
+});
+
+describe('a store that only seems to work', () => {
+  it('fails the uploads if it drops what is written', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    archive.put = async () => {};
+    replica.write(1);
+    await expect(replica.uploadLog()).rejects.toThrow(/did not return log\/.* after it was written/);
+    await expect(replica.backUp()).rejects.toMatchObject({ code: 'ARCHIVE_FAILED' });
+  });
+
+  it('is noticed and filled again after it was emptied', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    expect(await replica.uploader.hasChanged(signal)).toBe(false);
+    archive.objects.clear();
+    expect(await replica.uploader.hasChanged(signal)).toBe(true);
+    await replica.backUp();
+    expect(replica.uploader.warnings).toEqual([expect.stringContaining('has lost all earlier backups')]);
+    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+  });
+
+  it.each(['/packs/', '/segments-1/'])('offers nothing that needs %s in cold storage', async (kind) => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    const cold = new Set([...archive.objects.keys()].filter((key) => key.includes(kind)));
+    const list = archive.list.bind(archive);
+    archive.list = async function* (prefix): AsyncGenerator<ArchiveObject, void> {
+      for await (const object of list(prefix, signal)) yield { ...object, isCold: cold.has(object.key) };
+    };
+    expect(await rangesOf(await historyOf(replica))).toEqual(kind === '/packs/' ? [] : [[1, 1]]);
+    await replica.backUp();
+    expect((await rangesOf(await historyOf(replica))).at(-1)).toEqual([13, 14]);
+  });
+
+  it('gets a warning if it refuses deletions, and still takes backups', async () => {
+    const archive = new MemoryArchive();
+    archive.delete = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
+    const replica = await established(archive);
+    await replica.backUp();
+    expect(replica.uploader.warnings).toEqual([expect.stringMatching(/the archive grows: .*access denied/)]);
+    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+  });
+});
+
+describe('retention', () => {
+  /** Backs up every hour. Each checkpoint has new content, so a generation is full after a few. */
+  async function run(replica: Replica, hours: number): Promise<void> {
+    for (let left = hours; left > 0; left--) {
+      replica.write(2, HOUR_MS / 2);
+      await replica.backUp();
+      replica.compact();
+    }
+  }
+
+  it('keeps every point of the last day, and the entries around a large drop in size', async () => {
+    const replica = new Replica(new MemoryArchive(), { packBytes: 4_096 });
+    await run(replica, 30);
+    const beforeDrop = replica.commit + 1;
+    replica.size = 1;
+    await run(replica, 60);
+    const history = await historyOf(replica);
+    expect(await restored(replica, history, { time: replica.now - 24 * HOUR_MS })).not.toBeNull();
+    expect(await restored(replica, history, { index: beforeDrop })).toBe(beforeDrop);
+    expect(await restored(replica, history, { index: 3 * 4 + 1 })).toBeNull();
+  });
+
+  it('leaves the common past to the original, if a copy has written first', async () => {
+    const original = await established();
+    await original.backUp();
+    const copy = original.copy();
+    copy.write(1, 500);
+    await copy.backUp();
+    original.write(3);
+    await original.backUp();
+    const histories = await historiesOf(original);
+    expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 19]], [[1, 17]]]);
+    expect(await restored(original, histories[0] as ArchivedHistory, { index: 16 })).toBe(16);
+    expect(await restored(copy, histories[1] as ArchivedHistory, { index: 16 })).toBe(16);
+  });
+
+  it('keeps both histories of a cluster that was rolled back', async () => {
+    const original = await established();
+    const rolledBack = original.copy();
+    await run(original, 2);
+    rolledBack.now = original.now;
+    await run(rolledBack, 1);
+    const histories = await historiesOf(original);
+    expect(await Promise.all(histories.map(rangesOf))).toEqual([[[1, 20]], [[1, 16]]]);
+    expect(await restored(rolledBack, histories[1] as ArchivedHistory, { index: 13 })).toBe(13);
+  });
+
+  it('deletes nothing of the original when a copy of it writes to the same archive', async () => {
+    const archive = new MemoryArchive();
+    const original = new Replica(archive, { packBytes: 1_024, retention: { generations: 1, days: 0 } });
+    await run(original, 1);
+    const copy = original.copy();
+    await run(original, 3);
+    const keys = [...archive.objects.keys()];
+    copy.now += 1;
+    await run(copy, 20);
+    expect([...archive.objects.keys()]).toEqual(expect.arrayContaining(keys));
+    expect(copy.warnings).toEqual([expect.stringContaining('a second history')]);
+    const [ofCopy, ofOriginal] = (await historiesOf(copy)) as [ArchivedHistory, ArchivedHistory];
+    expect(await restored(copy, ofCopy, null)).toBe(copy.commit);
+    expect(await restored(original, ofOriginal, null)).toBe(original.commit);
+  });
+});

@@ -1,0 +1,135 @@
+import {
+  type CommittedLog,
+  type Entry,
+  EntryKind,
+  encodeMarker,
+  encodeOutcome,
+  Framer,
+  type Index,
+  textCodec,
+  toIndex,
+  toTerm,
+} from '@smalti/core';
+import { nodeCompressor } from '@smalti/platform-node';
+import { Simulation } from '@smalti/simulator';
+import type { MemoryArchive } from '@smalti/storage-memory';
+import { ArchiveClient, ArchiveUploader, LogUploader, type UploaderOptions } from '../src/index.ts';
+import { type Checkpoint, cut, hasher, header, items, partsIn, SMALL } from './support.ts';
+
+export const START = Date.UTC(2026, 0, 1);
+export const { cluster: CLUSTER } = header(1);
+export const { signal } = new AbortController();
+
+/** A scripted replica that leads: a committed log, its checkpoints, and the uploaders of both. */
+export class Replica implements CommittedLog {
+  base: Index = toIndex(0);
+  /** Group time. */
+  now = START;
+  leadMs = 0;
+  /** The number of items in the next checkpoint. */
+  size = 20;
+  entries: Entry[] = [];
+  checkpoints: Checkpoint[] = [];
+  readonly warnings: string[] = [];
+  readonly client: ArchiveClient;
+  readonly uploader: ArchiveUploader;
+  readonly logUploader: LogUploader;
+  readonly #archive: MemoryArchive;
+  readonly #options: UploaderOptions;
+  #hasUploaded = false;
+
+  constructor(archive: MemoryArchive, options: UploaderOptions = {}) {
+    const { clock, random } = new Simulation().node('n1').ports;
+    const wallNow = (): number => this.now - this.leadMs;
+    const nodeClock = { now: () => clock.now(), setTimer: clock.setTimer.bind(clock), wallNow };
+    const warn = (message: string): void => void this.warnings.push(message);
+    this.#archive = archive;
+    this.#options = options;
+    this.client = new ArchiveClient(archive, {
+      clock: nodeClock,
+      random,
+      hasher,
+      compressor: nodeCompressor,
+    });
+    this.uploader = new ArchiveUploader(this.client, { ...options, warn });
+    this.logUploader = new LogUploader(this.client, {
+      cluster: CLUSTER,
+      log: this,
+      checkpoints: () => this.checkpoints.map(({ manifest }) => manifest),
+      leadMs: () => this.leadMs,
+      warn,
+    });
+  }
+
+  get commit(): Index {
+    return toIndex(this.entries.length);
+  }
+
+  async read(first: number): Promise<readonly Entry[]> {
+    return first <= this.base ? [] : this.entries.slice(first - 1);
+  }
+
+  /** Returns a replica with the same log and new uploaders: the next leader, or a copy of the data directory. */
+  copy(): Replica {
+    const { base, now, leadMs, size } = this;
+    const state = { base, now, leadMs, size, entries: [...this.entries], checkpoints: [...this.checkpoints] };
+    return Object.assign(new Replica(this.#archive, this.#options), state);
+  }
+
+  /** Commits commands, one every `everyMs`. */
+  write(count: number, everyMs = 1_000): void {
+    for (let left = count; left > 0; left--) {
+      this.now += everyMs;
+      this.#append(EntryKind.command, textCodec.encode(`command ${this.commit + 1} `.repeat(20)));
+    }
+  }
+
+  /** Takes a checkpoint, and returns its index. */
+  checkpoint(): number {
+    const marker = this.#append(EntryKind.marker, encodeMarker({ format: SMALL }));
+    const checkpoint = cut(
+      { machine: items(this.size, `${this.now}`) },
+      { ...header(marker), time: this.now },
+    );
+    this.#append(
+      EntryKind.outcome,
+      encodeOutcome({ verdict: 'agreed', marker, root: checkpoint.manifest.root }),
+    );
+    this.checkpoints.push(checkpoint);
+    return marker;
+  }
+
+  /** Drops the entries up to the last checkpoint, and the earlier checkpoints. */
+  compact(): void {
+    this.checkpoints = this.checkpoints.slice(-1);
+    this.base = this.checkpoints[0]?.manifest.anchor.index ?? this.base;
+  }
+
+  /** Takes a checkpoint, and uploads it and the log. Returns its index. */
+  async backUp(): Promise<number> {
+    const index = this.checkpoint();
+    const { manifest, parts } = this.checkpoints.at(-1) as Checkpoint;
+    await this.uploader.upload({
+      manifest,
+      parts: partsIn(parts),
+      signal,
+      leadMs: this.leadMs,
+      evidence: { log: this, remembered: [], readBarrier: async () => {} },
+      expectsBackups: this.#hasUploaded,
+    });
+    this.#hasUploaded = true;
+    this.logUploader.refresh();
+    await this.uploadLog();
+    return index;
+  }
+
+  uploadLog(): Promise<void> {
+    return this.logUploader.upload(signal);
+  }
+
+  #append(kind: EntryKind, payload: Uint8Array): Index {
+    const index = toIndex(this.commit + 1);
+    this.entries.push(...new Framer(CLUSTER, hasher).seal([{ kind, payload }], index, toTerm(7), this.now));
+    return index;
+  }
+}

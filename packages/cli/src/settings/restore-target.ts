@@ -1,0 +1,33 @@
+import type { RestoreTarget } from '@smalti/backup';
+import { UsageError } from '@smalti/node/internal';
+
+const TIME = /^(\d{4}-\d\d-\d\d)(?:T|\s+)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)?\s*(.*)$/i;
+/** `Z`, `UTC`, an offset as ISO 8601 and PostgreSQL write it, or an offset with a name after it as Go writes it. */
+const ZONE = /^(?:Z|UTC|GMT|(?:UTC|GMT)?([+-])(\d\d?)(?::?([0-5]\d))?(?:\s+[A-Z]{3,5})?)$/i;
+const EXAMPLE = "such as '2026-12-27 10:14:59Z' or '2026-12-27 11:14:59+01:00'";
+const MAX_OFFSET_HOURS = 14;
+
+/**
+ * Parses the value of `--to`: a log index, or a time with its zone.
+ * @throws UsageError.
+ */
+export function restoreTargetOf(given: string): RestoreTarget {
+  const text = given.trim().replace(/^(['"])(.*)\1$/, '$2');
+  if (/^[1-9]\d{0,14}$/.test(text)) return { index: Number(text) };
+  const [, date, hour = '', minute, second = '00', fraction = '', zone = ''] = TIME.exec(text) ?? [];
+  if (date === undefined)
+    throw new UsageError(
+      '--to',
+      given,
+      `is neither a log index nor a date with a time, ${EXAMPLE} with the quotes`,
+    );
+  const local = `${date}T${hour.padStart(2, '0')}:${minute}:${second}.${fraction.padEnd(3, '0').slice(0, 3)}Z`;
+  const time = Date.parse(local);
+  // `Date.parse` turns 30 February into a day in March.
+  if (Number.isNaN(time) || new Date(time).toISOString() !== local)
+    throw new UsageError('--to', given, 'is not a date and time that exists');
+  const [isZone, sign, hours = '0', minutes = '0'] = ZONE.exec(zone) ?? [];
+  if (isZone === undefined || Number(hours) > MAX_OFFSET_HOURS)
+    throw new UsageError('--to', given, `needs a time zone as Z or as an offset, ${EXAMPLE}`);
+  return { time: time - (sign === '-' ? -1 : 1) * (60 * Number(hours) + Number(minutes)) * 60_000 };
+}

@@ -1,0 +1,88 @@
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { LogPoint } from '@smalti/backup';
+
+const FILE = 'archive.json';
+const MAX_ELECTIONS = 32;
+
+interface Remembered {
+  readonly cluster: string;
+  /** The first committed entry that this node saw in each of its last periods of leadership. */
+  readonly elections: readonly LogPoint[];
+  /** The last checkpoint that this node has uploaded. */
+  readonly uploaded: (LogPoint & { readonly location: string }) | null;
+}
+
+/**
+ * The facts about an archive that a node keeps in its data directory. They let it recognize its own history after its log is compacted, and
+ * notice an archive that was emptied. A missing or unreadable file only weakens those checks, so no method fails.
+ */
+export class ArchiveMemory {
+  /** Empty if the node has no data directory. */
+  readonly #data: string;
+  #remembered: Remembered | null = null;
+  /** The file operations, which run one after another. */
+  #work: Promise<void> = Promise.resolve();
+
+  private constructor(data: string) {
+    this.#data = data;
+  }
+
+  static async open(data: string): Promise<ArchiveMemory> {
+    const memory = new ArchiveMemory(data);
+    if (data !== '') memory.#remembered = await readFile(join(data, FILE), 'utf8').then(parse, () => null);
+    return memory;
+  }
+
+  pointsOf(cluster: string): readonly LogPoint[] {
+    const { elections, uploaded } = this.#of(cluster);
+    return uploaded === null ? elections : [...elections, uploaded];
+  }
+
+  hasUploaded(cluster: string, location: string): boolean {
+    return this.#of(cluster).uploaded?.location === location;
+  }
+
+  noteElection(cluster: string, point: LogPoint): void {
+    const remembered = this.#of(cluster);
+    this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_ELECTIONS) });
+  }
+
+  noteUpload(cluster: string, location: string, { index, time }: LogPoint): void {
+    this.#save({ ...this.#of(cluster), uploaded: { location, index, time } });
+  }
+
+  /** Waits for the pending writes. */
+  close(): Promise<void> {
+    return this.#work;
+  }
+
+  #of(cluster: string): Remembered {
+    return this.#remembered?.cluster === cluster
+      ? this.#remembered
+      : { cluster, elections: [], uploaded: null };
+  }
+
+  #save(remembered: Remembered): void {
+    this.#remembered = remembered;
+    if (this.#data === '') return;
+    const file = join(this.#data, FILE);
+    this.#work = this.#work
+      .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))
+      .then(() => rename(`${file}.new`, file))
+      .catch(() => {});
+  }
+}
+
+function parse(text: string): Remembered | null {
+  try {
+    const { cluster, elections, uploaded } = JSON.parse(text) as Remembered;
+    const points = uploaded === null ? elections : [...elections, uploaded];
+    const isValid = points.every(
+      ({ index, time }) => Number.isSafeInteger(index) && Number.isSafeInteger(time),
+    );
+    return isValid ? { cluster, elections, uploaded } : null;
+  } catch {
+    return null;
+  }
+}

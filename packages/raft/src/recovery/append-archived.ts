@@ -1,0 +1,77 @@
+import {
+  type CheckpointRoot,
+  type ClusterId,
+  type Cursor,
+  decodeSkip,
+  type Entry,
+  Framer,
+  type GroupLog,
+  type Hasher,
+  nameOfEntry,
+  payloadOf,
+  sameEntry,
+  toIndex,
+} from '@smalti/core';
+import { settled } from '../group/settled.ts';
+import { Translator } from './translator.ts';
+
+/** Committed entries of an old cluster that follow one of its checkpoints. */
+export interface ArchivedEntries {
+  readonly checkpoint: CheckpointRoot;
+  /** Consecutive entries, beginning right after the checkpoint. */
+  readonly batches: AsyncIterable<readonly Entry[]>;
+  /** All skip entries after the checkpoint, including those after the last of `batches`. */
+  readonly skips: readonly Entry[];
+}
+
+/**
+ * Copies archived entries into the log of a new cluster, where they are committed. A later skip of a copied command is appended too,
+ * because the new cluster's state machine would fail at that command.
+ *
+ * @param log a log that was reset to the result of {@link goOnFrom} for the checkpoint. After an error, it must be discarded.
+ * @throws SmaltiError `STORAGE_CORRUPT`, `STORAGE_VERSION`, or the errors of the log and of `batches`.
+ */
+export async function appendArchived(
+  log: GroupLog,
+  cluster: ClusterId,
+  { checkpoint, batches, skips }: ArchivedEntries,
+  hasher: Hasher,
+): Promise<void> {
+  const skipped = new Map<number, Entry | null>(skips.map((each) => [nameIn(each).index, null]));
+  const translator = new Translator(logOf(checkpoint.anchor, skipped), checkpoint.cluster, cluster, hasher);
+  let last = { ...checkpoint.anchor, stamp: checkpoint.time };
+  const append = async (entries: readonly Entry[]): Promise<void> => {
+    const translated: Entry[] = [];
+    for (const entry of entries) {
+      if (skipped.has(entry.index)) skipped.set(entry.index, entry);
+      translated.push(await translator.translate(entry));
+      last = entry;
+    }
+    const hardState = { term: last.term, vote: null, commit: last.index, doubt: false };
+    await settled((done) => log.write({ entries: translated, hardState }, done));
+  };
+  for await (const batch of batches) await append(batch);
+  const later = skips.filter((skip) => {
+    const command = skipped.get(nameIn(skip).index);
+    return skip.index > last.index && command != null && sameEntry(nameOfEntry(command), nameIn(skip));
+  });
+  const drafts = /* mark: later-skips */ later.map((skip) => ({ kind: skip.kind, payload: payloadOf(skip) }));
+  const framer = new Framer(checkpoint.cluster, hasher);
+  await append(framer.seal(drafts, toIndex(last.index + 1), last.term, last.stamp));
+}
+
+function nameIn(skip: Entry): ReturnType<typeof nameOfEntry> {
+  return decodeSkip(payloadOf(skip)).entry;
+}
+
+/** Returns as much of a log as the translation of skips needs: the commands that they name. */
+function logOf(
+  base: Cursor,
+  entries: ReadonlyMap<number, Entry | null>,
+): Pick<GroupLog, 'termAt' | 'base' | 'read'> {
+  return {
+    base,
+    termAt: (index) => entries.get(index)?.term,
+    read: (index, _last, _maxBytes, done) => done(null, [entries.get(index) as Entry]),
+  };
+}
