@@ -23,14 +23,14 @@ export const BUGS: readonly Bug[] = [
       what: 'Retention decides on the listing from before the upload',
       seed: 3,
       file: UPLOADER,
-      find: 'await this.#sweep(generations, checkpoint, upload);',
-      replace:
-        'await this.#sweep([...before.filter((each) => each !== generation), highest], checkpoint, upload);',
+      find: 'await this.#sweep(recorded, checkpoint, upload);',
+      replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
+      await this.#sweep({ ...recorded, history: before }, checkpoint, upload);`,
       also: [
         {
           file: UPLOADER,
           find: 'const generation = this.#chooseGeneration(',
-          replace: 'const before = generations;\nconst generation = this.#chooseGeneration(',
+          replace: 'const before = history;\nconst generation = this.#chooseGeneration(',
         },
       ],
       symptom: /a reported backup is lost|a manifest lacks a pack/,
@@ -38,10 +38,12 @@ export const BUGS: readonly Bug[] = [
     'sweep-before-upload': {
       what: 'A generation counts for retention before it is complete',
       file: UPLOADER,
-      find: 'const packs = await this.#writePacks(',
-      replace: `const planned = { ...generation, index: root.anchor.index, time: root.time };
-      await this.#sweep([...generations, { ...generation, checkpoints: [planned] }], planned, upload);
-      const packs = await this.#writePacks(`,
+      find: 'const stored = await this.#store(',
+      replace: `const planned = { ...generation, index: root.anchor.index, time: root.time, root: manifest.root };
+      const early = await this.#list(root, upload);
+      early.history.listing.generations.push({ ...generation, checkpoints: [planned] });
+      await this.#sweep(early, planned, upload);
+      const stored = await this.#store(`,
     },
     'packs-deleted-first': {
       what: 'A generation loses its packs before its manifests',
@@ -50,7 +52,7 @@ export const BUGS: readonly Bug[] = [
     },
     'incomplete-generations-kept': {
       what: 'The remains of an interrupted deletion are never removed',
-      marks: { 'is-expired': '!kept.has(each) && complete.includes(each)' },
+      marks: { 'is-expired': '!kept.has(each.generation) && complete.includes(each)' },
       symptom: /expired generations remain/,
     },
     'manifest-before-packs': {
@@ -74,6 +76,11 @@ export const BUGS: readonly Bug[] = [
       what: 'A new generation relies on the packs of the previous one',
       marks: { 'packs-are-foreign': 'false' },
       symptom: /a manifest lacks a pack/,
+    },
+    'packs-not-probed': {
+      what: 'An upload relies on a pack that the store lists, but refuses to send',
+      marks: { 'packs-are-readable': 'true' },
+      symptom: /a pack is refused/,
     },
     'first-page-only': {
       what: 'A listing ends after its first page',

@@ -91,9 +91,10 @@ class Oracle {
   }
 
   changed(key: string): void {
+    if (!isOfCheckpoint(key)) return;
     const generation = generationOf(key);
     const isWritten = this.#objects.has(key);
-    const highest = [...this.#objects.keys()].map(generationOf).sort().at(-1);
+    const highest = generationsOf(this.#objects).sort().at(-1);
     if (!isWritten) this.deleted.add(generation);
     if (isWritten && generation === highest && !this.#objects.has(key.replace('/indexes/', '/packs/'))) {
       this.problems.add('an index precedes its pack');
@@ -120,6 +121,14 @@ class Oracle {
     const ids = Array.from({ length: reader.remaining / 32 }, () => toHex(reader.raw(32)));
     return ids.flatMap((id) => ['packs', 'indexes'].map((kind) => `${generationOf(manifest)}/${kind}/${id}`));
   }
+}
+
+function isOfCheckpoint(key: string): boolean {
+  return key.startsWith('v1/');
+}
+
+function generationsOf(objects: ReadonlyMap<string, Uint8Array>): string[] {
+  return [...new Set([...objects.keys()].filter(isOfCheckpoint).map(generationOf))];
 }
 
 function generationOf(key: string): string {
@@ -170,20 +179,34 @@ export async function runArchive(seed: number): Promise<ArchiveRun> {
     await uploader.upload({ ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED });
   };
 
+  /** The store goes on listing a pack of the newest backup, but no longer sends it. The next upload must replace that backup. */
+  const refusePack = async (): Promise<void> => {
+    const uploader = new ArchiveUploader(new ArchiveClient(shared, ports), OPTIONS);
+    const upload = { ...(CHECKPOINTS.at(-1) as (typeof CHECKPOINTS)[number]), signal: NEVER_ABORTED };
+    const refused = random.pick([...shared.objects.keys()].filter((key) => key.includes('/packs/')));
+    const get = shared.get.bind(shared);
+    shared.get = (key, ...rest) =>
+      key === refused
+        ? Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'a pack is refused'))
+        : get(key, ...rest);
+    const backup = await uploader.upload(upload);
+    await (await CheckpointDownload.open(new ArchiveClient(shared, ports), backup, NEVER_ABORTED)).verify();
+  };
+
   const checkEnd = async (): Promise<void> => {
     const client = new ArchiveClient(shared, ports);
     const checkpoints = await listCheckpoints(client, NEVER_ABORTED);
     for (const each of checkpoints)
       await (await CheckpointDownload.open(client, each, NEVER_ABORTED)).verify();
     if (checkpoints.at(-1)?.index !== CHECKPOINTS.length) oracle.problems.add('the last upload is missing');
-    const generations = new Set([...shared.objects.keys()].map(generationOf));
-    if (generations.size > 1) oracle.problems.add('expired generations remain');
+    if (generationsOf(shared.objects).length > 1) oracle.problems.add('expired generations remain');
   };
 
-  // Virtual time does not advance during the final check.
+  // Virtual time does not advance during the final checks.
   await sim
     .complete(Promise.all(Array.from({ length: NODES }, runNode)), 10 * 3_600_000)
     .then(checkEnd)
+    .then(refusePack)
     .catch((error: Error) => oracle.problems.add(error.message));
   return { problems: [...oracle.problems], uploads, deletedGenerations: oracle.deleted.size };
 }
