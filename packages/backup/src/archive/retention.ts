@@ -188,7 +188,9 @@ function clockViews(
 
 /** Returns the generations that hold the last checkpoint of today or of one of the `days` before. */
 function lastOfDays({ checkpoints, now, isOpenEnded }: ClockView, days: number): string[] {
-  const byDay = new Map(checkpoints.map(({ time, generation }) => [dayOf(time), generation]));
+  // A deposed leader or a second writer can put an older checkpoint into a higher generation.
+  const ordered = /* mark: day-order */ checkpoints.toSorted((a, b) => a.index - b.index);
+  const byDay = new Map(ordered.map(({ time, generation }) => [dayOf(time), generation]));
   const isKept = (day: number): boolean => day >= dayOf(now) - days && (isOpenEnded || day <= dayOf(now));
   return [...byDay].filter(([day]) => isKept(day)).map(([, generation]) => generation);
 }
