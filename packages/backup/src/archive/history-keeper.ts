@@ -7,6 +7,9 @@ import { listRecordKeys, shortName } from './log-layout.ts';
 import { readManifestObject } from './objects.ts';
 import { type HistoryEvidence, OwnHistory } from './own-history.ts';
 
+/** A record keeps this many checkpoints without a manifest. A deposed leader may still write one, and only a record can date it. */
+const MAX_UNLISTED_CHECKPOINTS = 8;
+
 /** An uploader's history in an archive, with the record that describes it. */
 export interface RecordedHistory {
   readonly history: OwnHistory;
@@ -45,8 +48,15 @@ export class HistoryKeeper {
       const object = await readManifestObject(client, checkpoint, signal).catch(() => null);
       known.set(name, { ...pointOf(checkpoint), leadMs: 0, bytes: object?.manifest.bytes ?? 0 });
     });
+    const adopted = history.adopted.flatMap(({ record }) => record?.checkpoints ?? []).sort(byIndex);
+    const unlisted = [...new Set(adopted.map(({ name }) => name))]
+      .filter((name) => !own.has(name) && name !== uploaded.name)
+      .slice(-MAX_UNLISTED_CHECKPOINTS);
     const checkpoints = [...known.values()]
-      .filter(({ name }) => own.has(name) || name === uploaded.name)
+      .filter(
+        ({ name }) =>
+          own.has(name) || name === uploaded.name || /* mark: late-manifest */ unlisted.includes(name),
+      )
       .sort(byIndex);
     const { key, object } = encodeRecord(
       cluster,
