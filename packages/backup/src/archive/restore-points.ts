@@ -74,12 +74,7 @@ export class ArchivedHistory {
     const claims = claimsOf(listing).sort((a, b) => Number(a.record === null) - Number(b.record === null));
     const groups: Claim[][] = [];
     for (const first of claims) {
-      if (groups.some((group) => group.includes(first))) continue;
-      const lineage = new Lineage(claims, first);
-      const related = claims.filter(({ states }) => states.some(({ name }) => first.names.has(name)));
-      for (const claim of new Set([...related, ...claims]))
-        if (claim !== first && !lineage.excludes(claim)) lineage.add(claim);
-      groups.push(lineage.members);
+      if (!groups.some((group) => group.includes(first))) groups.push(historyOf(first, claims));
     }
     const othersOf = (group: Claim[]): Claim[] => groups.filter((each) => each !== group).flat();
     return groups
@@ -290,6 +285,29 @@ export class RestorePoint {
       }
     }
   }
+}
+
+/** Returns the claims that form one history with `first`. Of two that conflict, neither joins unless a shared state proves its place. */
+function historyOf(first: Claim, claims: readonly Claim[]): Claim[] {
+  const lineage = new Lineage(claims, first);
+  const { members } = lineage;
+  const openClaims = () => claims.filter((each) => !members.includes(each) && !lineage.excludes(each));
+  for (let { tip } = first; ; ) {
+    const linked = openClaims().find(
+      (each) => each.names.has(tip.name) || members.some(({ names }) => names.has(each.tip.name)),
+    );
+    if (linked === undefined) break;
+    lineage.add(linked);
+    if (linked.tip.index > tip.index) ({ tip } = linked);
+  }
+  const open = openClaims();
+  for (const claim of open) {
+    const isDisputed = /* mark: disputed-claim */ open.some(
+      (each) => each !== claim && each.forkWith(claim) !== null,
+    );
+    if (!isDisputed && !lineage.excludes(claim)) lineage.add(claim);
+  }
+  return members;
 }
 
 function endOf({ last, lastTime, leadMs }: Segment): LogPoint {
