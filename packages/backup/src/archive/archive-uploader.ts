@@ -51,6 +51,8 @@ export interface Upload {
   readonly signal: AbortSignal;
   /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
   readonly leadMs?: number;
+  /** The lead at the checkpoint's entry. Default: `leadMs` if the checkpoint would otherwise lie in the future, or else 0. */
+  readonly checkpointLeadMs?: number | undefined;
   /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
   readonly pace?: () => Promise<void>;
   /** Lets the uploader recognize the backups of a copied data directory. Without it, only a fork that shows in the archive's keys is seen. */
@@ -199,12 +201,12 @@ export class ArchiveUploader {
 
   async #list(
     root: CheckpointRoot,
-    { manifest, leadMs, evidence, signal }: Settled,
+    { manifest, leadMs, checkpointLeadMs, evidence, signal }: Settled,
   ): Promise<RecordedHistory> {
     const point = pointOf({ index: root.anchor.index, time: root.time, root: manifest.root });
     // A checkpoint from before a jump of time must not get the lead from after it.
     const isAhead = root.time > this.#client.ports.clock.wallNow();
-    const uploaded = { ...point, leadMs: isAhead ? leadMs : 0, bytes: manifest.bytes };
+    const uploaded = { ...point, leadMs: checkpointLeadMs ?? (isAhead ? leadMs : 0), bytes: manifest.bytes };
     const recorded = await this.#keeper.update(root.cluster, uploaded, evidence, signal);
     const { history } = recorded;
     this.#noteListing(history);

@@ -20,6 +20,16 @@ import {
 } from './log-layout.ts';
 import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from './segment.ts';
 
+/** The calendar time of a log, in which certain entries set the lead. */
+export interface LoggedCalendar {
+  changesLead(entry: Entry): boolean;
+  /**
+   * Returns the lead at an entry, in milliseconds.
+   * @param previousMs the lead at the previous entry, if that is archived.
+   */
+  leadAt(entry: Entry, previousMs: number | undefined): Promise<number>;
+}
+
 /** The replica whose log a {@link LogUploader} archives. */
 export interface LogSource {
   readonly cluster: ClusterId;
@@ -28,6 +38,8 @@ export interface LogSource {
   checkpoints(): readonly Manifest[];
   /** Returns how far group time is ahead of calendar time, in milliseconds. */
   leadMs(): number;
+  /** Dates the entries exactly, if the log has the changes of the lead. Without it, this node's clock estimates where the lead changed. */
+  readonly calendar?: LoggedCalendar | undefined;
   /** Called with the text of `gap` when a gap opens. */
   warn(message: string): void;
 }
@@ -95,7 +107,7 @@ export class LogUploader {
 
   async #append(tip: Tip, read: readonly Entry[], signal: AbortSignal): Promise<void> {
     const client = this.#client;
-    const { entries, leadMs } = this.#dated(
+    const { entries, leadMs } = await this.#dated(
       tip,
       read.slice(0, read.findIndex(endsSegment) + 1 || read.length),
     );
@@ -115,9 +127,15 @@ export class LogUploader {
 
   /**
    * Returns the first entries that share a lead. Entries from before a jump of time must keep the old lead, or they would seem older than
-   * they are. So a larger lead applies only from the first entry that would otherwise lie in the future.
+   * they are. Without a logged calendar, a larger lead applies only from the first entry that would otherwise lie in the future.
    */
-  #dated(tip: Tip, entries: readonly Entry[]): { entries: readonly Entry[]; leadMs: number } {
+  async #dated(tip: Tip, entries: readonly Entry[]): Promise<{ entries: readonly Entry[]; leadMs: number }> {
+    const { calendar } = this.#source;
+    if (calendar !== undefined) {
+      const change = entries.findIndex((entry, i) => i > 0 && calendar.changesLead(entry));
+      const leadMs = await calendar.leadAt(entries[0] as Entry, this.#path.at(-1)?.leadMs);
+      return { entries: change < 0 ? entries : entries.slice(0, change), leadMs };
+    }
     const leadMs = this.#source.leadMs();
     const now = this.#client.ports.clock.wallNow();
     const future = leadMs <= tip.leadMs ? 0 : entries.findIndex(({ stamp }) => stamp - tip.leadMs > now);

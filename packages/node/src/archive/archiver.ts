@@ -3,6 +3,7 @@ import { type ClusterId, type CommittedLog, invariant, type Manifest, type Timer
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
+import { type LeadChange, leadAt, leadSetBy } from './calendar-leads.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 
 /**
@@ -194,9 +195,11 @@ export class Archiver {
   }
 
   #check(): void {
-    const { group, platform, everyMs } = this.#deps;
+    const { group, memory, platform, everyMs } = this.#deps;
     const status = this.#isClosed ? null : group.status();
     this.#timer?.cancel();
+    if (status?.cluster != null && status.clock.leadMs != null)
+      memory.noteLead(status.cluster, { index: this.#log.commit, leadMs: status.clock.leadMs });
     if (status?.role !== 'leader' || status.cluster === null || status.checkpoints?.diverged != null) {
       this.#endLeadership();
       return;
@@ -218,16 +221,25 @@ export class Archiver {
   }
 
   #beginLeadership(cluster: ClusterId): Leadership {
-    const { checkpoints, uploader, logUploader, everyMs, platform } = this.#deps;
+    const { checkpoints, uploader, logUploader, hasCalendar, everyMs, platform } = this.#deps;
     const now = platform.clock.now();
     this.#previous?.log.abort();
     this.#previous = null;
+    const calendar: LogSource['calendar'] = {
+      changesLead: (entry) => leadSetBy(entry) !== null,
+      leadAt: async (entry, previousMs) =>
+        leadSetBy(entry) ?? (await this.#leadAt(cluster, entry.index, previousMs)),
+    };
+    // The last upload of a deposed leader can be slow. It must not begin a path at a checkpoint that the node has installed since.
+    const isOfTerm = ({ anchor }: Manifest): boolean =>
+      !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
     const log: LogArchiver = new LogArchiver({
       uploader: logUploader({
         cluster,
         log: this.#log,
-        checkpoints: () => checkpoints.store.manifests().filter(({ agreed }) => agreed),
+        checkpoints: () => checkpoints.store.manifests().filter((each) => each.agreed && isOfTerm(each)),
         leadMs: () => this.#leadMs(),
+        calendar: hasCalendar ? calendar : undefined,
         warn: (message) => platform.logger.warn(message),
       }),
       checkpoints: {
@@ -292,6 +304,15 @@ export class Archiver {
     return leadMs ?? (!this.#deps.hasCalendar && behindMs >= MIN_ESTIMATED_LEAD_MS ? behindMs : 0);
   }
 
+  /** @param previousMs the lead at the previous entry, if it is known. */
+  async #leadAt(cluster: ClusterId, index: number, previousMs?: number): Promise<number> {
+    const { memory } = this.#deps;
+    const presentMs = this.#leadMs();
+    if (previousMs === presentMs) return presentMs;
+    const compactedMs = (next: LeadChange) => previousMs ?? memory.leadBefore(cluster, next.index) ?? 0;
+    return await /* mark: lead-at-entry */ leadAt(this.#log, index, presentMs, compactedMs);
+  }
+
   async #backUp(leadership: Leadership, isScheduled: boolean): Promise<void> {
     const { checkpoints, client, memory, platform } = this.#deps;
     const { clock, logger } = platform;
@@ -330,7 +351,7 @@ export class Archiver {
   }
 
   async #upload(manifest: Manifest, { cluster, ended: { signal } }: Leadership) {
-    const { checkpoints, client, uploader, memory, platform } = this.#deps;
+    const { checkpoints, client, uploader, memory, hasCalendar, platform } = this.#deps;
     const { clock, scheduler } = platform;
     let yieldedAt = clock.now();
     const lease = checkpoints.store.lease(manifest.root, yieldedAt + LEASE_MS);
@@ -353,6 +374,7 @@ export class Archiver {
         signal,
         pace,
         leadMs: this.#leadMs(),
+        checkpointLeadMs: hasCalendar ? await this.#leadAt(cluster, manifest.anchor.index) : undefined,
         evidence: {
           log: this.#log,
           remembered: memory.pointsOf(cluster),
