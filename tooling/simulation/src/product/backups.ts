@@ -1,5 +1,13 @@
 /** Checks the archive of a cluster, and restores it as the first node of a new one. */
-import { ArchiveClient, type ArchivedCheckpoint, CheckpointDownload, listCheckpoints } from '@smalti/backup';
+import { isDeepStrictEqual } from 'node:util';
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchivedHistory,
+  CheckpointDownload,
+  listCheckpoints,
+  type RestorePoint,
+} from '@smalti/backup';
 import {
   type ClusterId,
   type GroupLog,
@@ -8,10 +16,11 @@ import {
   toHex,
   toPeerId,
 } from '@smalti/core';
-import { nodeHasher as hasher } from '@smalti/platform-node';
-import { foundFrom } from '@smalti/raft';
+import { nodeHasher as hasher, inlineCompressor } from '@smalti/platform-node';
+import { appendArchived, foundFrom, goOnFrom } from '@smalti/raft';
 import type { TestNode } from 'smalti/internal';
 import { describe } from './app.ts';
+import type { Cluster } from './cluster.ts';
 import { MAX_RECOVERY_MS } from './recovery.ts';
 import type { World } from './world.ts';
 
@@ -20,7 +29,12 @@ const { signal: NEVER_ABORTED } = new AbortController();
 const MAX_BACKUP_MS = 2 * MAX_RECOVERY_MS;
 
 function clientOf(world: World): ArchiveClient {
-  return new ArchiveClient(world.archive, { ...world.sim.node('operator').ports, hasher });
+  const { ports } = world.sim.node('operator');
+  return new ArchiveClient(world.archive, {
+    ...ports,
+    hasher,
+    compressor: inlineCompressor(ports.scheduler),
+  });
 }
 
 /** Waits until the archive has the cluster's entry at `index`. */
@@ -32,39 +46,72 @@ export function demandBackup(world: World, cluster: string, index: number): Prom
   });
 }
 
-/** Verifies and returns all backups. No node may be running, because retention could delete a backup meanwhile. */
-export async function verifiedBackups(world: World): Promise<readonly ArchivedCheckpoint[]> {
+/** Verifies all checkpoints. No node may be running, because retention could delete one meanwhile. */
+export async function verifyBackups(world: World): Promise<void> {
   const client = clientOf(world);
-  const listed = await listCheckpoints(client, NEVER_ABORTED);
-  for (const backup of listed) {
+  for (const backup of await listCheckpoints(client, NEVER_ABORTED)) {
     await CheckpointDownload.open(client, backup, NEVER_ABORTED)
       .then((download) => download.verify())
       .catch((error) => world.fail('backups-restore', `the backup at ${backup.index}: ${describe(error)}`));
   }
-  return listed;
+}
+
+/** Returns a random point of those that `smalti verify --list` offers. It may start from any earlier checkpoint. */
+export async function pickPoint(world: World): Promise<RestorePoint> {
+  const { random } = world;
+  const client = clientOf(world);
+  const { cluster } = random.pick(await listCheckpoints(client, NEVER_ABORTED));
+  const histories = await ArchivedHistory.list(client, cluster, NEVER_ABORTED);
+  if (histories.length > 1) world.fail('backups-restore', `one cluster has ${histories.length} histories`);
+  const history = histories[0] as ArchivedHistory;
+  const checkpoints = [
+    random.pick([...(await history.wholeCheckpoints(NEVER_ABORTED)).keys()].sort(byIndex)),
+  ];
+  const { from, to } = random.pick(history.ranges(checkpoints));
+  const index = from.index + (random.chance(0.2) ? 0 : random.below(to.index - from.index + 1));
+  const point = await history.find({ index }, NEVER_ABORTED, checkpoints);
+  if (point === null) throw new Error(`index ${index} is offered, but cannot be restored`);
+  return point;
 }
 
 /** Fills the stores of a node that has never run, as `smalti restore` fills a data directory. */
-export async function restore(world: World, backup: ArchivedCheckpoint, node: TestNode): Promise<void> {
-  const download = await CheckpointDownload.open(clientOf(world), backup, NEVER_ABORTED);
+export async function restore(world: World, point: RestorePoint, node: TestNode): Promise<void> {
+  const download = await CheckpointDownload.open(clientOf(world), point.checkpoint, NEVER_ABORTED);
   const { log, checkpoints } = node.openStores({ ...node.host.ports, hasher, logger: silentLogger } as never);
-  const { group } = download.root;
+  const { root } = download;
   const { incarnation } = log.identity;
-  const checkpoint = foundFrom(
-    download.root,
-    {
-      cluster: toHex(world.random.bytes(16)) as ClusterId,
-      group,
-      member: { id: toPeerId(node.id), incarnation, address: node.id, preference: 'normal' },
-    },
-    hasher,
-  );
+  const hasEntries = point.index > point.checkpoint.index;
+  const founder = {
+    cluster: toHex(world.random.bytes(16)) as ClusterId,
+    group: root.group,
+    member: { id: toPeerId(node.id), incarnation, address: node.id, preference: 'normal' },
+  } as const;
+  const checkpoint = (hasEntries ? goOnFrom : foundFrom)(root, founder, hasher);
   await download.restore({ store: checkpoints, checkpoint });
-  const opened = await called<GroupLog>((done) => log.openGroup(group, done));
+  const opened = await called<GroupLog>((done) => log.openGroup(root.group, done));
   await called((done) =>
     opened.resetTo(checkpoint.manifest.anchor, checkpoint.hardState, checkpoint.birth, done),
   );
+  if (hasEntries) {
+    const skips = await point.skips(NEVER_ABORTED);
+    const entries = { checkpoint: root, skips, batches: point.entries(NEVER_ABORTED) };
+    await appendArchived(opened, founder.cluster, entries, hasher);
+  }
   node.crash();
+}
+
+/** Checks that the restored cluster has replayed the commands after the checkpoint, with their original times and results. */
+export function checkReplay(original: Cluster, restored: Cluster, point: RestorePoint): void {
+  const { world } = original;
+  for (let index = point.checkpoint.index + 1; index <= point.index; index++) {
+    if (original.results.has(index)) world.count('replayed entry');
+    if (!isDeepStrictEqual(restored.results.get(index), original.results.get(index)))
+      world.fail('backups-restore', `entry ${index} has another effect after the restore`);
+  }
+}
+
+function byIndex(a: ArchivedCheckpoint, b: ArchivedCheckpoint): number {
+  return a.index - b.index;
 }
 
 function called<T = void>(submit: (done: StoreCallback<T>) => void): Promise<T> {

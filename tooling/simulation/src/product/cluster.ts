@@ -41,6 +41,8 @@ export class Cluster {
   /** For each client host, the time that its monotonic clock has missed. */
   readonly sleptMs = new Map<string, number>();
   readonly credentials = new Credentials();
+  /** The time and the results of each applied entry with commands, by index. Only a run with a restore records them. */
+  readonly results = new Map<number, unknown[]>();
   /** The time in the last write of a client's probe that was acknowledged. */
   lastProbeAt = 0;
   /** The state machine version of the nodes that start from now on; null for the newest. */
@@ -191,7 +193,19 @@ export class Cluster {
   }
 
   protected newMachine(_node: string): KvMachine {
-    return new KvMachine();
+    const machine = new KvMachine();
+    if (!this.world.plan.restores) return machine;
+    const apply = machine.apply.bind(machine);
+    let last = { index: 0, results: [] as unknown[] };
+    machine.apply = (command, context, evaluate) => {
+      const result = apply(command, context, evaluate);
+      const index = context.at?.index ?? 0;
+      if (index !== last.index) last = { index, results: [context.time] };
+      last.results.push(structuredClone(result));
+      if (!this.results.has(index)) this.results.set(index, last.results);
+      return result;
+    };
+    return machine;
   }
 
   protected runApp(host: SimNode, smalti: Collections, isMember: boolean, isIdle = false): void {

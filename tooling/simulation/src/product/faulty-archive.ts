@@ -2,7 +2,6 @@ import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError
 import type { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 
-const PAGE_KEYS = 12;
 const { signal: NEVER_ABORTED } = new AbortController();
 
 /**
@@ -14,6 +13,8 @@ export class FaultyArchive implements CheckpointArchive {
   readonly location = 'simulated';
   /** The probability of each kind of fault. */
   faults = 0.02;
+  /** The number of keys in a page of a listing. */
+  pageKeys = 12;
   /** Until this time, the node sends no request and handles no response. */
   pausedUntil = 0;
   readonly #sim: Simulation;
@@ -30,7 +31,9 @@ export class FaultyArchive implements CheckpointArchive {
   async put(key: string, bytes: Uint8Array): Promise<void> {
     await this.#stallAtManifest(key);
     await this.#request(() => {
-      this.#shared.objects.set(key, bytes);
+      const { objects, storedAt, clock } = this.#shared;
+      objects.set(key, bytes);
+      if (clock !== undefined) storedAt.set(key, clock.wallNow());
       this.#changed(key);
     });
   }
@@ -40,17 +43,21 @@ export class FaultyArchive implements CheckpointArchive {
   }
 
   async *list(prefix: string): AsyncGenerator<ArchiveObject, void> {
-    const { objects } = this.#shared;
+    const { objects, storedAt } = this.#shared;
     for (let last = ''; ; ) {
       const page = await this.#request(() =>
         [...objects.keys()]
           .filter((key) => key.startsWith(prefix) && key > last)
           .sort()
-          .slice(0, PAGE_KEYS)
-          .map((key) => ({ key, bytes: objects.get(key)?.length ?? 0 })),
+          .slice(0, this.pageKeys)
+          .map((key) => ({
+            key,
+            bytes: objects.get(key)?.length ?? 0,
+            ...(storedAt.has(key) && { storedAt: storedAt.get(key) as number }),
+          })),
       );
       yield* page;
-      if (page.length < PAGE_KEYS) return;
+      if (page.length < this.pageKeys) return;
       last = page.at(-1)?.key ?? '';
     }
   }

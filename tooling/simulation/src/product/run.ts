@@ -1,8 +1,7 @@
-import type { ArchivedCheckpoint } from '@smalti/backup';
 import type { Smalti } from 'smalti';
 import type { TestNode } from 'smalti/internal';
 import { App, describe } from './app.ts';
-import { demandBackup, restore, verifiedBackups } from './backups.ts';
+import { checkReplay, demandBackup, pickPoint, restore, verifyBackups } from './backups.ts';
 import { Cluster, statusOf } from './cluster.ts';
 import { withstandGreedyHolder } from './greedy-holder.ts';
 import { FAULTS, type Fault, type Plan, WORKLOADS, type Workload } from './plan.ts';
@@ -57,16 +56,17 @@ async function runClusters(world: World): Promise<void> {
   for (const id of ids) first.addNode(id, ids, shape.durable === 0);
   await runCluster(first);
   if (!shape.hasArchive) return;
-  const backups = await verifiedBackups(world);
+  await verifyBackups(world);
   if (!restores) return;
 
-  const backup = world.random.pick(backups) as ArchivedCheckpoint;
-  world.note('operator', `restores the backup at index ${backup.index}`);
+  const point = await pickPoint(world);
+  world.note('operator', `restores index ${point.index} from the checkpoint at ${point.checkpoint.index}`);
   world.count('fault restore');
   const second = new Cluster(world, 'r', workloads);
   for (const id of ids) second.addNode(`r${id}`, second.nodes.length === 0 ? [`r${id}`] : []);
-  await restore(world, backup, second.nodes[0] as TestNode);
+  await restore(world, point, second.nodes[0] as TestNode);
   await runCluster(second);
+  checkReplay(first, second, point);
 }
 
 async function runCluster(cluster: Cluster): Promise<void> {
