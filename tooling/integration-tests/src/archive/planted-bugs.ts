@@ -4,8 +4,10 @@ import { foundBy } from '../found-by.ts';
 const UPLOADER = 'packages/backup/src/archive/archive-uploader.ts';
 
 const uploads = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
+const restores = async (seed: number) =>
+  (await (await import('./restore-run.ts')).runRestores(seed)).problems;
 
-/** Bugs in uploads and retention that `runArchive` must find. */
+/** Bugs in uploads, restores and retention that `runArchive` or `runRestores` must find. */
 export const BUGS: readonly Bug[] = [
   ...foundBy(uploads, /a reported backup is lost/, {
     'no-second-listing': {
@@ -88,6 +90,107 @@ export const BUGS: readonly Bug[] = [
       find: 'if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;',
       replace: 'if (objects.push(object) < 12) continue;\nbreak;',
       symptom: /did not return the data that was written/,
+    },
+  }),
+  ...foundBy(restores, /another history|a history mixes|restores to a state that no cluster had/, {
+    'times-not-compared': {
+      what: 'Two histories count as one although group time falls from one to the other',
+      seed: 2,
+      marks: { 'times-conflict': 'false' },
+    },
+    'foreign-names-ignored': {
+      what: 'A leader forgets the histories that its predecessors have recognized as foreign',
+      seed: 2,
+      marks: { 'recorded-as-foreign': '[]' },
+    },
+    'log-not-consulted': {
+      what: 'A leader does not compare the archive with its own log',
+      seed: 2,
+      marks: { 'own-entries': '[]' },
+    },
+    'every-history-adopted': {
+      what: 'A leader adopts a history that contradicts its own',
+      seed: 2,
+      marks: { 'is-foreign': 'false' },
+    },
+    'exclusion-not-shared': {
+      what: 'A claim is adopted although it shares a state with a foreign one',
+      seed: 2,
+      marks: { 'shared-exclusion': '[]' },
+    },
+    'disputed-claim-joined': {
+      what: 'A listed history takes one of two claims that conflict, although nothing links it to either',
+      seed: 28,
+      marks: { 'disputed-claim': 'false' },
+    },
+    'common-past-deleted': {
+      what: 'Retention deletes the checkpoints from before a fork, which the other history needs',
+      seed: 2,
+      marks: { 'shared-index': '0' },
+    },
+    'shared-packs-deleted': {
+      what: 'A generation loses its packs although another history has a checkpoint in it',
+      seed: 2,
+      marks: { 'generation-is-shared': 'listed?.checkpoints.length' },
+      symptom: /is lost/,
+    },
+  }),
+  ...foundBy(restores, /cannot be restored|restores to a state that no cluster had/, {
+    'gap-offered': {
+      what: 'A range spans a gap in the archived log',
+      marks: { 'range-end': 'Infinity' },
+    },
+    'checkpoint-off-path': {
+      what: 'A restore joins a checkpoint with a path that does not follow it',
+      marks: { 'path-checkpoints': 'checkpoints' },
+    },
+    'time-selects-segment': {
+      what: 'A restore to a time includes the later entries of its segment',
+      marks: { 'entry-time': 'segment.firstTime' },
+      symptom: /a time restores the wrong state/,
+    },
+    'dated-at-upload': {
+      what: 'Entries are dated with the calendar lead at their upload',
+      seed: 7,
+      marks: { 'lead-at-entry': 'presentMs' },
+      symptom: /wrong time|a time restores the wrong state/,
+    },
+    'late-manifest-undated': {
+      what: 'A record forgets a checkpoint whose manifest is still on its way',
+      seed: 24,
+      marks: { 'late-manifest': 'false' },
+      symptom: /wrong time/,
+    },
+    'later-skip-dropped': {
+      what: 'A restore copies a command without the later entry that skips it',
+      marks: { 'later-skips': '[]' },
+      symptom: /does not skip the command/,
+    },
+    'no-last-flush': {
+      what: 'A leader that loses its quorum does not upload its last entries',
+      marks: { 'last-flush': 'null' },
+      symptom: /the last committed entry is not archived/,
+    },
+  }),
+  ...foundBy(restores, /a point of the last day is lost/, {
+    'last-day-not-kept': {
+      what: 'Retention deletes generations of the last 24 hours',
+      marks: { 'last-day': '[]' },
+    },
+    'log-starts-late': {
+      what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
+      marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
+    },
+    'drops-not-kept': {
+      what: 'Retention deletes the state before a mistaken deletion',
+      marks: { 'kept-drops': '[]' },
+      symptom: /the state before a drop in size is lost/,
+    },
+    'day-ends-with-highest-generation': {
+      what: 'An older checkpoint in a higher generation displaces the last one of its day',
+      seed: 10,
+      marks: { 'day-order': 'checkpoints' },
+      symptom: /the last checkpoint of a day is lost/,
     },
   }),
 ].map((bug) => ({ ...bug, maxSeeds: 300 }));

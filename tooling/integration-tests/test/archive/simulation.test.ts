@@ -1,5 +1,6 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
+import { runRestores } from '../../src/archive/restore-run.ts';
 import { runArchive } from '../../src/archive/run.ts';
 
 const SEEDS = Array.from({ length: THOROUGH ? 300 : 3 }, (_, at) => at + 1);
@@ -11,5 +12,24 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
     const { problems, uploads, deletedGenerations } = await runArchive(seed);
     expect(problems).toEqual([]);
     expect(Math.min(uploads, deletedGenerations)).toBeGreaterThan(0);
+  });
+});
+
+describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
+  timeout: 300_000,
+}, () => {
+  it.each(THOROUGH ? SEEDS.slice(0, 100) : [9, 10])(
+    'offer only true states, and keep what retention promises: seed %i',
+    async (seed) => {
+      const { problems, counts } = await runRestores(seed);
+      expect(problems).toEqual([]);
+      expect(counts.restores).toBeGreaterThan(100);
+      // Even seeds have a second writer.
+      expect(Math.min(counts.histories, 2)).toBe(seed % 2 === 0 ? 2 : 1);
+    },
+  );
+
+  it.runIf(THOROUGH)('replay exactly', async () => {
+    expect(await runRestores(2)).toEqual(await runRestores(2));
   });
 });

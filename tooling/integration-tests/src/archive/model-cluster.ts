@@ -1,0 +1,267 @@
+/** Runs the real archiver of each node on a model of Raft, which is fast enough for a week of backups. */
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchiveUploader,
+  LogUploader,
+  type Upload,
+} from '@smalti/backup';
+import {
+  type CommittedLog,
+  type PartName,
+  type StoreCallback,
+  silentLogger,
+  silentMeter,
+} from '@smalti/core';
+import { nodeHasher as hasher } from '@smalti/platform-node';
+import { FaultyArchive } from '@smalti/simulation/faulty-archive';
+import type { SimRandom, Simulation } from '@smalti/simulator';
+import type { MemoryArchive } from '@smalti/storage-memory';
+import { ArchiveMemory } from '../../../../packages/node/src/archive/archive-memory.ts';
+import { Archiver, type ArchiverDeps } from '../../../../packages/node/src/archive/archiver.ts';
+import { type Checkpoint, CLUSTER, type ModelLog, type Point, SPEED, trueTimeOf } from './model-log.ts';
+
+const EVERY_MS = 5_000;
+/** The default retention, with the tolerance for gaps that a node gives it. Small packs make generations short. */
+const OPTIONS = { packBytes: 2_048, maxGapMs: EVERY_MS * SPEED + 3_600_000 };
+const POLL_MS = 200;
+const FOREVER_MS = 1e12;
+
+/** The surroundings that a cluster shares with its copy. */
+export interface Site {
+  readonly sim: Simulation;
+  readonly archive: MemoryArchive;
+  note(source: string, text: string): void;
+  /** Called after a node of `log` has written or deleted an object. */
+  changed(log: ModelLog, key: string): void;
+  /** Called when an upload has succeeded. */
+  acknowledged(checkpoint: ArchivedCheckpoint): void;
+}
+
+export class ModelCluster {
+  readonly site: Site;
+  readonly log: ModelLog;
+  readonly random: SimRandom;
+  readonly nodes: ModelNode[] = [];
+  /** The node that commits entries. A deposed one may still believe that it leads. */
+  leader: ModelNode | null = null;
+  /** The probability of each kind of fault in a request to the archive. */
+  archiveFaults = 0.01;
+  /** How many entries the nodes keep before their older checkpoint. */
+  readonly keptEntries: number;
+
+  private constructor(site: Site, log: ModelLog) {
+    this.site = site;
+    this.log = log;
+    this.random = site.sim.random.fork(log.name);
+    this.keptEntries = this.random.pick([0, 0, 40, 400]);
+  }
+
+  /** @param original the cluster whose data directories are copied. */
+  static async create(site: Site, log: ModelLog, original?: ModelCluster): Promise<ModelCluster> {
+    const cluster = new ModelCluster(site, log);
+    for (let i = 0; i < 3; i++) {
+      const memory = await ArchiveMemory.open('');
+      for (const point of original?.nodes[i]?.memory.pointsOf(CLUSTER) ?? [])
+        memory.noteElection(CLUSTER, point);
+      memory.noteLead(CLUSTER, { index: 0, leadMs: log.leadMs });
+      cluster.nodes.push(new ModelNode(cluster, `${log.name} ${i + 1}`, memory));
+    }
+    return cluster;
+  }
+
+  elect(node: ModelNode): void {
+    this.site.note(node.name, `leads from index ${this.log.points.length + 1}`);
+    this.leader = node;
+    this.log.beginTerm();
+    node.setLeading(true);
+  }
+}
+
+export class ModelNode {
+  readonly name: string;
+  readonly memory: ArchiveMemory;
+  /** The error of this node's clock, in addition to that of all voters. */
+  clockErrorMs = 0;
+  readonly #cluster: ModelCluster;
+  #process: { readonly archiver: Archiver; readonly connection: FaultyArchive } | null = null;
+  #leads = false;
+  /** The commit index and the lead while the node is cut off from its peers; otherwise null. */
+  #frozen: { readonly commit: number; readonly leadMs: number } | null = null;
+  /** The index of the last checkpoint that the node has installed in place of its log. */
+  #installed = 0;
+
+  constructor(cluster: ModelCluster, name: string, memory: ArchiveMemory) {
+    this.#cluster = cluster;
+    this.name = name;
+    this.memory = memory;
+  }
+
+  get isFollower(): boolean {
+    return this.#process !== null && this.#frozen === null && !this.#leads;
+  }
+
+  start(): void {
+    const cluster = this.#cluster;
+    const { site, log } = cluster;
+    const { clock, scheduler, random } = site.sim.node(this.name).restart();
+    const warn = (message: string, fields = {}) =>
+      site.note(this.name, `${message} ${JSON.stringify(fields)}`);
+    const platform = {
+      clock: {
+        now: () => clock.now(),
+        setTimer: (ms: number, fire: () => void) => clock.setTimer(ms, fire),
+        wallNow: () => trueTimeOf(site.sim) + log.clockErrorMs + this.clockErrorMs,
+      },
+      scheduler,
+      random,
+      hasher,
+      logger: { ...silentLogger, warn },
+      meter: silentMeter,
+    };
+    const connection = new FaultyArchive(site.sim, site.archive, (key) => site.changed(log, key));
+    connection.pageKeys = 250;
+    Object.defineProperty(connection, 'faults', { get: () => cluster.archiveFaults });
+    const client = new ArchiveClient(connection, platform);
+    const uploader = new ArchiveUploader(client, { ...OPTIONS, warn });
+    const upload = uploader.upload.bind(uploader);
+    uploader.upload = async (given: Upload) => {
+      const checkpoint = await upload(given);
+      site.acknowledged(checkpoint);
+      return checkpoint;
+    };
+    const archiver = new Archiver({
+      group: this.#group(),
+      checkpoints: this.#checkpoints(),
+      client,
+      uploader,
+      logUploader: (source) => new LogUploader(client, source),
+      memory: this.memory,
+      hasCalendar: true,
+      everyMs: EVERY_MS,
+      platform,
+    });
+    this.#process = { archiver, connection };
+  }
+
+  setLeading(leads: boolean): void {
+    this.#leads = leads;
+    this.#process?.archiver.heard({ type: 'role' } as never);
+  }
+
+  /** Passes on the event that every connected node has at the outcome of a checkpoint. */
+  hearCheckpoint(): void {
+    if (this.#frozen === null) this.#process?.archiver.heard({ type: 'checkpoint' } as never);
+  }
+
+  /** Cuts the node off from its peers, but not from the archive. */
+  isolate(): void {
+    const { points, leadMs } = this.#cluster.log;
+    this.#frozen ??= { commit: points.length, leadMs };
+    if (this.#cluster.leader === this) this.#cluster.leader = null;
+  }
+
+  /** Delays the node's requests to the archive, and their responses. */
+  stall(ms: number): void {
+    if (this.#process !== null) this.#process.connection.pausedUntil = this.#cluster.site.sim.now + ms;
+  }
+
+  /** Makes the node a follower again. If its peers have compacted the entries that it lacks, it installs a checkpoint. */
+  rejoin(): void {
+    const commit = this.#commit;
+    this.setLeading(false);
+    this.#frozen = null;
+    if (commit < this.#base) this.#installed = this.#markers.at(-1)?.entry.index ?? 0;
+    if (this.#process === null) this.start();
+  }
+
+  /** Stops the process as SIGTERM does. */
+  async stop(): Promise<void> {
+    this.isolate();
+    await this.#process?.archiver.finish();
+    this.crash();
+  }
+
+  crash(): void {
+    this.isolate();
+    this.stall(FOREVER_MS);
+    this.#cluster.site.sim.node(this.name).kill();
+    [this.#process, this.#leads] = [null, false];
+  }
+
+  get #commit(): number {
+    return this.#frozen?.commit ?? this.#cluster.log.points.length;
+  }
+
+  get #markers(): readonly Point[] {
+    const agreed = this.#cluster.log.at(this.#commit)?.agreed ?? [];
+    return agreed.filter(({ entry }) => entry.index >= this.#installed);
+  }
+
+  get #base(): number {
+    const older = this.#markers.at(-2)?.entry.index ?? 0;
+    return Math.max(this.#installed, older - this.#cluster.keptEntries);
+  }
+
+  #group(): ArchiverDeps['group'] {
+    const cluster = this.#cluster;
+    const node = this;
+    const log: CommittedLog = {
+      get base() {
+        return node.#base as never;
+      },
+      get commit() {
+        return node.#commit as never;
+      },
+      read: async (first, maxBytes) => {
+        const last = Math.min(this.#commit, first + Math.floor(maxBytes / 128));
+        return first <= this.#base ? [] : cluster.log.points.slice(first - 1, last).map(({ entry }) => entry);
+      },
+    };
+    const group = {
+      log,
+      get time() {
+        return cluster.log.groupTime;
+      },
+      status: () => ({
+        role: this.#leads ? 'leader' : 'follower',
+        cluster: CLUSTER,
+        leader: this.#frozen === null ? (cluster.leader?.name ?? null) : null,
+        clock: { leadMs: (this.#frozen ?? cluster.log).leadMs, aheadMs: 0 },
+      }),
+      readBarrier: async () => {
+        await this.#sleep(cluster.random.between(1, 50));
+        if (this.#frozen !== null) throw new Error('there is no quorum');
+      },
+    };
+    return group as never;
+  }
+
+  #checkpoints(): ArchiverDeps['checkpoints'] {
+    const { log } = this.#cluster;
+    const leased = new Set<Checkpoint>();
+    const store = {
+      manifests: () => this.#markers.map(({ checkpoint }) => checkpoint?.manifest),
+      lease: (root: PartName) => {
+        const marker = this.#markers.find(({ checkpoint }) => checkpoint?.manifest.root === root);
+        const checkpoint = marker?.checkpoint as Checkpoint;
+        leased.add(checkpoint);
+        return { renew: () => {}, release: () => leased.delete(checkpoint) };
+      },
+      get: (name: PartName, done: StoreCallback<Uint8Array | null>) =>
+        done(null, [...leased].find(({ parts }) => parts.has(name))?.parts.get(name) ?? null),
+    };
+    const take = async ({ signal }: { signal: AbortSignal }): Promise<void> => {
+      for (const newest = this.#markers.at(-1); this.#markers.at(-1) === newest; await this.#sleep(POLL_MS)) {
+        signal.throwIfAborted();
+        if (this.#cluster.leader === this) log.openMarker();
+      }
+    };
+    return { store, take } as never;
+  }
+
+  #sleep(ms: number): Promise<void> {
+    const { clock } = this.#cluster.site.sim.node(this.name);
+    return new Promise((resolve) => clock.setTimer(ms, resolve));
+  }
+}

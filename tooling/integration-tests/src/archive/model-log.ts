@@ -1,0 +1,196 @@
+/** The committed log of a model cluster, and the state after each entry. It is the truth that restores are compared with. */
+import {
+  CheckpointCutter,
+  cursor,
+  type Entry,
+  EntryKind,
+  encodeOutcome,
+  encodeSkip,
+  Framer,
+  itemSource,
+  type Manifest,
+  nameOfEntry,
+  type PartName,
+  textCodec,
+  toClusterId,
+  toGroupId,
+  toIndex,
+  toPeerId,
+  toTerm,
+} from '@smalti/core';
+import { nodeHasher as hasher } from '@smalti/platform-node';
+import type { SimRandom, Simulation } from '@smalti/simulator';
+import { leadPayload } from '../../../../packages/raft/src/engine/calendar.ts';
+
+export const CLUSTER = toClusterId('c3'.repeat(16));
+export const DAY_MS = 86_400_000;
+/** Dates pass this much faster than timers, so that a week of backups takes few events. */
+export const SPEED = 1_200;
+export const KEYS = 48;
+export const VALUE_BYTES = 100;
+const NO_PAYLOAD = new Uint8Array(0);
+
+export interface Checkpoint {
+  readonly manifest: Manifest;
+  readonly parts: ReadonlyMap<PartName, Uint8Array>;
+}
+
+/** A committed entry, and the state after it. Two logs share the points from before their fork. */
+export interface Point {
+  readonly entry: Entry;
+  readonly values: readonly Uint8Array[];
+  /** The date of the commit by a correct clock. */
+  readonly trueTime: number;
+  /** The date of the commit by the cluster's calendar. */
+  readonly calendarTime: number;
+  /** The markers of the checkpoints that are agreed after this entry; at most the newest two. */
+  readonly agreed: readonly Point[];
+  /** The checkpoint at this entry, if it is a marker. */
+  readonly checkpoint?: Checkpoint;
+}
+
+/** Returns the date by a correct clock. */
+export function trueTimeOf(sim: Simulation): number {
+  return Math.floor(sim.wallStart + sim.now * SPEED);
+}
+
+export function cutCheckpoint(values: readonly Uint8Array[], index: number, time: number): Checkpoint {
+  const items = values.map((value, i) => ({ key: textCodec.encode(`key ${100 + i}`), value }));
+  const anchor = cursor(1, index);
+  const cutter = new CheckpointCutter({
+    header: {
+      format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
+      cluster: CLUSTER,
+      group: toGroupId('a1'.repeat(32)),
+      anchor,
+      time,
+      machine: { signature: 'test/items/1', version: 1 },
+      configuration: Uint8Array.of(1),
+    },
+    sections: new Map([['machine', itemSource(items)]]),
+    hasher,
+  });
+  const parts = new Map<PartName, Uint8Array>();
+  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
+  const { name: root, bytes } = cutter.result;
+  return { manifest: { anchor, root, format: 1, bytes, agreed: true }, parts };
+}
+
+export class ModelLog {
+  readonly name: string;
+  /** The point of entry `i` is at `i - 1`. */
+  readonly points: Point[];
+  /** The error of the clocks of the voters. */
+  clockErrorMs = 0;
+  /** How far group time is ahead of the true time. It never shrinks. */
+  aheadMs = 0;
+  /** The logged lead of group time over calendar time. */
+  leadMs = 0;
+  /** The marker that has no outcome yet. */
+  marker: Point | null = null;
+  /** The command that stops the state machine until it is skipped. */
+  poison: Entry | null = null;
+  readonly #sim: Simulation;
+  readonly #random: SimRandom;
+  readonly #framer = new Framer(CLUSTER, hasher);
+  #term = 1;
+  #values: readonly Uint8Array[];
+
+  /** @param original the log whose data directories are copied. */
+  constructor(sim: Simulation, name: string, original?: ModelLog) {
+    this.name = name;
+    this.#sim = sim;
+    this.#random = sim.random.fork(`log of ${name}`);
+    this.points = [...(original?.points ?? [])];
+    this.#values = this.points.at(-1)?.values ?? Array.from({ length: KEYS }, () => this.#newValue());
+    if (original === undefined) return;
+    this.#term = original.#term;
+    ({ aheadMs: this.aheadMs, leadMs: this.leadMs, marker: this.marker, poison: this.poison } = original);
+  }
+
+  get groupTime(): number {
+    return trueTimeOf(this.#sim) + this.aheadMs;
+  }
+
+  at(index: number): Point | undefined {
+    return this.points[index - 1];
+  }
+
+  beginTerm(): void {
+    this.#term += 1;
+    this.#append(EntryKind.empty);
+  }
+
+  /** Commits the entry that is due, or a command. */
+  advance(): void {
+    const random = this.#random;
+    this.aheadMs = Math.max(this.aheadMs, this.clockErrorMs);
+    if (this.leadMs !== this.aheadMs - this.clockErrorMs && random.chance(0.5)) this.#logLead();
+    else if (this.marker !== null && random.chance(0.6)) this.#closeMarker(this.marker);
+    else if (this.poison !== null && random.chance(0.3)) this.#skip(this.poison);
+    else if (this.poison === null && this.marker === null && random.chance(0.01))
+      this.poison = this.#append(EntryKind.command, this.#newValue()).entry;
+    else {
+      const value = this.#newValue();
+      this.#values = this.#values.with(random.below(this.#values.length), value);
+      this.#append(EntryKind.command, value);
+    }
+  }
+
+  /** Deletes two thirds of the keys for good, and returns the point before. */
+  deleteByMistake(): Point {
+    const before = this.points.at(-1) as Point;
+    this.#values = this.#values.slice(0, KEYS / 3);
+    this.#append(EntryKind.command, this.#newValue());
+    return before;
+  }
+
+  /** Begins a checkpoint, unless one is open or the state machine has stopped. */
+  openMarker(): void {
+    if (this.marker !== null || this.poison !== null) return;
+    const checkpoint = cutCheckpoint(this.#values, this.points.length + 1, this.groupTime);
+    this.marker = this.#append(EntryKind.marker, NO_PAYLOAD, { checkpoint });
+  }
+
+  #closeMarker(point: Point): void {
+    const { anchor, root } = (point.checkpoint as Checkpoint).manifest;
+    const marker = anchor.index;
+    this.marker = null;
+    if (this.#random.chance(0.05))
+      this.#append(EntryKind.outcome, encodeOutcome({ verdict: 'abandoned', marker }));
+    else {
+      const agreed = [...(this.points.at(-1) as Point).agreed.slice(-1), point];
+      this.#append(EntryKind.outcome, encodeOutcome({ verdict: 'agreed', marker, root }), { agreed });
+    }
+  }
+
+  #logLead(): void {
+    this.leadMs = this.aheadMs - this.clockErrorMs;
+    this.#append(EntryKind.tick, leadPayload(this.leadMs));
+  }
+
+  #skip(poison: Entry): void {
+    this.poison = null;
+    const skip = { entry: nameOfEntry(poison), by: toPeerId('n1'), reason: 'it throws' };
+    this.#append(EntryKind.skip, encodeSkip(skip));
+  }
+
+  #append(kind: EntryKind, payload: Uint8Array = NO_PAYLOAD, facts: Partial<Point> = {}): Point {
+    const index = toIndex(this.points.length + 1);
+    const [entry] = this.#framer.seal([{ kind, payload }], index, toTerm(this.#term), this.groupTime);
+    const point = {
+      entry: entry as Entry,
+      values: this.#values,
+      trueTime: trueTimeOf(this.#sim),
+      calendarTime: this.groupTime - this.leadMs,
+      agreed: this.points.at(-1)?.agreed ?? [],
+      ...facts,
+    };
+    this.points.push(point);
+    return point;
+  }
+
+  #newValue(): Uint8Array {
+    return this.#random.bytes(VALUE_BYTES);
+  }
+}

@@ -1,0 +1,272 @@
+/** Compares what an archive offers with the logs of the clusters that write to it, and with what it offered earlier. */
+import {
+  ArchiveClient,
+  type ArchivedCheckpoint,
+  ArchivedHistory,
+  CheckpointDownload,
+  type RestorableRange,
+  type RestoreTarget,
+} from '@smalti/backup';
+import {
+  type CheckpointRoot,
+  decodeSkip,
+  type Entry,
+  EntryKind,
+  type GroupLog,
+  nameOfEntry,
+  payloadOf,
+  sameEntry,
+  toClusterId,
+  toHex,
+} from '@smalti/core';
+import { nodeHasher as hasher } from '@smalti/platform-node';
+import { appendArchived } from '@smalti/raft';
+import type { SimRandom, Simulation } from '@smalti/simulator';
+import type { MemoryArchive } from '@smalti/storage-memory';
+import { CLUSTER, DAY_MS, type ModelLog, type Point, trueTimeOf } from './model-log.ts';
+
+const NEW_CLUSTER = toClusterId('d4'.repeat(16));
+const RETENTION_DAYS = 7;
+/** Each audit restores the ends of every range, and this many random indexes and times in it. */
+const SAMPLES = 2;
+const { signal } = new AbortController();
+
+/** One history as `verify --list` shows it. */
+interface Offer {
+  readonly history: ArchivedHistory;
+  readonly whole: readonly ArchivedCheckpoint[];
+  readonly ranges: readonly RestorableRange[];
+  /** The logs that agree with every state that was restored from this history. */
+  logs: readonly ModelLog[];
+}
+
+export class RestoreOracle {
+  readonly problems = new Set<string>();
+  readonly logs: ModelLog[] = [];
+  /** The logs whose cluster has ended so long ago that none of its requests can still arrive. */
+  readonly ended = new Set<ModelLog>();
+  /** The points just before a large drop in size. */
+  readonly beforeDrops = new Set<Point>();
+  readonly counts = { restores: 0, histories: 0, deletedSegments: 0, deletedManifests: 0 };
+  /** The points that the last audit found on offer. */
+  offered: ReadonlySet<Point> = new Set();
+  readonly #sim: Simulation;
+  readonly #random: SimRandom;
+  readonly #archive: MemoryArchive;
+  readonly #client: ArchiveClient;
+  /** The successful uploads, by generation and root. Other manifests may be incomplete, and need not be kept. */
+  readonly #acknowledged = new Map<string, ArchivedCheckpoint>();
+  /** The points that must stay on offer, each until a true time. */
+  readonly #promised = new Map<Point, { readonly until: number; readonly reason: string }>();
+  /** The log that has written each segment and manifest that belongs to no other log. */
+  readonly #owners = new Map<string, ModelLog>();
+  /** When each root's manifest was last written. */
+  readonly #storedAt = new Map<string, number>();
+  /** The checkpoints that were downloaded since the last deletion in their generation. */
+  readonly #verified = new Map<string, CheckpointRoot>();
+
+  constructor(sim: Simulation, archive: MemoryArchive) {
+    this.#sim = sim;
+    this.#random = sim.random.fork('oracle');
+    this.#archive = archive;
+    this.#client = new ArchiveClient(archive, { ...sim.node('operator').ports, hasher });
+  }
+
+  acknowledged(checkpoint: ArchivedCheckpoint): void {
+    this.#acknowledged.set(idOf(checkpoint), checkpoint);
+  }
+
+  changed(writer: ModelLog, key: string): void {
+    if (!this.#archive.objects.has(key)) {
+      const generation = key.split('/')[2] as string;
+      for (const id of this.#verified.keys()) if (id.startsWith(generation)) this.#verified.delete(id);
+    }
+    const [, last, index = last, root] = /segments-1\/\d+-(\d+)|manifests\/(\d+)-\d+-(\w+)/.exec(key) ?? [];
+    if (index === undefined) return;
+    if (this.#archive.objects.has(key)) {
+      this.#owners.set(key, writer);
+      if (root !== undefined) this.#storedAt.set(root, trueTimeOf(this.#sim));
+      return;
+    }
+    this.counts[root === undefined ? 'deletedSegments' : 'deletedManifests'] += 1;
+    const owner = this.#owners.get(key) ?? writer;
+    if (owner.at(Number(index)) !== writer.at(Number(index)))
+      this.problems.add(`another history is deleted: ${writer.name} has deleted ${key}`);
+  }
+
+  /**
+   * Virtual time must stand still during an audit.
+   * @param isComplete restores every index and its time, instead of a sample.
+   */
+  async audit(isComplete: boolean): Promise<void> {
+    const offered = new Set<Point>();
+    const kept = new Set<string>();
+    const histories = await ArchivedHistory.list(this.#client, CLUSTER, signal);
+    this.counts.histories = Math.max(this.counts.histories, histories.length);
+    for (const history of histories) {
+      const sizes = await history.wholeCheckpoints(signal);
+      const whole = history.checkpoints.filter((each) => sizes.has(each));
+      const offer: Offer = { history, whole, ranges: history.ranges(whole), logs: this.logs };
+      for (const { to } of offer.ranges) await this.#restore(offer, { index: to.index });
+      for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
+      for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
+      for (const { root } of whole) kept.add(root);
+      this.#promise(offer);
+    }
+    this.offered = offered;
+    for (const [point, { until, reason }] of this.#promised) {
+      if (until <= trueTimeOf(this.#sim)) this.#promised.delete(point);
+      else if (!offered.has(point)) throw new Error(`${reason} is lost: index ${point.entry.index}`);
+    }
+    for (const log of this.logs) this.#checkDays(log, kept);
+  }
+
+  async #checkRange(offer: Offer, range: RestorableRange, isComplete: boolean): Promise<void> {
+    const { from, to } = range;
+    const log = offer.logs[0] as ModelLog;
+    const points = pointsIn([range], log);
+    for (const { index, time } of [from, to]) {
+      const errorMs = time - (log.at(index) as Point).calendarTime;
+      if (errorMs !== 0) throw new Error(`a wrong time is offered: index ${index} is off by ${errorMs} ms`);
+    }
+    const samples = Array.from({ length: points.length > 1 ? SAMPLES : 0 }, () => this.#random.pick(points));
+    for (const { entry, calendarTime } of isComplete ? points : [points[0] as Point, ...samples]) {
+      await this.#restore(offer, { index: entry.index });
+      const time = calendarTime + this.#random.pick([-1, 0, 1_000]);
+      if (time < from.time || time > to.time) continue;
+      const index = await this.#restore(offer, { time });
+      // A time can occur twice, and the later one counts.
+      const expected = (points.findLast((each) => each.calendarTime <= time) as Point).entry.index;
+      const [found, next] = [log.at(index) as Point, log.at(index + 1)];
+      const isLaterOne =
+        index > to.index && found.calendarTime <= time && time < (next?.calendarTime ?? time + 1);
+      if (index !== expected && !isLaterOne)
+        throw new Error(`a time restores the wrong state: index ${index} instead of ${expected}`);
+    }
+  }
+
+  /** Restores as `smalti restore` does, compares the result with the logs, and returns its index. */
+  async #restore(offer: Offer, target: NonNullable<RestoreTarget>): Promise<number> {
+    const what = JSON.stringify(target);
+    const point = await offer.history.find(target, signal, offer.whole);
+    if (point === null) throw new Error(`an offered point cannot be restored: ${what}`);
+    const { checkpoint, index } = point;
+    const written: Entry[] = [];
+    const write: GroupLog['write'] = ({ entries = [] }, done) => {
+      written.push(...entries);
+      done(null, undefined);
+    };
+    const entries = {
+      checkpoint: await this.#download(checkpoint),
+      skips: await point.skips(signal),
+      batches: point.entries(signal),
+    };
+    await appendArchived({ write } as GroupLog, NEW_CLUSTER, entries, hasher);
+    this.counts.restores += 1;
+    const count = ('index' in target ? target.index : index) - checkpoint.index;
+    const matches = this.logs.filter(
+      (log) =>
+        log.at(checkpoint.index)?.checkpoint?.manifest.root === checkpoint.root &&
+        written.length >= count &&
+        written.slice(0, count).every((entry, i) => isCopyOf(entry, log.at(checkpoint.index + 1 + i)?.entry)),
+    );
+    if (matches.length === 0) throw new Error(`a point restores to a state that no cluster had: ${what}`);
+    offer.logs = offer.logs.filter((log) => matches.includes(log));
+    if (offer.logs.length === 0) throw new Error(`a history mixes the states of two clusters: ${what}`);
+    if (point.time !== offer.logs[0]?.at(index)?.calendarTime)
+      throw new Error(`a restore reports a wrong time: index ${index}`);
+    checkSkips(offer, written, count);
+    return index;
+  }
+
+  async #download(checkpoint: ArchivedCheckpoint): Promise<CheckpointRoot> {
+    const known = this.#verified.get(idOf(checkpoint));
+    if (known !== undefined) return known;
+    const download = await CheckpointDownload.open(this.#client, checkpoint, signal);
+    await download.verify();
+    this.#verified.set(idOf(checkpoint), download.root);
+    return download.root;
+  }
+
+  #promise({ history, whole, logs }: Offer): void {
+    const log = logs[0] as ModelLog;
+    const promise = (point: Point, until: number, reason: string): void => {
+      if (until > (this.#promised.get(point)?.until ?? 0)) this.#promised.set(point, { until, reason });
+    };
+    const ranges = history.ranges(whole.filter((each) => this.#acknowledged.has(idOf(each))));
+    const roots = new Set(whole.map(({ root }) => root as string));
+    for (const point of pointsIn(ranges, log)) {
+      promise(point, point.trueTime + DAY_MS, 'a point of the last day');
+      if (this.beforeDrops.has(point))
+        promise(point, point.trueTime + RETENTION_DAYS * DAY_MS, 'the state before a drop in size');
+      const isOwn = this.logs.every((each) => each === log || each.at(point.entry.index) !== point);
+      const isCheckpoint = roots.has(point.checkpoint?.manifest.root ?? '');
+      if (logs.length === 1 && this.ended.has(log) && (isOwn || isCheckpoint))
+        promise(point, Number.POSITIVE_INFINITY, 'a point of another history');
+    }
+  }
+
+  /** Checks that each recent day has its last checkpoint, by the store's clock, and by group time since its last jump. */
+  #checkDays(log: ModelLog, kept: ReadonlySet<string>): void {
+    const isOwn = ({ index, root }: ArchivedCheckpoint) => log.at(index)?.checkpoint?.manifest.root === root;
+    const uploads = [...this.#acknowledged.values()].filter(isOwn).sort((a, b) => a.index - b.index);
+    const keptPoints = log.points.filter(({ checkpoint }) => kept.has(checkpoint?.manifest.root ?? ''));
+    const sinceJump = uploads.filter(
+      ({ index, time }) => time - (log.at(index) as Point).trueTime === log.aheadMs,
+    );
+    const clocks = [
+      { aheadMs: 0, dated: uploads.map((each) => ({ ...each, time: this.#storedAt.get(each.root) ?? 0 })) },
+      { aheadMs: log.aheadMs, dated: sinceJump },
+    ];
+    for (const { aheadMs, dated } of clocks) {
+      const today = dayOf(trueTimeOf(this.#sim) + aheadMs);
+      for (const [day, index] of new Map(dated.map((each) => [dayOf(each.time), each.index]))) {
+        const isAsGood = ({ entry, trueTime }: Point) =>
+          entry.index >= index && dayOf(trueTime + aheadMs) <= day;
+        if (day >= today - RETENTION_DAYS && !keptPoints.some(isAsGood))
+          throw new Error(`the last checkpoint of a day is lost: index ${index} of ${log.name}`);
+      }
+    }
+  }
+}
+
+/** Checks that a restored log ends with nothing but skips, and skips every command whose skip is on offer. */
+function checkSkips({ logs, ranges }: Offer, written: readonly Entry[], count: number): void {
+  if (written.slice(count).some(({ kind }) => kind !== EntryKind.skip))
+    throw new Error('a restore copies entries after its point');
+  const skipped = written.filter(isSkip).map((each) => decodeSkip(payloadOf(each)).entry);
+  const offered = pointsIn(ranges, logs[0] as ModelLog).filter(({ entry }) => isSkip(entry));
+  for (const { entry: skip } of offered) {
+    const { index } = decodeSkip(payloadOf(skip)).entry;
+    const command = written.slice(0, count).find((each) => each.index === index);
+    if (command !== undefined && !skipped.some((each) => sameEntry(each, nameOfEntry(command))))
+      throw new Error(`a restore does not skip the command at index ${index}`);
+  }
+}
+
+/** Returns true if the copy has the effect of the original. A new cluster leaves the checkpoints of the old one behind. */
+function isCopyOf(copy: Entry, original: Entry | undefined): boolean {
+  if (copy.index !== original?.index || copy.term !== original.term || copy.stamp !== original.stamp)
+    return false;
+  if (original.kind === EntryKind.marker || original.kind === EntryKind.outcome)
+    return copy.kind === EntryKind.empty;
+  return (
+    copy.kind === original.kind && (isSkip(copy) || toHex(payloadOf(copy)) === toHex(payloadOf(original)))
+  );
+}
+
+function isSkip({ kind }: Entry): boolean {
+  return kind === EntryKind.skip;
+}
+
+function pointsIn(ranges: readonly RestorableRange[], { points }: ModelLog): Point[] {
+  return ranges.flatMap(({ from, to }) => points.slice(from.index - 1, to.index));
+}
+
+function idOf({ generation, root }: ArchivedCheckpoint): string {
+  return `${generation} ${root}`;
+}
+
+function dayOf(time: number): number {
+  return Math.floor(time / DAY_MS);
+}
