@@ -98,9 +98,10 @@ export class Claim {
     return forks.length === 0 ? null : Math.min(...forks);
   }
 
-  #namedForeign({ states }: Claim): NamedPoint[] {
+  #namedForeign({ states, names }: Claim): NamedPoint[] {
     const foreign = /* mark: recorded-as-foreign */ this.record?.foreign ?? [];
-    return foreign.length === 0 ? [] : states.filter(({ name }) => foreign.includes(name));
+    const named = new Set(foreign.filter((name) => names.has(name)));
+    return named.size === 0 ? [] : states.filter(({ name }) => named.has(name));
   }
 
   #excludes(other: Claim, from: number): boolean {
