@@ -1,4 +1,6 @@
 /** Shared with `@smalti/server` and `@smalti/cli`. These exports are not a public API and may change in any release. */
+export { ArchiveMemory } from './archive/archive-memory.ts';
+export { Archiver, type ArchiverDeps } from './archive/archiver.ts';
 export * from './archive/open-archive.ts';
 export * from './audit/index.ts';
 export * from './embedded/adapt-telemetry.ts';

@@ -13,12 +13,11 @@ import {
   silentLogger,
   silentMeter,
 } from '@smalti/core';
+import { ArchiveMemory, Archiver, type ArchiverDeps } from '@smalti/node/internal';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
 import type { SimRandom, Simulation } from '@smalti/simulator';
 import type { MemoryArchive } from '@smalti/storage-memory';
-import { ArchiveMemory } from '../../../../packages/node/src/archive/archive-memory.ts';
-import { Archiver, type ArchiverDeps } from '../../../../packages/node/src/archive/archiver.ts';
 import { type Checkpoint, CLUSTER, type ModelLog, type Point, SPEED, trueTimeOf } from './model-log.ts';
 
 const EVERY_MS = 5_000;

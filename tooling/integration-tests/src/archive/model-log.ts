@@ -17,17 +17,17 @@ import {
   toIndex,
   toPeerId,
   toTerm,
+  writeSafeInteger,
 } from '@smalti/core';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import type { SimRandom, Simulation } from '@smalti/simulator';
-import { leadPayload } from '../../../../packages/raft/src/engine/calendar.ts';
 
 export const CLUSTER = toClusterId('c3'.repeat(16));
 export const DAY_MS = 86_400_000;
 /** Dates pass this much faster than timers, so that a week of backups takes few events. */
 export const SPEED = 1_200;
-export const KEYS = 48;
-export const VALUE_BYTES = 100;
+const KEYS = 48;
+const VALUE_BYTES = 100;
 const NO_PAYLOAD = new Uint8Array(0);
 
 export interface Checkpoint {
@@ -166,7 +166,10 @@ export class ModelLog {
 
   #logLead(): void {
     this.leadMs = this.aheadMs - this.clockErrorMs;
-    this.#append(EntryKind.tick, leadPayload(this.leadMs));
+    // The payload of this tick has 8 bytes for a jump of time, and 8 for the lead.
+    const payload = new Uint8Array(16);
+    writeSafeInteger(new DataView(payload.buffer), 8, this.leadMs);
+    this.#append(EntryKind.tick, payload);
   }
 
   #skip(poison: Entry): void {

@@ -2,6 +2,12 @@ import type { Bug } from '@smalti/simulation/plant';
 import { foundBy } from '../found-by.ts';
 
 const UPLOADER = 'packages/backup/src/archive/archive-uploader.ts';
+/** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */
+const ADOPTS_NEWER_CLAIMS = {
+  file: 'packages/backup/src/archive/own-history.ts',
+  find: 'isDisputed || ahead.has(claim)',
+  replace: 'isDisputed',
+};
 
 const uploads = async (seed: number) => (await (await import('./run.ts')).runArchive(seed)).problems;
 const restores = async (seed: number) =>
@@ -16,14 +22,17 @@ export const BUGS: readonly Bug[] = [
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
       },
+      also: [ADOPTS_NEWER_CLAIMS],
     },
     'indices-not-compared': {
       what: "A deposed leader's older checkpoint supersedes a generation with a newer one",
-      marks: { 'uploaded-index': 'Infinity' },
+      seed: 3,
+      marks: { 'uploaded-index': 'Infinity', 'day-order': 'checkpoints' },
+      also: [ADOPTS_NEWER_CLAIMS],
     },
     'stale-listing': {
       what: 'Retention decides on the listing from before the upload',
-      seed: 3,
+      seed: 12,
       file: UPLOADER,
       find: 'await this.#sweep(recorded, checkpoint, upload);',
       replace: `before.listing.generations = [...before.listing.generations.filter((each) => each !== generation), highest];
@@ -58,8 +67,8 @@ export const BUGS: readonly Bug[] = [
       symptom: /expired generations remain/,
     },
     'manifest-before-packs': {
-      what: 'The manifest is written while packs are in flight',
-      marks: { 'packs-in-flight': '[]' },
+      what: 'The manifest is written while packs are in flight, and nothing probes them',
+      marks: { 'packs-in-flight': '[]', 'packs-are-readable': 'true' },
       symptom: /a manifest lacks a pack/,
     },
     'index-before-pack': {
@@ -81,6 +90,7 @@ export const BUGS: readonly Bug[] = [
     },
     'packs-not-probed': {
       what: 'An upload relies on a pack that the store lists, but refuses to send',
+      seed: 4,
       marks: { 'packs-are-readable': 'true' },
       symptom: /a pack is refused/,
     },
@@ -123,6 +133,11 @@ export const BUGS: readonly Bug[] = [
       seed: 28,
       marks: { 'disputed-claim': 'false' },
     },
+    'foreign-future-adopted': {
+      what: 'A leader counts all states of another history as the common past',
+      seed: 2,
+      marks: { 'common-past': 'states.length' },
+    },
     'common-past-deleted': {
       what: 'Retention deletes the checkpoints from before a fork, which the other history needs',
       seed: 2,
@@ -138,10 +153,12 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(restores, /cannot be restored|restores to a state that no cluster had/, {
     'gap-offered': {
       what: 'A range spans a gap in the archived log',
+      seed: 10,
       marks: { 'range-end': 'Infinity' },
     },
     'checkpoint-off-path': {
       what: 'A restore joins a checkpoint with a path that does not follow it',
+      seed: 10,
       marks: { 'path-checkpoints': 'checkpoints' },
     },
     'time-selects-segment': {
@@ -168,6 +185,7 @@ export const BUGS: readonly Bug[] = [
     },
     'no-last-flush': {
       what: 'A leader that loses its quorum does not upload its last entries',
+      seed: 9,
       marks: { 'last-flush': 'null' },
       symptom: /the last committed entry is not archived/,
     },
@@ -175,22 +193,19 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(restores, /a point of the last day is lost/, {
     'last-day-not-kept': {
       what: 'Retention deletes generations of the last 24 hours',
+      seed: 2,
       marks: { 'last-day': '[]' },
     },
     'log-starts-late': {
       what: 'The kept log begins at the first checkpoint of the last 24 hours, instead of the one before',
+      seed: 2,
       marks: { 'log-start': '1 + lastBefore(starts, since(DAY_MS))' },
     },
     'drops-not-kept': {
       what: 'Retention deletes the state before a mistaken deletion',
+      seed: 3,
       marks: { 'kept-drops': '[]' },
       symptom: /the state before a drop in size is lost/,
-    },
-    'day-ends-with-highest-generation': {
-      what: 'An older checkpoint in a higher generation displaces the last one of its day',
-      seed: 10,
-      marks: { 'day-order': 'checkpoints' },
-      symptom: /the last checkpoint of a day is lost/,
     },
   }),
 ].map((bug) => ({ ...bug, maxSeeds: 300 }));

@@ -9,22 +9,12 @@ import {
   listCheckpoints,
   type Upload,
 } from '@smalti/backup';
-import {
-  ByteReader,
-  CheckpointCutter,
-  cursor,
-  itemSource,
-  type PartName,
-  SmaltiError,
-  textCodec,
-  toClusterId,
-  toGroupId,
-  toHex,
-} from '@smalti/core';
+import { ByteReader, SmaltiError, toHex } from '@smalti/core';
 import { nodeHasher as hasher } from '@smalti/platform-node';
 import { FaultyArchive } from '@smalti/simulation/faulty-archive';
 import { SimRandom, Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
+import { cutCheckpoint } from './model-log.ts';
 
 const NODES = 3;
 const CHECKPOINT_EVERY_MS = 4_000;
@@ -42,30 +32,11 @@ export interface ArchiveRun {
 
 /** Each checkpoint changes a third of the items. */
 function checkpointAt(index: number): Pick<Upload, 'manifest' | 'parts'> {
-  const items = Array.from({ length: 48 }, (_, i) => ({
-    key: textCodec.encode(`key ${100 + i}`),
-    value: new SimRandom(`${i} ${Math.floor((index + Math.floor(i / 16)) / 3)}`).bytes(100),
-  }));
-  const anchor = cursor(1, index);
-  const cutter = new CheckpointCutter({
-    header: {
-      format: { version: 1, minBytes: 256, targetBytes: 384, maxBytes: 512 },
-      cluster: toClusterId('c3'.repeat(16)),
-      group: toGroupId('a1'.repeat(32)),
-      anchor,
-      time: index * CHECKPOINT_EVERY_MS,
-      machine: { signature: 'test/items/1', version: 1 },
-      configuration: Uint8Array.of(1),
-    },
-    sections: new Map([['machine', itemSource(items)]]),
-    hasher,
-  });
-  const parts = new Map<PartName, Uint8Array>();
-  while (cutter.result === null) for (const { name, bytes } of cutter.step(65_536)) parts.set(name, bytes);
-  return {
-    manifest: { anchor, root: cutter.result.name, format: 1, bytes: cutter.result.bytes, agreed: true },
-    parts: { get: async (names) => names.map((name) => parts.get(name) ?? null) },
-  };
+  const values = Array.from({ length: 48 }, (_, i) =>
+    new SimRandom(`${i} ${Math.floor((index + Math.floor(i / 16)) / 3)}`).bytes(100),
+  );
+  const { manifest, parts } = cutCheckpoint(values, index, index * CHECKPOINT_EVERY_MS);
+  return { manifest, parts: { get: async (names) => names.map((name) => parts.get(name) ?? null) } };
 }
 
 /** Checks the raw objects after every change, without the code under test. */
