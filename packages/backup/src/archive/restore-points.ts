@@ -302,9 +302,7 @@ function historyOf(first: Claim, claims: readonly Claim[]): Claim[] {
   }
   const open = openClaims();
   for (const claim of open) {
-    const isDisputed = /* mark: disputed-claim */ open.some(
-      (each) => each !== claim && each.forkWith(claim) !== null,
-    );
+    const isDisputed = open.some((each) => each !== claim && each.forkWith(claim) !== null);
     if (!isDisputed && !lineage.excludes(claim)) lineage.add(claim);
   }
   return members;

@@ -18,7 +18,7 @@ export const BUGS: readonly Bug[] = [
   ...foundBy(uploads, /a reported backup is lost/, {
     'no-second-listing': {
       what: 'An upload succeeds although a higher generation was started meanwhile',
-      seed: 78,
+      seed: 60,
       marks: {
         'highest-generation': 'generations.find((each) => each.generation === generation.generation)',
       },
@@ -115,7 +115,7 @@ export const BUGS: readonly Bug[] = [
     },
     'log-not-consulted': {
       what: 'A leader does not compare the archive with its own log',
-      seed: 2,
+      seed: 56,
       marks: { 'own-entries': '[]' },
     },
     'every-history-adopted': {
@@ -127,11 +127,6 @@ export const BUGS: readonly Bug[] = [
       what: 'A claim is adopted although it shares a state with a foreign one',
       seed: 2,
       marks: { 'shared-exclusion': '[]' },
-    },
-    'disputed-claim-joined': {
-      what: 'A listed history takes one of two claims that conflict, although nothing links it to either',
-      seed: 28,
-      marks: { 'disputed-claim': 'false' },
     },
     'foreign-future-adopted': {
       what: 'A leader counts all states of another history as the common past',

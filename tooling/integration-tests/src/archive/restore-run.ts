@@ -134,7 +134,7 @@ class Operation {
 }
 
 export async function runRestores(seed: number): Promise<RestoreRun> {
-  // Archive listings and tree walks are long promise chains, which must end before the next timer fires.
+  // Archive listings and tree walks are long promise chains.
   const sim = new Simulation({ seed, microtaskTurns: 256 });
   const random = sim.random.fork('plan');
   const archive = new MemoryArchive({ clock: { wallNow: () => trueTimeOf(sim) } });
@@ -191,7 +191,8 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
     if (oracle.problems.size === 0) {
       const running = operations.filter(({ isEnded }) => !isEnded);
       for (const operation of running) operation.shutDown();
-      await sim.runFor(LAST_UPLOAD_MS);
+      // No timer is left that would let a long promise chain go on, so time passes in small steps.
+      for (let ms = 0; ms < LAST_UPLOAD_MS; ms += 10) await sim.runFor(10);
       await oracle.audit(true);
       if (running.some(({ cluster }) => !oracle.offered.has(cluster.log.points.at(-1) as Point)))
         oracle.problems.add('the last committed entry is not archived');
