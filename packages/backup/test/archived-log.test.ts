@@ -247,6 +247,21 @@ describe('retention', () => {
     expect(await restored(copy, histories[1] as ArchivedHistory, { index: 16 })).toBe(16);
   });
 
+  it("does not fill a gap in the original's history with the log of a copy", async () => {
+    const original = await established();
+    const copy = original.copy();
+    copy.write(6, 500);
+    original.write(5);
+    for (const each of [original, copy]) await each.uploadLog();
+    original.write(5);
+    original.checkpoint();
+    original.compact();
+    const newest = await original.backUp();
+    const history = (await historiesOf(original)).find(({ end }) => end.index > newest) as ArchivedHistory;
+    expect(await restored(original, history, null)).toBe(original.commit);
+    expect(await history.find({ index: copy.commit }, signal)).toBeNull();
+  });
+
   it('keeps both histories of a cluster that was rolled back', async () => {
     const original = await established();
     const rolledBack = original.copy();

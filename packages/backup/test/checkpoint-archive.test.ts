@@ -140,6 +140,15 @@ describe('retention', () => {
     return await bench.indices();
   }
 
+  it("keeps a day's last checkpoint, although a deposed leader uploads an earlier one after it", async () => {
+    const bench = new Bench({ packBytes: 1, retention: { generations: 1, days: 2 } });
+    for (const index of [2, 1, 3, 4]) {
+      const checkpoint = cut({ machine: items(3) }, { ...header(index), time: (index * 2 * DAY_MS) / 5 });
+      await bench.upload({ ...checkpoint, manifest: { ...checkpoint.manifest, bytes: 1 } });
+    }
+    expect(await bench.indices()).toEqual([2, 4]);
+  });
+
   it.each([
     [1, 0, [7]],
     [3, 0, [5, 6, 7]],

@@ -44,11 +44,11 @@ export interface MemberOptions extends ServerOptions {
   readonly maxMemoryBytes?: number;
   /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
   readonly notifyKeyspaceEvents?: string;
-  /** Back up every checkpoint to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from the AWS_* variables. */
+  /** Back up every checkpoint and the log to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from the AWS_* variables. */
   readonly archive?: string;
   /** Take a checkpoint for the archive at least this often while the state changes, such as 15m. Default: 900000. */
   readonly archiveEveryMs?: number | string;
-  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. Default: 2. */
+  /** How many of the newest generations the archive keeps. Each is a full copy with its increments. If this is set to 1 or 2, the other generations of the last 24 hours are not kept. Default: 2. */
   readonly archiveGenerations?: number;
   /** The number of previous days for which the archive also keeps the last checkpoint of the day. Default: 7. */
   readonly archiveDays?: number;
