@@ -7,7 +7,9 @@ export { type LoggedCalendar, type LogSource, LogUploader } from './archive/log-
 export type { HistoryEvidence } from './archive/own-history.ts';
 export { partArchive } from './archive/part-archive.ts';
 export {
+  type ArchivedCluster,
   ArchivedHistory,
+  listClusters,
   type RestorableRange,
   type RestorePoint,
   type RestoreTarget,

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { ArchivedHistory, CheckpointDownload, type RestoreTarget } from '../src/index.ts';
+import { ArchivedHistory, CheckpointDownload, listClusters, type RestoreTarget } from '../src/index.ts';
 import { CLUSTER, Replica, START, signal } from './replica.ts';
 
 const HOUR_MS = 3_600_000;
@@ -136,6 +136,23 @@ describe('the archived log', () => {
     expect(damaged.hasLostSegmentAfter(2)).toBe(true);
     await replica.copy().uploadLog();
     expect(await restored(replica, await historyOf(replica), null)).toBe(12);
+  });
+
+  it('is repaired with a warning if the archive was put back to an older copy', async () => {
+    const archive = new MemoryArchive();
+    const replica = await established(archive);
+    archive.objects.delete(segmentKeys(archive).at(-1) ?? '');
+    replica.write(3);
+    await replica.uploadLog();
+    replica.logUploader.refresh();
+    await replica.uploadLog();
+    expect(replica.warnings).toEqual([expect.stringContaining('has lost log entries after 7')]);
+    expect(await restored(replica, await historyOf(replica), null)).toBe(15);
+  });
+
+  it('dates a cluster by its last entry', async () => {
+    const { client } = await established();
+    expect(await listClusters(client, signal)).toEqual([{ cluster: CLUSTER, time: START + 10_000 }]);
   });
 
   it('reports a flipped bit, with the first index that it affects', async () => {

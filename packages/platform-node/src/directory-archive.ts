@@ -136,16 +136,8 @@ class DirectoryArchive implements CheckpointArchive {
     signal: AbortSignal,
   ): AsyncGenerator<ArchiveObject, void> {
     for (let last = ''; ; ) {
-      const entries = await this.#queue.run(signal, () =>
-        readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent),
-      );
-      const keys = (entries ?? [])
-        .filter(({ name }) => SEGMENT.test(name))
-        .map((entry) => folder + entry.name + (entry.isDirectory() ? '/' : ''))
-        .filter(
-          (key) => key > last && (key.startsWith(prefix) || (key.endsWith('/') && prefix.startsWith(key))),
-        )
-        .sort();
+      const found = await this.#queue.run(signal, () => this.#keysIn(folder, prefix));
+      const keys = found.filter((key) => key > last).sort();
       if (keys.length === 0) return;
       for (const key of keys) {
         last = key;
@@ -158,6 +150,26 @@ class DirectoryArchive implements CheckpointArchive {
         }
       }
     }
+  }
+
+  /** Returns the keys of a folder's entries that the prefix concerns; those of folders end in `/`. Links are followed, as in reads and writes. */
+  async #keysIn(folder: string, prefix: string): Promise<string[]> {
+    const entries = await readdir(join(this.location, folder), { withFileTypes: true }).catch(nullIfAbsent);
+    const keys: string[] = [];
+    for (const entry of entries ?? []) {
+      const key = folder + entry.name;
+      if (!SEGMENT.test(entry.name) || !(key.startsWith(prefix) || prefix.startsWith(`${key}/`))) continue;
+      const path = join(this.location, key);
+      const target = entry.isSymbolicLink() ? await stat(path).catch(nullIfAbsent) : entry;
+      if (target === null)
+        throw new SmaltiError(
+          'ARCHIVE_FAILED',
+          `${path} is a link to nothing; check that its volume is mounted`,
+        );
+      if (target.isDirectory()) keys.push(`${key}/`);
+      else if (key.startsWith(prefix)) keys.push(key);
+    }
+    return keys;
   }
 
   /**
@@ -192,7 +204,7 @@ class DirectoryArchive implements CheckpointArchive {
     const retryable = !PERMANENT_CODES.has(code);
     const advice = retryable
       ? 'check the volume and its free space'
-      : `use a directory that this user may write to${code === 'EROFS' ? READ_ONLY_ADVICE : ''}`;
+      : `use a directory that this user may read and write${code === 'EROFS' ? READ_ONLY_ADVICE : ''}`;
     const message = `${this.location}: ${what} failed (${code}); ${advice}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
   }

@@ -40,7 +40,7 @@ export interface LogSource {
   leadMs(): number;
   /** Dates the entries exactly, if the log has the changes of the lead. Without it, this node's clock estimates where the lead changed. */
   readonly calendar?: LoggedCalendar | undefined;
-  /** Called with the text of `gap` when a gap opens. */
+  /** Called when a gap opens, or the archive has lost entries. */
   warn(message: string): void;
 }
 
@@ -76,7 +76,7 @@ export class LogUploader {
     return this.#isRestorable ? (this.#tip?.last ?? null) : null;
   }
 
-  /** Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint. */
+  /** Makes the next upload check that the archive still has the log. Call it after the upload of a checkpoint, and from time to time. */
   refresh(): void {
     this.#checkpoints = null;
     this.#refreshes += 1;
@@ -168,9 +168,12 @@ export class LogUploader {
     const isListed = segments.some(({ id }) => id === known?.id);
     if (own === undefined && known !== undefined && (isListed || known.last < log.base))
       this.#noteGap(known, start);
+    const reached = own?.at(-1)?.last;
+    if (reached !== undefined && reached < (this.#tip?.last ?? 0))
+      this.#source.warn(`the archive has lost log entries after ${reached}: uploading them again`);
     this.#path = [...(own ?? [])];
     this.#tip = this.#path.at(-1) ?? null;
-    this.#isRestorable = false;
+    this.#isRestorable = this.#leadsFrom(checkpoints);
     if (refreshes === this.#refreshes) this.#checkpoints = checkpoints;
     return checkpoints;
   }

@@ -9,7 +9,7 @@ import {
   type LogPoint,
   listCluster,
 } from './claims.ts';
-import { type ArchivedCheckpoint, bytesOf } from './layout.ts';
+import { type ArchivedCheckpoint, bytesOf, listCheckpoints } from './layout.ts';
 import { checkpointsOn, endsOf, type Path, type Segment, shortName } from './log-layout.ts';
 import { readManifestObject } from './objects.ts';
 import { readSegment } from './segment.ts';
@@ -212,6 +212,26 @@ export class ArchivedHistory {
     }
     return stretches;
   }
+}
+
+/** A cluster in an archive, and the calendar time of its last archived entry or checkpoint. */
+export interface ArchivedCluster {
+  readonly cluster: ClusterId;
+  readonly time: number;
+}
+
+/**
+ * Lists the clusters that have a checkpoint, the one with the newest backup last. Checkpoints alone would not show that order, because a
+ * restored cluster begins with an old one.
+ * @throws SmaltiError `ARCHIVE_FAILED`, `STORAGE_VERSION`.
+ */
+export async function listClusters(client: ArchiveClient, signal: AbortSignal): Promise<ArchivedCluster[]> {
+  const clusters: ArchivedCluster[] = [];
+  for (const cluster of new Set((await listCheckpoints(client, signal)).map((each) => each.cluster))) {
+    const histories = await ArchivedHistory.list(client, cluster, signal);
+    clusters.push({ cluster, time: Math.max(0, ...histories.map(({ end }) => end.time)) });
+  }
+  return clusters.sort((a, b) => a.time - b.time);
 }
 
 /** A state in an archive: a checkpoint, and the entries that lead from it to `index`. */

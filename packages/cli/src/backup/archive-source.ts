@@ -7,6 +7,7 @@ import {
   CheckpointDownload,
   type LogPoint,
   listCheckpoints,
+  listClusters,
   type RestorePoint,
 } from '@smalti/backup';
 import { SmaltiError, silentLogger } from '@smalti/core';
@@ -78,7 +79,7 @@ export class ArchiveSource {
     throw new UsageError(
       '--cluster',
       source.cluster,
-      `is not in the archive, which has ${clustersOf(checkpoints)}`,
+      `is not in the archive, which has ${await clustersIn(client)}`,
     );
   }
 
@@ -115,6 +116,10 @@ export class ArchiveSource {
       if (!(error instanceof SmaltiError)) throw error;
       const advice = adviceOn(error, history, point);
       if (advice === null) throw error;
+      if (await this.#isDeleted(point)) {
+        const message = `${this.location}: the state at index ${point.index} was deleted while it was read, as the retention of a running cluster does; run the command again`;
+        throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true, cause: error });
+      }
       throw new SmaltiError(error.code, `${error.message}; ${advice}`, {
         cause: error,
         details: error.details,
@@ -144,6 +149,16 @@ export class ArchiveSource {
     throw damage;
   }
 
+  /** Returns true if a new listing has no way from the point's checkpoint to its index. */
+  async #isDeleted({ checkpoint, index }: RestorePoint): Promise<boolean> {
+    const { cluster, generation, root } = checkpoint;
+    for (const history of await ArchivedHistory.list(this.#client, cluster, signal)) {
+      const same = history.checkpoints.filter((each) => each.generation === generation && each.root === root);
+      if ((await history.find({ index }, signal, same)) !== null) return false;
+    }
+    return true;
+  }
+
   #selectsCheckpoint(): boolean {
     return SELECTORS.some((name) => this.#source[name] !== undefined);
   }
@@ -157,7 +172,7 @@ export class ArchiveSource {
       throw new UsageError(
         '--cluster',
         undefined,
-        `is missing: ${this.location} has ${clustersOf(this.checkpoints)}`,
+        `is missing: ${this.location} has ${await clustersIn(this.#client)}`,
       );
     const { at, generation, root, to } = this.#source;
     const matchesOf = ({ checkpoints }: ArchivedHistory): ArchivedCheckpoint[] =>
@@ -227,11 +242,9 @@ function historyFlagsOf(histories: readonly ArchivedHistory[]): string {
   return histories.map(({ name, end }) => `--history ${name}, which ends at ${showPoint(end)}`).join(', or ');
 }
 
-function clustersOf(checkpoints: readonly ArchivedCheckpoint[]): string {
-  const newest = new Map(checkpoints.map((each) => [each.cluster, each]));
-  return [...newest.values()]
-    .map((each) => `cluster ${each.cluster} (last checkpoint ${timeOf(each)})`)
-    .join(', ');
+async function clustersIn(client: ArchiveClient): Promise<string> {
+  const clusters = await listClusters(client, signal);
+  return clusters.map((each) => `cluster ${each.cluster} (last backup ${timeOf(each)})`).join(', ');
 }
 
 /** Returns the command-line flags that select a checkpoint, for each of the newest few `checkpoints`. */

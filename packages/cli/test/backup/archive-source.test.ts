@@ -92,6 +92,16 @@ describe('the checkpoint that a command reads from an archive', () => {
     await expect(verify({ to: { index: 15 } })).rejects.toThrow(/--to.*not in a range.*index 10.*index 20/);
   });
 
+  it('is not called corrupt if retention deletes it while it is read', async () => {
+    await upload(10);
+    const [manifest = ''] = await manifestKeys();
+    const archive = directoryArchive(directory);
+    const get = archive.get.bind(archive);
+    archive.get = (key, range) =>
+      key.includes('/packs/') ? client.delete(manifest, signal).then(() => null) : get(key, range, signal);
+    await expect(verify({ archive })).rejects.toThrow(/index 10 was deleted while it was read.*again/);
+  });
+
   it('is reported as missing in an empty archive', async () => {
     await expect(verify()).rejects.toThrow(/has no checkpoints/);
   });

@@ -5,6 +5,8 @@ import type { Platform } from '@smalti/raft';
 const UPLOAD_EVERY_MS = 10_000;
 /** How often the leader of an idle group checks that the archive is unchanged. */
 const IDLE_CHECK_MS = 60_000;
+/** How often the leader of a busy group lists the log, because one lost segment makes all later ones useless. */
+const LIST_EVERY_MS = 60_000;
 
 export interface LogArchiverDeps {
   readonly uploader: Pick<LogUploader, keyof LogUploader>;
@@ -27,6 +29,8 @@ export class LogArchiver {
   #rounds = Promise.resolve();
   #openRounds = 0;
   #nextAt = 0;
+  /** When the first segment since the last listing was sent; null if there is none. */
+  #unlistedSince: number | null = null;
   #checkedAt = Number.NEGATIVE_INFINITY;
 
   constructor(deps: LogArchiverDeps) {
@@ -49,6 +53,7 @@ export class LogArchiver {
   /** Makes the next check upload the log, and verify that it follows a checkpoint in the archive. */
   refresh(): void {
     this.#deps.uploader.refresh();
+    this.#unlistedSince = null;
     this.hurry();
   }
 
@@ -75,7 +80,12 @@ export class LogArchiver {
     this.#nextAt = startedAt + Math.min(UPLOAD_EVERY_MS, everyMs);
     try {
       signal.throwIfAborted();
+      if (startedAt - (this.#unlistedSince ?? startedAt) >= LIST_EVERY_MS) {
+        uploader.refresh();
+        this.#unlistedSince = null;
+      }
       await uploader.upload(signal);
+      if (uploader.uploadedSegments > sent) this.#unlistedSince ??= startedAt;
       const isIdle = uploader.uploadedSegments === sent && this.error === null;
       if (isIdle && startedAt - this.#checkedAt < IDLE_CHECK_MS) return;
       this.#checkedAt = startedAt;

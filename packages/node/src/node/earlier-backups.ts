@@ -1,6 +1,6 @@
 /** Finds the backups of earlier clusters in a node's archive, so that an operator does not mistake an empty cluster for the lost one. */
 import { resolve } from 'node:path';
-import { ArchiveClient, type ArchivedCheckpoint, listCheckpoints } from '@smalti/backup';
+import { ArchiveClient, type ArchivedCluster, listClusters } from '@smalti/backup';
 import type { CheckpointArchive, Timer } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
 import { isS3Url, openArchive } from '../archive/open-archive.ts';
@@ -22,7 +22,7 @@ export class EarlierBackups implements KvEarlierBackups {
   readonly #ports: Ports;
   readonly #ownCluster: () => string | null;
   readonly #closed = new AbortController();
-  #listing: Promise<readonly ArchivedCheckpoint[]> | null = null;
+  #listing: Promise<readonly ArchivedCluster[]> | null = null;
   #retry: Timer | null = null;
   /** Why there is no listing yet. */
   #problem = 'it has not answered in time';
@@ -60,12 +60,13 @@ export class EarlierBackups implements KvEarlierBackups {
     const listing = await this.#listing;
     const own = this.#ownCluster();
     const others = listing.filter(({ cluster }) => cluster !== own);
-    if (others.length === 0) return null;
-    const { cluster, time } = others.reduce((newest, each) => (each.time >= newest.time ? each : newest));
-    const more = new Set(others.map((each) => each.cluster)).size - 1;
+    const newest = others.at(-1);
+    if (newest === undefined) return null;
+    const { cluster, time } = newest;
+    const more = others.length - 1;
     const rest = more === 0 ? '' : `, and of ${more} more, which smalti verify --list shows`;
     return (
-      `the archive ${this.#archive.location} has backups of cluster ${cluster} (last checkpoint ${new Date(time).toISOString()})${rest}. ` +
+      `the archive ${this.#archive.location} has backups of cluster ${cluster} (last backup ${new Date(time).toISOString()})${rest}. ` +
       'To get that data back, stop all nodes, move their data directories aside, restore one node, and start all as usual' +
       restoreAdvice(this.#settings, cluster)
     );
@@ -90,9 +91,9 @@ export class EarlierBackups implements KvEarlierBackups {
     this.#retry?.cancel();
   }
 
-  #list(listed: (checkpoints: readonly ArchivedCheckpoint[]) => void, retryMs: number): void {
+  #list(listed: (clusters: readonly ArchivedCluster[]) => void, retryMs: number): void {
     const { signal } = this.#closed;
-    listCheckpoints(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
+    listClusters(new ArchiveClient(this.#archive, this.#ports, 1), signal).then(listed, (error: Error) => {
       if (signal.aborted) return;
       this.#problem = error.message;
       const again = () => this.#list(listed, Math.min(MAX_RETRY_MS, 2 * retryMs));

@@ -20,6 +20,7 @@ class Bench {
   isArchiveDown = false;
   isArchiveHanging = false;
   leases = 0;
+  listings = 0;
   /** The last log index that a restore reaches. */
   archived = 0;
   readonly warnings: string[] = [];
@@ -30,7 +31,7 @@ class Bench {
   readonly #ports = this.sim.node('n1').ports;
   readonly #times = new Map<number, number>();
 
-  constructor(memory: ArchiveMemory) {
+  constructor(memory: ArchiveMemory, everyMs = EVERY_MS) {
     const lease = () => {
       this.leases += 1;
       return { renew: () => {}, release: () => this.leases-- };
@@ -42,7 +43,7 @@ class Bench {
       uploadedSegments: 0,
       restorableIndex: null as number | null,
       gap: null,
-      refresh: () => {},
+      refresh: () => this.listings++,
       upload: async () => {
         const commit = this.written;
         if (this.uploaded.length === 0 || commit === this.archived) return;
@@ -72,7 +73,7 @@ class Bench {
         hasChanged: async () => false,
         upload: (upload: Upload) => this.#upload(upload),
       }) as unknown as ArchiveUploader,
-      everyMs: EVERY_MS,
+      everyMs,
       platform: { ...this.#ports, logger } as unknown as Platform,
     });
   }
@@ -178,6 +179,17 @@ describe('the log of a leader', () => {
       await bench.sim.runFor(1_000);
       expect(bench.written - bench.archived).toBeLessThanOrEqual(12);
     }
+  });
+
+  it('is listed again within 80 seconds of a write, but not while the group is idle', async () => {
+    const bench = new Bench(await ArchiveMemory.open(''), 3_600_000);
+    await bench.sim.runFor(300_000);
+    const { listings } = bench;
+    bench.written = 2;
+    await bench.sim.runFor(80_000);
+    expect(bench.listings).toBe(listings + 1);
+    await bench.sim.runFor(300_000);
+    expect(bench.listings).toBe(listings + 1);
   });
 
   it('is uploaded once more when the leader steps down', async () => {

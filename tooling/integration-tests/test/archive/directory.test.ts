@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdtempSync, openSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,6 +51,18 @@ it('a directory takes all times from its files, not from the clock of the node',
   expect(await readdir(join(directory, '.tmp'))).toEqual(['in-flight']);
   const { value } = await archive.list('a', signal)[Symbol.asyncIterator]().next();
   expect(value).toEqual({ key: 'a', bytes: 1, storedAt: past.getTime() });
+});
+
+it('a directory lists the objects behind a link, and fails if the link leads nowhere', async () => {
+  const [directory = '', other = ''] = [1, 2].map(() => mkdtempSync(join(tmpdir(), 'smalti-archive-')));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  symlinkSync(other, join(directory, 'log'));
+  const archive = directoryArchive(directory);
+  const first = () => archive.list('log/a/', signal)[Symbol.asyncIterator]().next();
+  await archive.put('log/a/b', Uint8Array.of(1), signal);
+  expect((await first()).value).toMatchObject({ key: 'log/a/b' });
+  rmSync(other, { recursive: true });
+  await expect(first()).rejects.toThrow(/log is a link to nothing/);
 });
 
 it('a directory that hangs leaves threads for the disk of the node', async () => {
