@@ -1,4 +1,3 @@
-import type { SrvRecord } from 'node:dns';
 import type { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
@@ -107,11 +106,11 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
  * A failure for `name` itself does not end the search, because servers often forward a short name to one that refuses it. A failure in a
  * search domain does, because a later domain may hold another cluster's service.
  */
-export async function searchServices(
-  query: (name: string) => Promise<SrvRecord[]>,
+export async function searchServices<Service>(
+  query: (name: string) => Promise<Service[]>,
   name: string,
   domains: readonly string[],
-): Promise<SrvRecord[]> {
+): Promise<Service[]> {
   const asGiven = query(name);
   let records = await asGiven.catch(() => []);
   for (const domain of domains) if (records.length === 0) records = await query(`${name}.${domain}`);

@@ -12,7 +12,7 @@ export const PORTLESS_ID = 'local';
  * The key from which the group id is derived if the program supplies no key. This key is public, so a node with a peer port uses it only
  * to find its log, and never accepts it from a peer.
  */
-export const PORTLESS_KEY = new TextEncoder().encode('smalti: a group without a port');
+export const PORTLESS_KEY: Uint8Array = new TextEncoder().encode('smalti: a group without a port');
 
 /** A placeholder for this node's address in `peers`, which must not be empty. It is never recorded or dialled. */
 export const NO_ADDRESS = 'none';
