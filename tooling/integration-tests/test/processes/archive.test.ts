@@ -77,12 +77,14 @@ describe('a cluster with an archive in a bucket', { ...needs('seaweedfs'), timeo
     return Number(new RegExp(`^${name}(?:{.*})? (.+)$`, 'm').exec(body)?.[1]);
   }
 
-  /** Resolves when the age of the last backup shows that the backup contains all writes so far. */
+  /** Resolves when the age of the last backup shows that it contains all writes so far, and a checkpoint has them too. */
   async function backedUp(): Promise<void> {
     const since = performance.now();
     await until('the writes are archived', async () => {
       const elapsedMs = performance.now() - since;
-      return ((await archiveOf(leader)).ageMs ?? Number.POSITIVE_INFINITY) < elapsedMs;
+      const { ageMs, index, logIndex } = await archiveOf(leader);
+      // The entry that records the agreement on a checkpoint follows it.
+      return (ageMs ?? Number.POSITIVE_INFINITY) < elapsedMs && (logIndex ?? 0) <= (index ?? 0) + 1;
     });
   }
 
