@@ -6,7 +6,7 @@ import { Cluster, type ClusterNode, Operator, PROGRAM, QUICK } from '@smalti/int
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { wentBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
@@ -26,6 +26,20 @@ import {
 import { goneFrom } from '../../src/surface/form.ts';
 import { seeSurface } from '../../src/surface/see.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
+
+/**
+ * The data is opened an hour after the newest of it was written, whatever today's date is. Some of it expires by design, such as the
+ * totals of a job queue.
+ */
+const OFFSET_MS = Date.UTC(2026, 11, 27, 15) - Date.now();
+const realNow = Date.now;
+Date.now = () => realNow() + OFFSET_MS;
+const shiftClock = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${OFFSET_MS};`);
+vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,${shiftClock}`);
+afterAll(() => {
+  Date.now = realNow;
+  vi.unstubAllEnvs();
+});
 
 /** Checks collections, locks and jobs through today's library, from an observer that then leaves. */
 async function checkThroughLibrary(cluster: Cluster, stored: readonly Stored[]): Promise<void> {
