@@ -6,15 +6,23 @@ const MAX_COMPRESSED_FRACTION = 0.9;
 const INCOMPRESSIBLE_FACTOR = 4;
 /** The delay of a smaller message shows the link's latency, and not its rate. */
 const MIN_TIMED_BYTES = 32 * 1024;
-/** From this rate, 400 Mbit/s, a link is about as fast as deflate, and as a node that verifies and stores what it receives. */
-const FAST_BYTES_PER_MS = 50_000;
+/** From this rate, 320 Mbit/s, a link is about as fast as a node that decompresses, verifies and stores what it receives. */
+const FAST_BYTES_PER_MS = 40_000;
 /**
  * After a message that arrived fast, this multiple of its size is sent uncompressed. A busy receiver delays most receipts, so one fast
  * message must outweigh many slow ones. A slow link may let a small burst pass, so the effect is proportional to the size.
  */
 const FAST_FACTOR = 32;
-/** The maximum number of awaited receipts. The oldest is forgotten first. */
-const MAX_AWAITED_RECEIPTS = 64;
+/**
+ * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES` have arrived at this rate,
+ * 120 Mbit/s, plain messages are tried for `TRIAL_BYTES`, once in every `TRIAL_EVERY_BYTES` on the wire.
+ */
+const PROMISING_BYTES_PER_MS = 15_000;
+const MIN_PROMISING_BYTES = 192 * 1024;
+const TRIAL_BYTES = 6 * 1024 * 1024;
+const TRIAL_EVERY_BYTES = 16 * 1024 * 1024;
+/** The number of timed messages that are remembered. */
+const MAX_TIMED_MESSAGES = 64;
 const MAX_RECEIPT_ID = 0xffff_ffff;
 
 /**
@@ -24,7 +32,10 @@ const MAX_RECEIPT_ID = 0xffff_ffff;
 export class CompressionPolicy {
   /** The bytes that remain to be sent before compression resumes. */
   #plainBytes = 0;
-  readonly #awaited = new Map<number, { readonly bytes: number; readonly sentAt: number }>();
+  /** The last messages that asked for a receipt, oldest first. `offset` is the value of `#sentBytes` before each. */
+  readonly #timed: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
+  #sentBytes = 0;
+  #nextTrialAt = 0;
   #nextId = 1;
 
   shouldCompress(bytes: number): boolean {
@@ -46,20 +57,28 @@ export class CompressionPolicy {
   /** Records that the transport has accepted a message of this size. */
   sent(bytes: number, now: number): void {
     this.#plainBytes = Math.max(0, this.#plainBytes - bytes);
+    const offset = this.#sentBytes;
+    this.#sentBytes += bytes;
     const id = this.receiptFor(bytes);
     if (id === undefined) return;
     this.#nextId = (id % MAX_RECEIPT_ID) + 1;
-    this.#awaited.set(id, { bytes, sentAt: now });
-    if (this.#awaited.size > MAX_AWAITED_RECEIPTS)
-      this.#awaited.delete(this.#awaited.keys().next().value as number);
+    if (this.#timed.push({ id, bytes, offset, sentAt: now }) > MAX_TIMED_MESSAGES) this.#timed.shift();
   }
 
-  /** Records a receipt. An unknown id is ignored. */
+  /** Records a receipt, which covers all earlier messages too. An unknown id is ignored. */
   receipted(id: number, now: number): void {
-    const message = this.#awaited.get(id);
-    this.#awaited.delete(id);
-    if (message !== undefined && message.bytes >= (now - message.sentAt) * FAST_BYTES_PER_MS)
-      this.#pauseFor(message.bytes * FAST_FACTOR);
+    const message = this.#timed.find((each) => each.id === id);
+    if (message === undefined) return;
+    const end = message.offset + message.bytes;
+    const reaches = (bytesPerMs: number, minBytes = 1): boolean =>
+      this.#timed.some(
+        ({ offset, sentAt }) => end - offset >= Math.max(minBytes, (now - sentAt) * bytesPerMs),
+      );
+    if (reaches(FAST_BYTES_PER_MS)) this.#pauseFor(message.bytes * FAST_FACTOR);
+    else if (this.#sentBytes >= this.#nextTrialAt && reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)) {
+      this.#pauseFor(TRIAL_BYTES);
+      this.#nextTrialAt = this.#sentBytes + TRIAL_EVERY_BYTES;
+    }
   }
 
   #pauseFor(bytes: number): void {

@@ -155,6 +155,31 @@ describe('sending', () => {
     expect(bench.countPlain(100_000)).toBe(count);
   });
 
+  it('times a run of messages as a whole', () => {
+    const bench = new Bench();
+    for (let i = 0; i < 10; i++) bench.send(1, 100_000, false);
+    bench.now += 25;
+    bench.channel.receipted(10);
+    expect(bench.countPlain(100_000)).toBe(32);
+  });
+
+  it.each([
+    [13, 63],
+    [14, 0],
+  ])('after a receipt for 200 kB within %i ms tries %i plain messages, once', (delayMs, count) => {
+    const bench = new Bench();
+    bench.send(1, 200_000, false);
+    bench.now += delayMs;
+    bench.channel.receipted(1);
+    for (let i = 0; i < count; i++) bench.send(1, 100_000);
+    expect(bench.jobs).toEqual([]);
+    bench.now += 1_000;
+    bench.send(1, 200_000, false);
+    bench.now += delayMs;
+    bench.channel.receipted(count + 2);
+    expect(bench.countPlain(100_000)).toBe(0);
+  });
+
   it('ignores a receipt that it does not await', () => {
     const bench = new Bench();
     for (let i = 0; i < 65; i++) bench.send(1, 40_000, false);
