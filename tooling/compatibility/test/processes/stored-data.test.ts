@@ -2,7 +2,14 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toGroupId, toPeerId } from '@smalti/core';
-import { Cluster, type ClusterNode, Operator, PROGRAM, QUICK } from '@smalti/integration-tests/processes';
+import {
+  Cluster,
+  type ClusterNode,
+  Operator,
+  PROGRAM,
+  QUICK,
+  until,
+} from '@smalti/integration-tests/processes';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { wentBack } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
@@ -122,6 +129,13 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
 
   it('answers programs and operators as the release did', async () => {
     const then = JSON.parse(readFileSync(keptFile(release, 'surface.json'), 'utf8'));
+    // A new leader exports the metrics of its archive only once it has listed that.
+    const n1 = cluster.node('n1');
+    if ((await cluster.leader()) !== n1) await new Operator(cluster).does('transfer', 'n1');
+    await until('n1 knows its archive', async () => {
+      const { archive } = (await n1.status()) as { archive?: { ageMs: number | null } | null };
+      return archive?.ageMs !== null;
+    });
     // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
     const found = goneFrom(then, await seeSurface(release, cluster));
