@@ -120,10 +120,14 @@ export class ArchiveSource {
         const message = `${this.location}: the state at index ${point.index} was deleted while it was read, as the retention of a running cluster does; run the command again`;
         throw new SmaltiError('ARCHIVE_FAILED', message, { retryable: true, cause: error });
       }
-      throw new SmaltiError(error.code, `${error.message}; ${advice}`, {
-        cause: error,
-        details: error.details,
-      });
+      throw new SmaltiError(
+        error.code,
+        `${error.message}. Only the download may be damaged, so run the command again; if that fails too, ${advice}`,
+        {
+          cause: error,
+          details: error.details,
+        },
+      );
     }
   }
 

@@ -83,7 +83,7 @@ describe('the checkpoint that a command reads from an archive', () => {
   it('is never replaced by an older one if it is damaged', async () => {
     for (const index of [10, 20]) await upload(index);
     await client.put((await manifestKeys()).at(-1) ?? '', Uint8Array.of(1), signal);
-    await expect(verify()).rejects.toThrow(/index 20 is damaged.*try --at 10 /);
+    await expect(verify()).rejects.toThrow(/index 20 is damaged.*run the command again.*try --at 10 /);
   });
 
   it('is never replaced by a nearby one if --to lies in no range', async () => {

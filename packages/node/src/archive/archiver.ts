@@ -149,14 +149,17 @@ export class Archiver {
     const isArchived = (): boolean => (last?.log.restorableIndex ?? 0) >= commit();
     const hasSuccessor = last?.hasSuccessor === true || this.#knowsOtherLeader();
     // A successor takes over the backups, so a rolling restart need not wait for a store that is failing.
-    if (last !== null && !isArchived() && !(hasSuccessor && (last.log.error ?? client.trouble) !== null)) {
-      let timer: Timer | undefined;
-      const late = new Promise<void>((resolve) => {
-        timer = platform.clock.setTimer(LAST_UPLOAD_MS, resolve);
-      });
-      await Promise.race([this.#uploadRest(last, isArchived), late]);
-      timer?.cancel();
-      if (!isArchived() && !hasSuccessor) {
+    if (last !== null && !isArchived()) {
+      if (!hasSuccessor || (last.log.error ?? client.trouble) === null) {
+        let timer: Timer | undefined;
+        const late = new Promise<void>((resolve) => {
+          timer = platform.clock.setTimer(LAST_UPLOAD_MS, resolve);
+        });
+        await Promise.race([this.#uploadRest(last, isArchived), late]);
+        timer?.cancel();
+      }
+      // The successor uses the same store, so a request that fails or hangs now would fail there too.
+      if (!isArchived() && (!hasSuccessor || client.trouble !== null)) {
         const reason = last.error ?? last.log.error ?? client.trouble ?? 'the upload did not finish in time';
         const fields = {
           archivedIndex: last.log.restorableIndex ?? last.uploaded,

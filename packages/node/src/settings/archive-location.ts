@@ -31,13 +31,17 @@ export function s3UrlIn(location: string): string | null {
 export function whyNoPath(location: string): string | null {
   if (/^\.[/\\]/.test(location)) return null;
   const bare = location.replaceAll(WRAPPING, '');
-  const exists = existsSync(location);
   const [, rule] = REMOTE_FORMS.find(([form]) => form.test(bare)) ?? [];
   if (rule !== undefined)
-    return exists
+    return existsSync(location)
       ? `${rule}. A local folder of this name exists; to use it, give a path that starts with ./`
       : rule;
-  if (exists) return null;
+  // Only a doubtful location is looked up. A hung network mount would block the call, and with it the start of the node.
+  const doubt = doubtAbout(location, bare);
+  return doubt === null || existsSync(location) ? null : doubt;
+}
+
+function doubtAbout(location: string, bare: string): string | null {
   if (/[?;]\w+=/.test(bare)) return `has parameters, but is not a URL: ${S3_FORM}`;
   if (/^(undefined|null|true|false|none|off)(\/|$)/i.test(bare))
     return 'is not a location: give a directory or s3://bucket/prefix, or omit the setting';
