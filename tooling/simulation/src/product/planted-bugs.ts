@@ -45,7 +45,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'watch-resumes-in-other-history',
-    seed: 4,
+    seed: 296,
     ...seedsWith(({ workloads, restores }) => workloads.includes('watches') && restores),
     what: 'a watch resumes after a restore at a position of the old cluster',
     marks: { 'position-is-foreign': 'false' },
