@@ -411,7 +411,8 @@ export class Calls {
     const cause = link.isUp ? `waiting for ${link.url}` : `without a connection (${link.trouble})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
     const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;
-    this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown' }));
+    const details = code === 'TIMEOUT' ? { reason: 'unanswered' } : {};
+    this.#fail(call, new SmaltiError(code, text, { outcome, retryable: outcome !== 'unknown', details }));
   }
 
   #fail(call: Call, error: SmaltiError): void {

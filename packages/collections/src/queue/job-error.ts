@@ -1,3 +1,5 @@
+import { type ErrorCode, SmaltiError } from '@smalti/core';
+
 /** The error of a failed job, as plain data. Long texts are cut off. */
 export interface JobError {
   readonly name: string;
@@ -21,6 +23,8 @@ export interface Failure {
   readonly error: JobError | undefined;
   /** True if the job must not be retried. */
   readonly isUnrecoverable: boolean;
+  /** Set if the attempt failed only because the group lacked memory or a quorum. The attempt is then not counted. */
+  readonly refusal?: SmaltiError | undefined;
 }
 
 /** These limits bound the size of a dead job. Nested errors get a quarter of each length limit. */
@@ -29,6 +33,9 @@ const MAX_STACK_LENGTH = 2_000;
 const MAX_NAME_LENGTH = 100;
 const MAX_NESTED_ERRORS = 7;
 
+/** The errors of a call that found no leader, or whose leader lost its majority. */
+const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME'];
+
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
 export function failureOf(thrown: unknown): Failure {
   const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
@@ -36,7 +43,8 @@ export function failureOf(thrown: unknown): Failure {
   // Check the name too, to recognize errors that were created by another copy of this package.
   const isUnrecoverable =
     error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);
-  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable };
+  const refusal = isUnrecoverable ? undefined : refusalIn(thrown);
+  return { reason: reason.slice(0, MAX_MESSAGE_LENGTH), error, isUnrecoverable, refusal };
 }
 
 /** Returns the failure for a reason that the caller has given as text. */
@@ -53,6 +61,21 @@ export function isInterruption(thrown: unknown, reason: unknown): boolean {
     if (code === 'ABORTED' || code === 'GROUP_CLOSED' || code === 'LOCK_LOST') return true;
   }
   return false;
+}
+
+/** Returns the error, or the first of its causes, with which the group has refused a call for lack of memory or of a quorum. */
+export function refusalIn(thrown: unknown): SmaltiError | undefined {
+  let error = thrown;
+  for (let depth = 0; depth <= MAX_NESTED_ERRORS && error != null; depth++, error = field(error, 'cause'))
+    if (attempt(() => error instanceof SmaltiError && isRefusal(error), false)) return error as SmaltiError;
+  return undefined;
+}
+
+function isRefusal({ code, outcome, details }: SmaltiError): boolean {
+  // A mirror that exceeds its own `maxBytes` has this code too, but no outcome.
+  if (code === 'OUT_OF_MEMORY') return outcome === 'not-applied';
+  // Most timeouts, such as that of a lock which others hold, have nothing to do with the group.
+  return code === 'TIMEOUT' ? details.reason === 'unanswered' : NO_QUORUM_CODES.includes(code);
 }
 
 function describe(thrown: unknown, share: number, budget: { left: number }): JobError {

@@ -16,7 +16,8 @@ import { onAbort } from '../waiting/abort.ts';
 import { continuous } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import type { Completions } from './completions.ts';
-import { type Failure, failureOf } from './job-error.ts';
+import { type Failure, failureOf, refusalIn } from './job-error.ts';
+import { noteRefusal } from './refusals.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
@@ -28,6 +29,7 @@ export class JobLease {
   /** The options that apply to this job. */
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
+  readonly #takenAt: number;
   readonly #unregister: (() => void)[];
   /** Most handlers never read the signal, so it is created on demand. */
   #controller: AbortController | null = null;
@@ -54,6 +56,7 @@ export class JobLease {
     this.id = shownId(job.id);
     this.terms = terms;
     this.#shutdown = shutdown;
+    this.#takenAt = sentAt;
     this.#until = sentAt + SAFE_SHARE * terms.leaseMs;
     this.#watchExpiry();
     this.#unregister = [
@@ -146,7 +149,12 @@ export class JobLease {
         timer.cancel();
         // Synchronous work keeps the timer from firing.
         if (elapsedMs > limitMs) expire();
-        return /* mark: is-overdue */ overdue === undefined ? resolve(outcome) : reject(overdue);
+        if (/* mark: is-overdue */ overdue === undefined) return resolve(outcome);
+        // Waiting for a quorum may be what took the time.
+        outcome.then(
+          () => reject(overdue),
+          (thrown) => reject(refusalIn(thrown) ?? overdue),
+        );
       });
     });
   }
@@ -187,8 +195,13 @@ export class JobLease {
     }
   }
 
-  /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. */
+  /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A refusal costs no attempt. */
   fail(delayMs: number, failure: Failure, options: CallOptions): Promise<void> {
+    const { refusal } = failure;
+    if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
+      const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
+      return this.#settle(() => this.#send(back, options));
+    }
     const isLast =
       /* mark: is-unrecoverable */ failure.isUnrecoverable || this.failures + 1 >= this.terms.attempts;
     const reason = toStored(failure.reason, 'the reason');

@@ -21,7 +21,8 @@ export interface RetryOptions extends CallOptions {
   readonly reason?: string;
   /**
    * The error of the attempt. It is stored if the job moves to the dead-letter queue, and supplies the reason if `reason` is not given.
-   * An `UnrecoverableError` moves the job to the dead-letter queue without further attempts.
+   * An `UnrecoverableError` moves the job to the dead-letter queue without further attempts. If the group has refused a call for lack
+   * of memory or of a quorum, the attempt is not counted.
    */
   readonly error?: unknown;
 }

@@ -1,6 +1,6 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import { effectiveTerms, type JobBackoff, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
-import { wholeNumber } from '../typed/options.ts';
+import { badOption, wholeNumber } from '../typed/options.ts';
 import { isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
@@ -25,6 +25,11 @@ export interface WorkOptions extends QueueLimits {
    * each attempt up to five minutes. The `backoff` that a producer has set overrides it.
    */
   readonly retryMs?: number | ((attempt: number) => number);
+  /**
+   * What happens to a handler that ignores `job.signal` after its time limit. With `wait`, the default, it counts against `concurrency` until
+   * it ends. With `abandon`, the worker stops counting it when its attempt has failed, so any number of such handlers can pile up.
+   */
+  readonly onTimeLimit?: 'wait' | 'abandon';
 }
 
 export const WORK_OPTIONS: OptionNames<WorkOptions> = {
@@ -32,6 +37,7 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
   signal: true,
   concurrency: true,
   retryMs: true,
+  onTimeLimit: true,
 };
 
 /** Handles one job. What it returns is the job's result. */
@@ -65,6 +71,7 @@ export class Worker<V> {
   readonly #handler: Work<V>;
   readonly #concurrency: number;
   readonly #retryMs: WorkOptions['retryMs'];
+  readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
   readonly #limits: ReturnType<typeof configureCommand>;
   readonly #stop: AbortSignal;
@@ -88,6 +95,10 @@ export class Worker<V> {
     this.#handler = handler;
     this.#concurrency = wholeNumber(taker.at.where, 'concurrency', options.concurrency ?? 1, 1);
     this.#retryMs = options.retryMs;
+    const onTimeLimit = options.onTimeLimit ?? 'wait';
+    if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
+      throw badOption(taker.at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
+    this.#abandonsHandlers = onTimeLimit === 'abandon';
     this.#defaults = options.defaults;
     this.#limits = configureCommand(taker.at, options);
     this.#stop = options.signal;
@@ -210,7 +221,7 @@ export class Worker<V> {
     try {
       const result = await (limitMs === 0
         ? run()
-        : lease.withinTimeLimit(limitMs, run, (ended) => this.#countUntil(ended, lease)));
+        : lease.withinTimeLimit(limitMs, run, (ended) => this.#overran(ended, lease)));
       // A handler that returns after the close timeout may have returned early because of its signal.
       return timedOut.aborted
         ? () => lease.giveBack()
@@ -222,10 +233,14 @@ export class Worker<V> {
     }
   }
 
-  /** Counts a handler against `concurrency` after its attempt has failed at the time limit. Stopping the worker does not wait for it. */
-  #countUntil(ended: Promise<void>, { at, id }: JobLease): void {
-    const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and counts against concurrency until it ends`;
+  /** Applies `onTimeLimit` to a handler that still runs after its attempt has failed. Stopping the worker does not wait for the handler. */
+  #overran(ended: Promise<void>, { at, id }: JobLease): void {
+    const fate = this.#abandonsHandlers
+      ? "is abandoned while it still runs, because onTimeLimit is 'abandon'"
+      : "counts against concurrency until it ends; set onTimeLimit: 'abandon' to take other jobs meanwhile";
+    const text = `${at.where}: the handler of job ${id} ignores job.signal after its time limit, and ${fate}`;
     at.client.logger.warn(text, { queue: toText(at.key), job: id });
+    if (this.#abandonsHandlers) return;
     this.#running++;
     void ended.then(() => {
       this.#running--;
@@ -239,6 +254,7 @@ export class Worker<V> {
     // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
     const failure = failureOf(thrown);
+    if (failure.refusal !== undefined) return () => lease.fail(0, failure, {});
     const { reason, error } = failure;
     const fields = {
       queue: toText(at.key),

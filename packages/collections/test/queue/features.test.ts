@@ -130,7 +130,19 @@ describe('a job', () => {
     stop.abort();
     await sim.complete(working);
     expect([starts, sim.now < 8_000, await sim.complete(queueOf(a).dead.size())]).toEqual([[0, 5], true, 2]);
-    expect(warningsOf(a)).toContain('counts against concurrency');
+    expect(warningsOf(a)).toContain("counts against concurrency until it ends; set onTimeLimit: 'abandon'");
+  });
+
+  it('makes room for the next job when its attempt has failed, if the worker abandons handlers', async () => {
+    const { sim, a } = three();
+    await sim.complete(queueOf(a).putAll(['x', 'y', 'z'], { timeLimitMs: 200, attempts: 1 }));
+    void queueOf(a).work(() => new Promise(() => {}), { onTimeLimit: 'abandon' });
+    await sim.runFor(7_000);
+    expect(await sim.complete(queueOf(a).dead.size())).toBe(3);
+    expect(warningsOf(a)).toContain('is abandoned while it still runs');
+    await expect(queueOf(a).work(() => {}, { onTimeLimit: 'kill' as never })).rejects.toThrow(
+      "must be 'wait' or 'abandon'",
+    );
   });
 
   it.each([

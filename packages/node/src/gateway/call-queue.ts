@@ -226,7 +226,8 @@ export class CallQueue<Command, Query, Result> {
       return;
     }
     const text = `timed out after ${Math.round(now - call.calledAt)} ms waiting behind earlier calls; the call was not sent`;
-    this.#fail(call, new GroupError('TIMEOUT', text, { outcome: outcomeOf(call), retryable: true }));
+    const details = { reason: 'unanswered' };
+    this.#fail(call, new GroupError('TIMEOUT', text, { outcome: outcomeOf(call), retryable: true, details }));
   }
 
   #fail(call: Call, error: SmaltiError): void {

@@ -82,7 +82,9 @@ export function offline(why: SmaltiError | null): GroupError {
 }
 
 export function unconfirmed(why: SmaltiError | null): GroupError {
-  return because('TIMEOUT', 'timed out waiting for a leader to confirm the read; try again', 'none', why);
+  const text = `timed out waiting for a leader to confirm the read; try again${why === null ? '' : `; ${why.message}`}`;
+  const details = { reason: 'unanswered' };
+  return new GroupError('TIMEOUT', text, { retryable: true, cause: why ?? undefined, details });
 }
 
 export function notYet(timeoutMs: number, why: SmaltiError | null): GroupError {
