@@ -218,6 +218,14 @@ describe('a store that only seems to work', () => {
     expect((await rangesOf(await historyOf(replica))).at(-1)).toEqual([13, 14]);
   });
 
+  it('shows its last checkpoint to a new leader if it refuses writes', async () => {
+    const archive = new MemoryArchive();
+    const next = (await established(archive)).copy();
+    archive.put = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));
+    await expect(next.backUp()).rejects.toThrow('access denied');
+    expect(next.uploader.listed?.newest?.index).toBe(1);
+  });
+
   it('gets a warning if it refuses deletions, and still takes backups', async () => {
     const archive = new MemoryArchive();
     archive.delete = () => Promise.reject(new SmaltiError('ARCHIVE_FAILED', 'access denied'));

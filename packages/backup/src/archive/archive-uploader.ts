@@ -95,7 +95,7 @@ export class ArchiveUploader {
     this.#client = client;
     this.#options = { retention, maxGapMs, packBytes: Math.min(packBytes, PACK_BYTES), warn };
     this.#packs = new PackSet(client);
-    this.#keeper = new HistoryKeeper(client);
+    this.#keeper = new HistoryKeeper(client, (history) => this.#noteListing(history));
   }
 
   /** The problems that the last upload found, although they did not fail it. */
@@ -208,9 +208,7 @@ export class ArchiveUploader {
     const isAhead = root.time > this.#client.ports.clock.wallNow();
     const uploaded = { ...point, leadMs: checkpointLeadMs ?? (isAhead ? leadMs : 0), bytes: manifest.bytes };
     const recorded = await this.#keeper.update(root.cluster, uploaded, evidence, signal);
-    const { history } = recorded;
-    this.#noteListing(history);
-    const other = history.foreignTip;
+    const other = recorded.history.foreignTip;
     this.#setWarning(
       'second writer',
       other &&

@@ -21,10 +21,13 @@ export interface RecordedHistory {
 /** Keeps the record of an uploader's history up to date, and notices when the archive's records change. */
 export class HistoryKeeper {
   readonly #client: ArchiveClient;
+  readonly #onListed: (history: OwnHistory) => void;
   #last: (RecordedHistory & { readonly cluster: ClusterId }) | null = null;
 
-  constructor(client: ArchiveClient) {
+  /** @param onListed called with each listing before anything is written, because a store may refuse writes alone. */
+  constructor(client: ArchiveClient, onListed: (history: OwnHistory) => void) {
     this.#client = client;
+    this.#onListed = onListed;
   }
 
   /** Lists the archive, finds the history of `uploaded` in it, and writes that history's record unless the archive has it. */
@@ -37,6 +40,7 @@ export class HistoryKeeper {
     const client = this.#client;
     const listing = await listCluster(client, cluster, signal);
     const history = await OwnHistory.of(listing, uploaded, evidence, signal);
+    this.#onListed(history);
     const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
     const known = new Map([uploaded, ...recorded].map((each) => [each.name, each]));
     const own = new Map(
