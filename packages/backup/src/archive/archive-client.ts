@@ -15,7 +15,7 @@ const FIRST_TIMEOUT_MS = 30_000;
 const FIRST_BACKOFF_MS = 100;
 /** With this many attempts, a request outlasts an outage of about 12 seconds. */
 const DEFAULT_ATTEMPTS = 8;
-/** A request counts as hanging after this long. Larger objects get as long as they need at `MIN_BYTES_PER_MS`. */
+/** A request counts as hanging after this long, and a listing this long after its last object. Larger objects get as long as they need at `MIN_BYTES_PER_MS`. */
 const HANGING_MS = 10_000;
 const MIN_BYTES_PER_MS = 100;
 const MAX_CONCURRENT_REQUESTS = 8;
@@ -33,9 +33,12 @@ export interface ArchivePorts {
 /** A request that has neither succeeded nor used up its attempts. */
 interface OpenRequest {
   readonly what: string;
-  readonly hangsAt: number;
+  hangsAt: number;
   failure: string | null;
 }
+
+/** Makes one attempt at a request. It may call `progress` whenever a part of the response has arrived. */
+type Send<T> = (signal: AbortSignal, progress: () => void) => Promise<T>;
 
 /** Adds timeouts and retries to an archive. A call rejects with `ARCHIVE_FAILED`, or with the reason of its signal. */
 export class ArchiveClient {
@@ -79,9 +82,10 @@ export class ArchiveClient {
 
   /** Resolves with a complete listing. A listing that fails halfway is repeated from the start. */
   list(prefix: string, signal: AbortSignal): Promise<readonly ArchiveObject[]> {
-    return this.#request(`listing ${prefix}`, signal, async (attempt) => {
+    return this.#request(`listing ${prefix}`, signal, async (attempt, progress) => {
       const objects: ArchiveObject[] = [];
       for await (const object of this.#archive.list(prefix, attempt)) {
+        progress();
         if (objects.push(object) <= MAX_LISTED_OBJECTS) continue;
         const message = `${this.location}: more than ${MAX_LISTED_OBJECTS} objects start with ${prefix}; give the archive a prefix of its own, and the nodes the right to delete`;
         throw new SmaltiError('ARCHIVE_FAILED', message);
@@ -90,12 +94,7 @@ export class ArchiveClient {
     });
   }
 
-  async #request<T>(
-    what: string,
-    signal: AbortSignal,
-    send: (signal: AbortSignal) => Promise<T>,
-    bytes = 0,
-  ): Promise<T> {
+  async #request<T>(what: string, signal: AbortSignal, send: Send<T>, bytes = 0): Promise<T> {
     const hangsAt = this.ports.clock.now() + Math.max(HANGING_MS, bytes / MIN_BYTES_PER_MS);
     const open: OpenRequest = { what, hangsAt, failure: null };
     this.#open.add(open);
@@ -106,13 +105,12 @@ export class ArchiveClient {
     }
   }
 
-  async #retry<T>(
-    open: OpenRequest,
-    signal: AbortSignal,
-    send: (signal: AbortSignal) => Promise<T>,
-  ): Promise<T> {
+  async #retry<T>(open: OpenRequest, signal: AbortSignal, send: Send<T>): Promise<T> {
     const { clock, random } = this.ports;
     let timeoutMs = FIRST_TIMEOUT_MS;
+    const progress = (): void => {
+      open.hangsAt = clock.now() + HANGING_MS;
+    };
     for (let attempt = 1; ; attempt++) {
       signal.throwIfAborted();
       const request = new AbortController();
@@ -121,7 +119,7 @@ export class ArchiveClient {
         timeoutMs *= 2;
       });
       try {
-        return await untilAborted(AbortSignal.any([signal, request.signal]), send);
+        return await untilAborted(AbortSignal.any([signal, request.signal]), (each) => send(each, progress));
       } catch (error) {
         signal.throwIfAborted();
         const failure = this.#failureOf(open.what, error);
