@@ -11,8 +11,12 @@ const SEGMENT = /^[\w-]+$/;
 const TEMPORARY = '.tmp';
 /** A temporary file of this age was left by a crash. */
 const STALE_MS = 86_400_000;
-const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST']);
-const READ_ONLY_ADVICE = '; a container needs a volume there, and a systemd unit needs ReadWritePaths';
+const PERMANENT_CODES = new Set(['EACCES', 'EPERM', 'EROFS', 'ENOTDIR', 'EISDIR', 'EEXIST', 'EXDEV']);
+const ACCESS_ADVICE = 'use a directory that this user may read and write';
+const ADVICE_BY_CODE: Readonly<Record<string, string>> = {
+  EROFS: `${ACCESS_ADVICE}; a container needs a volume there, and a systemd unit needs ReadWritePaths`,
+  EXDEV: 'a link or a mount inside the archive leads to another volume; keep the whole archive on one',
+};
 
 /**
  * Returns a checkpoint archive that keeps each object in a file under `directory`, which is created by the first put. For a group of
@@ -204,7 +208,7 @@ class DirectoryArchive implements CheckpointArchive {
     const retryable = !PERMANENT_CODES.has(code);
     const advice = retryable
       ? 'check the volume and its free space'
-      : `use a directory that this user may read and write${code === 'EROFS' ? READ_ONLY_ADVICE : ''}`;
+      : (ADVICE_BY_CODE[code] ?? ACCESS_ADVICE);
     const message = `${this.location}: ${what} failed (${code}); ${advice}`;
     return new SmaltiError('ARCHIVE_FAILED', message, { retryable, cause: error });
   }

@@ -1,4 +1,6 @@
-import { expect, it } from 'vitest';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { openArchive } from '../../src/archive/open-archive.ts';
 import { archiveLocation } from '../../src/settings/checks.ts';
 import { oddWordIn } from '../../src/settings/index.ts';
@@ -60,6 +62,17 @@ it.each<[RegExp, readonly unknown[]]>([
     expect(() => parse(location), String(location)).toThrow(message);
     expect(() => parse(location), String(location)).not.toThrow(/hidden/);
   }
+});
+
+it('looks up only a doubtful path, because a hung mount would block the start', async () => {
+  const exists = vi.spyOn(fs, 'existsSync').mockReturnValue(true);
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    exists.mockRestore();
+    syncBuiltinESMExports();
+  });
+  for (const location of ['/mnt/backups', 'false']) await openArchive(location);
+  expect(exists.mock.calls).toEqual([['false']]);
 });
 
 it('checks a location that has passed no parser', async () => {

@@ -1,6 +1,15 @@
 import { execFileSync } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import fs, {
+  closeSync,
+  mkdtempSync,
+  openSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { readdir } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { archiveSuite, registerCases } from '@smalti/compliance';
@@ -63,6 +72,21 @@ it('a directory lists the objects behind a link, and fails if the link leads now
   expect((await first()).value).toMatchObject({ key: 'log/a/b' });
   rmSync(other, { recursive: true });
   await expect(first()).rejects.toThrow(/log is a link to nothing/);
+});
+
+it('a directory explains the failure of a write through a link to another volume', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'smalti-archive-'));
+  const rename = vi.spyOn(fs.promises, 'rename').mockRejectedValue({ code: 'EXDEV' });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    rename.mockRestore();
+    syncBuiltinESMExports();
+    rmSync(directory, { recursive: true });
+  });
+  await expect(directoryArchive(directory).put('log/a', Uint8Array.of(1), signal)).rejects.toMatchObject({
+    retryable: false,
+    message: expect.stringContaining('leads to another volume'),
+  });
 });
 
 it('a directory that hangs leaves threads for the disk of the node', async () => {
