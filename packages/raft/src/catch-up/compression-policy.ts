@@ -15,12 +15,13 @@ const FAST_BYTES_PER_MS = 40_000;
 const FAST_FACTOR = 32;
 /**
  * Compressed messages are too small and too rare to show that a link is fast. So after `MIN_PROMISING_BYTES` have arrived at this rate,
- * 120 Mbit/s, plain messages are tried for `TRIAL_BYTES`, once in every `TRIAL_EVERY_BYTES` on the wire.
+ * 120 Mbit/s, plain messages are tried for `TRIAL_BYTES`. The next trial follows after `MIN_TRIAL_EVERY_BYTES` on the wire. That distance
+ * doubles until a message arrives fast, because each trial slows a link that is not.
  */
 const PROMISING_BYTES_PER_MS = 15_000;
 const MIN_PROMISING_BYTES = 192 * 1024;
 const TRIAL_BYTES = 6 * 1024 * 1024;
-const TRIAL_EVERY_BYTES = 16 * 1024 * 1024;
+const MIN_TRIAL_EVERY_BYTES = 16 * 1024 * 1024;
 /** The number of timed messages that are remembered. */
 const MAX_TIMED_MESSAGES = 64;
 const MAX_RECEIPT_ID = 0xffff_ffff;
@@ -36,6 +37,7 @@ export class CompressionPolicy {
   readonly #timed: { id: number; bytes: number; offset: number; sentAt: number }[] = [];
   #sentBytes = 0;
   #nextTrialAt = 0;
+  #trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
   #nextId = 1;
 
   shouldCompress(bytes: number): boolean {
@@ -74,10 +76,13 @@ export class CompressionPolicy {
       this.#timed.some(
         ({ offset, sentAt }) => end - offset >= Math.max(minBytes, (now - sentAt) * bytesPerMs),
       );
-    if (reaches(FAST_BYTES_PER_MS)) this.#pauseFor(message.bytes * FAST_FACTOR);
-    else if (this.#sentBytes >= this.#nextTrialAt && reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)) {
+    if (reaches(FAST_BYTES_PER_MS)) {
+      this.#pauseFor(message.bytes * FAST_FACTOR);
+      this.#trialEveryBytes = MIN_TRIAL_EVERY_BYTES;
+    } else if (this.#sentBytes >= this.#nextTrialAt && reaches(PROMISING_BYTES_PER_MS, MIN_PROMISING_BYTES)) {
       this.#pauseFor(TRIAL_BYTES);
-      this.#nextTrialAt = this.#sentBytes + TRIAL_EVERY_BYTES;
+      this.#nextTrialAt = this.#sentBytes + this.#trialEveryBytes;
+      this.#trialEveryBytes *= 2;
     }
   }
 

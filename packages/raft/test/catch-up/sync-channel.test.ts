@@ -180,6 +180,23 @@ describe('sending', () => {
     expect(bench.countPlain(100_000)).toBe(0);
   });
 
+  it('tries plain messages ever more rarely on a link of 200 Mbit/s', () => {
+    const bench = new Bench();
+    const trialsAtMib: number[] = [];
+    for (let mib = 0, wasPlain = false; mib < 160; mib++) {
+      bench.send(1, MIB);
+      const isPlain = bench.jobs.length === 0;
+      if (!isPlain) bench.finish(MIB / 4);
+      if (isPlain && !wasPlain) trialsAtMib.push(mib);
+      wasPlain = isPlain;
+      const { bytes, receipt = 0 } = bench.sent.pop() as SyncMessage;
+      bench.now += bytes.length / 25_000;
+      bench.channel.receipted(receipt);
+    }
+    // Between two trials, 10 and then 26 MiB on the wire carry four times as many plain bytes.
+    expect(trialsAtMib).toEqual([1, 47, 157]);
+  });
+
   it('ignores a receipt that it does not await', () => {
     const bench = new Bench();
     for (let i = 0; i < 65; i++) bench.send(1, 40_000, false);
