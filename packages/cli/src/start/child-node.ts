@@ -10,6 +10,8 @@ export interface NodeListener {
   changed(): void;
   /** The node has made progress in a slow startup stage. */
   advanced(): void;
+  /** The node has a warning for the user. */
+  warned(text: string): void;
   /** A user of the node's dashboard has sent a request for `start`. */
   wished(wish: Wish): void;
 }
@@ -54,6 +56,7 @@ export class ChildNode {
     this.#process.on('message', (message) => {
       if (!isNodeMessage(message)) return;
       if (message.type === 'strike' || message.type === 'write') listener.wished(message);
+      else if (message.type === 'warning') listener.warned(message.text);
       else if (message.type === 'stage') {
         this.stage = message.stage;
         listener.advanced();
@@ -102,7 +105,7 @@ export class ChildNode {
     else this.#process.stdin?.write('\n');
   }
 
-  #hear(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' }>): void {
+  #hear(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' | 'warning' }>): void {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import type { StartSettings } from '@smalti/node/internal';
-import { showCommand } from '@smalti/node/internal';
+import { type StartSettings, showCommand } from '@smalti/node/internal';
 import { ExitCode, type Output } from '../program/index.ts';
 import { Bar } from '../progress/index.ts';
 import { ChildNode } from './child-node.ts';
@@ -96,6 +95,7 @@ export class Cluster {
     const node = new ChildNode(place, this.#command(place), {
       changed: () => this.#changed(),
       advanced: () => this.#showStage(),
+      warned: (text) => this.#output.error(`warning: ${text}\n`),
       wished: (wish) => {
         if (!this.#stopping) this.#rehearsal.fulfil(wish);
       },

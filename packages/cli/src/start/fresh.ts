@@ -15,8 +15,10 @@ import type { Marker } from './marker.ts';
 /** The names of the log store's files. */
 export const LOG_FILES =
   /^(?:wal-\d{10}\.log|identity|identity\.new|hard-state|node-record|node-record\.new|machine(?:\.new)?|store\.json(?:\.new)?|log\.db.*|lock|\.smalti-lock.*)$/;
-/** The log store's files, and the audit log beside them. */
-const NODE_FILES = new RegExp(`${LOG_FILES.source}|^audit\\.jsonl(?:\\.new)?$`);
+/** The log store's files, and those that a node keeps beside them. A log store refuses to start over among leftovers. */
+const NODE_FILES = new RegExp(
+  `${LOG_FILES.source}|^(?:audit\\.jsonl|archive\\.json|restored|node-id|last-open)(?:\\.new)?$`,
+);
 /** The names of the checkpoint store's files. */
 const CHECKPOINT_FILES =
   /^(?:pack-\d{10}|manifest-\d{16}|manifest\.new|identity|identity\.new|store\.json(?:\.new)?|checkpoints\.db.*|lock|\.smalti-lock.*)$/;

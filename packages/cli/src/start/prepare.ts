@@ -1,17 +1,18 @@
 import { randomBytes } from 'node:crypto';
 import { open } from 'node:fs/promises';
-import { SmaltiError } from '@smalti/core';
+import { SmaltiError, silentLogger } from '@smalti/core';
 import {
   checkDirectory,
   contentOf,
   lockDirectory,
   makeDirectory,
+  RestoreMarker,
   type StartSettings,
   UsageError,
 } from '@smalti/node/internal';
 import { removeMade } from './fresh.ts';
 import { isWritten } from './is-written.ts';
-import { type Layout, layoutOf } from './layout.ts';
+import { type Layout, layoutOf, type NodePlace } from './layout.ts';
 import { type Marker, readMarker, writeMarker } from './marker.ts';
 import { checkPorts } from './ports.ts';
 
@@ -22,7 +23,7 @@ export interface Prepared {
   readonly layout: Layout;
   /** False if the directory is reused from an earlier start. */
   readonly made: boolean;
-  /** The cluster id that an earlier start recorded, or null. */
+  /** The id of the cluster that was restored into a node's directory, or else that an earlier start recorded; null if there is none. */
   readonly cluster: string | null;
   /** The files that `--fresh` did not delete, because `start` had not created them. */
   readonly kept: readonly string[];
@@ -49,15 +50,30 @@ export async function prepare(settings: StartSettings): Promise<Prepared> {
   try {
     const kept = fresh && marker !== null ? await removeMade(data, marker) : [];
     const made = fresh || marker === null;
-    const cluster = made ? null : (marker?.cluster ?? null);
+    const cluster = made ? null : ((await restoredCluster(layout)) ?? marker.cluster);
     // Other commands read the marker file to find the nodes.
-    if (made || marker?.basePort !== basePort) await writeMarker(data, { nodes, cluster, basePort });
+    if (made || marker.basePort !== basePort || marker.cluster !== cluster)
+      await writeMarker(data, { nodes, cluster, basePort });
     for (const file of [layout.keyFile, layout.tokenFile]) if (!(await isWritten(file))) await makeKey(file);
     return { layout, made, cluster, kept, release };
   } catch (error) {
     await release();
     throw error;
   }
+}
+
+/** Returns the id of the cluster that `smalti restore` has begun in one node's directory, if no other node has data; otherwise null. */
+async function restoredCluster(layout: Layout): Promise<string | null> {
+  const [node, ...others] = await nodesWithData(layout);
+  if (node === undefined || others.length > 0) return null;
+  // The node itself reports a directory that it cannot use.
+  return (await RestoreMarker.open(node.data, silentLogger).catch(() => null))?.cluster ?? null;
+}
+
+async function nodesWithData({ nodes }: Layout): Promise<NodePlace[]> {
+  const found: NodePlace[] = [];
+  for (const node of nodes) if ((await contentOf(node.data).catch(() => [])).length > 0) found.push(node);
+  return found;
 }
 
 async function checkMarker(marker: Marker | null, layout: Layout, nodes: number): Promise<void> {
@@ -71,8 +87,8 @@ async function checkMarker(marker: Marker | null, layout: Layout, nodes: number)
     );
   }
   if (await isWritten(layout.keyFile)) return;
-  for (const node of layout.nodes) {
-    if ((await contentOf(node.data).catch(() => [])).length === 0) continue;
+  const [node] = await nodesWithData(layout);
+  if (node !== undefined) {
     throw new SmaltiError(
       'STORAGE_FOREIGN',
       `--data ${layout.directory}: ${layout.keyFile} is missing or empty, but ${node.id} has data; restore the ` +

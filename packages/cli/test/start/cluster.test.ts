@@ -27,3 +27,26 @@ it('treats a forwarded Ctrl-C as the same request, and kills the nodes on a late
   expect(kill.mock.calls).toEqual([['SIGINT'], ['SIGKILL']]);
   expect(await ended).toBe(0);
 });
+
+it('prints the warning of a node', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'smalti-cluster-'));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const settings = { nodes: 1, basePort: 7_000, data, fresh: false, logLevel: 'info' } as const;
+  const script = "process.send({ type: 'warning', text: 'it has backups' }); setTimeout(() => {}, 30_000)";
+  const lines: string[] = [];
+  const error = (line: string): void => {
+    lines.push(line);
+    cluster.stop();
+  };
+  const program = [process.execPath, '--eval', script, '--'];
+  const cluster = new Cluster(
+    layoutOf(data, 1, 7_000),
+    settings,
+    program,
+    { out() {}, error },
+    null,
+    () => {},
+  );
+  await cluster.run();
+  expect(lines).toEqual(['warning: it has backups\n']);
+});

@@ -14,7 +14,13 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort } from '@smalti/config/free-port';
-import { lockDirectory, NODE_LOCK, type StartSettings, showCommand } from '@smalti/node/internal';
+import {
+  lockDirectory,
+  NODE_LOCK,
+  RestoreMarker,
+  type StartSettings,
+  showCommand,
+} from '@smalti/node/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { startedNodes } from '../../src/settings/started-nodes.ts';
 import { removeMade } from '../../src/start/fresh.ts';
@@ -99,6 +105,19 @@ describe('preparing smalti start', () => {
     expect(made).toBe(false);
     expect(layout.nodes).toHaveLength(5);
     expect(readFileSync(layout.keyFile, 'utf8')).toBe('a key');
+  });
+
+  it.each([
+    [['n1', 'n3'], 'b'],
+    [['n1'], 'a'],
+  ])('after a restore into n2 and the removal of %j, continues with cluster %s', async (removed, letter) => {
+    madeGroup();
+    const settings = await settingsOf();
+    await writeMarker(data, { nodes: 3, cluster: 'a'.repeat(32), basePort: settings.basePort });
+    await RestoreMarker.create(join(data, 'n2'), 'b'.repeat(32));
+    for (const id of removed) rmSync(join(data, id), { recursive: true });
+    expect((await prepare(settings)).cluster).toBe(letter.repeat(32));
+    expect((await readMarker(data))?.cluster).toBe(letter.repeat(32));
   });
 
   it('recreates the keys that a killed start left empty', async () => {
@@ -200,6 +219,8 @@ describe('preparing smalti start', () => {
 describe('--fresh', () => {
   it('removes what smalti start created, and starts over', async () => {
     madeGroup(3);
+    for (const name of ['audit.jsonl', 'archive.json', 'restored', 'node-id', 'last-open'])
+      writeFileSync(join(data, 'n1', name), 'x');
     const { made, kept, layout } = await prepare(await settingsOf({ fresh: true, nodes: 1 }));
     expect({ made, kept }).toEqual({ made: true, kept: [] });
     const names = ['.smalti-start.lock', 'admin.token', 'cluster.json', 'group.key', 'start.lock'];

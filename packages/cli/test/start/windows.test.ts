@@ -74,7 +74,9 @@ describe('a node without signals', () => {
   async function pausedNode(): Promise<ChildNode> {
     const place = layoutOf(data, 1, 7_000).nodes[0] as NodePlace;
     const command = [process.execPath, '--input-type=module', '--eval', program, join(data, 'resumed')];
-    const node = onWindows(() => new ChildNode(place, command, { changed() {}, advanced() {}, wished() {} }));
+    const node = onWindows(
+      () => new ChildNode(place, command, { changed() {}, advanced() {}, warned() {}, wished() {} }),
+    );
     const kill = vi.spyOn(node, 'kill');
     // Pausing twice must not require resuming twice.
     node.pause(true);
