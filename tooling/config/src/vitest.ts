@@ -1,6 +1,7 @@
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { configDefaults, defineConfig, type ViteUserConfig } from 'vitest/config';
+import type { Reporter } from 'vitest/node';
 import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
@@ -40,8 +41,22 @@ const byNode: Settings = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
 };
 
+/** Writes the errors outside any test beside the JSON report, which omits them although they fail the run. */
+function unhandledErrorsInto(folder: string): Reporter {
+  return {
+    onTestRunEnd(_, errors) {
+      const found = errors.map(({ stack, message, VITEST_TEST_PATH: file }) => ({
+        file,
+        text: stack ?? message,
+      }));
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(join(folder, `unhandled-${reportName}`), JSON.stringify(found));
+    },
+  };
+}
+
 const reporters: NonNullable<Settings['reporters']> = reports
-  ? ['default', ['json', { outputFile: join(reports, reportName) }]]
+  ? ['default', ['json', { outputFile: join(reports, reportName) }], unhandledErrorsInto(reports)]
   : ['default'];
 
 /** Mutation testing replaces sources, which requires Vite to load all of them. */

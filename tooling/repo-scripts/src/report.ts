@@ -14,6 +14,8 @@ export interface VitestReport {
   readonly numPassedTests: number;
   readonly numFailedTests: number;
   readonly testResults: readonly FileReport[];
+  /** The errors outside any test, each with the test file that was running. The shared Vitest settings write them to a second file. */
+  readonly unhandled?: readonly { readonly file?: string; readonly text: string }[];
 }
 
 interface FileReport {
@@ -37,24 +39,28 @@ interface FileReport {
 const REPEATED_LINES = 24;
 
 /**
- * Counts one report. A file that could not be loaded counts as one failed test. So does a run that failed without a failing test, for
- * instance because of an error outside any test.
+ * Counts one report. A file that could not be loaded counts as one failed test. So does each error outside any test, and a run that
+ * failed for no reason that its report names.
  */
 export function countReport(report: VitestReport): Counts {
   const notLoaded = report.testResults.filter(
     (file) => file.status === 'failed' && file.assertionResults.length === 0,
   ).length;
-  const failed = report.numFailedTests + notLoaded;
+  const failed = report.numFailedTests + notLoaded + (report.unhandled?.length ?? 0);
   return { passed: report.numPassedTests, failed: failed === 0 && !report.success ? 1 : failed };
 }
 
 /** Lists the failed tests and their errors, because some readers see only the end of a long output. */
-export function failuresOf({ testResults }: VitestReport): string[] {
-  return testResults.flatMap(({ name, status, message, assertionResults }) => {
+export function failuresOf({ testResults, unhandled = [] }: VitestReport): string[] {
+  const ofTests = testResults.flatMap(({ name, status, message, assertionResults }) => {
     const failed = assertionResults.filter((test) => test.status === 'failed');
     if (status === 'failed' && assertionResults.length === 0) return [described(name, 'not loaded', message)];
     return failed.map((test) => described(name, test.fullName, test.failureMessages.join('\n')));
   });
+  return [
+    ...ofTests,
+    ...unhandled.map(({ file = 'no file', text }) => described(file, 'unhandled error', text)),
+  ];
 }
 
 function described(file: string, test: string, message: string): string {

@@ -94,7 +94,7 @@ const notInstalled = await phase('set-up', () => setUp(THOROUGH));
 
 for (const { name, run } of steps) if ((await phase(name, run)).status !== 0) fail(`${name} failed`);
 
-let testStepFailed = false;
+const failedSteps: string[] = [];
 for (const step of testSteps) {
   const env = {
     SMALTI_TEST_REPORTS: reportsOf(step),
@@ -108,7 +108,7 @@ for (const step of testSteps) {
       step.filters.map((names) => turboBeside([...how, ...names.map((name) => `--filter=${name}`)], env)),
     ),
   );
-  if (codes.some((code) => code !== 0)) testStepFailed = true;
+  if (codes.some((code) => code !== 0)) failedSteps.push(step.name);
 }
 
 const files: Timing[] = [];
@@ -119,6 +119,7 @@ for (const step of testSteps) {
       fail(`${folder} did not report on its tests`);
       continue;
     }
+    report.unhandled = readReport(join(reportsOf(step), `unhandled-${reportName(folder)}`));
     const result = countReport(report);
     if (result.failed > 0) failures.push(`${folder}: ${summaryLine(result)}`, ...failuresOf(report));
     counts = add(counts, result);
@@ -127,7 +128,7 @@ for (const step of testSteps) {
   }
 }
 rmSync(reports, { recursive: true });
-if (testStepFailed && failures.length === 0) fail('the tests failed without a failed test');
+if (failures.length === 0) for (const name of failedSteps) fail(`${name} failed without a failed test`);
 
 console.log(`\n=== times\n${timesOf(phases, files).join('\n')}`);
 

@@ -44,7 +44,7 @@ describe('countReport', () => {
     expect(countReport(report)).toEqual({ passed: 3, failed: 1 });
   });
 
-  it('counts an error outside of any test', () => {
+  it('counts a run that failed without a reason', () => {
     expect(countReport({ ...passing, success: false })).toEqual({ passed: 3, failed: 1 });
   });
 });
@@ -69,6 +69,12 @@ describe('failuresOf', () => {
       'sum.test.ts: a sum adds\n  expected 1 to be 2\n      at adds (a.test.ts:3:5)',
     ]);
     expect(failuresOf(passing)).toEqual([]);
+  });
+
+  it('names an error outside any test, which also counts as a failure', () => {
+    const report = { ...passing, unhandled: [{ file: '/a/passing.test.ts', text: 'Error: closed' }] };
+    expect(failuresOf(report)).toEqual(['passing.test.ts: unhandled error\n  Error: closed']);
+    expect(countReport(report)).toEqual({ passed: 3, failed: 1 });
   });
 
   it('names a file that could not be loaded', () => {
