@@ -44,20 +44,14 @@ export {
 } from './types/jobs/job-record.ts';
 export { jobsKey, type QueuePart, queueKey, SCHEDULE_QUEUE_PREFIX } from './types/jobs/queue-keys.ts';
 export {
-  alreadyRunUntil,
-  type Correction,
-  correctionOf,
-  DECLARATION_MS,
   JOB_STATES,
   type JobEventPage,
   type JobEventView,
   type JobPage,
   type JobState,
   type JobView,
-  type Occurrence,
   type QueueCounters,
   type QueueView,
-  type ScheduleView,
 } from './types/jobs/views.ts';
 export {
   leaseKey,
@@ -67,4 +61,12 @@ export {
   waiterRefreshMs,
   waitersKey,
 } from './types/locks/lock-keys.ts';
+export {
+  alreadyRunUntil,
+  type Correction,
+  correctionOf,
+  DECLARATION_MS,
+  type Occurrence,
+  type ScheduleView,
+} from './types/schedules/views.ts';
 export { kept, scored } from './types/sorted-sets/member.ts';

@@ -2,9 +2,9 @@ import { contentAt, type Database } from '../operation/database.ts';
 import { keysWithPrefix } from '../operation/system/keys-with-prefix.ts';
 import { expiryOf } from '../storage/values/item.ts';
 import { queueKey } from '../types/jobs/queue-keys.ts';
-import { declarationsOf, scheduleRecordOf } from '../types/jobs/schedules.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { leaseKey, waitersKey } from '../types/locks/lock-keys.ts';
+import { declarationsOf, scheduleRecordOf } from '../types/schedules/declared.ts';
 import type { Databases } from './databases.ts';
 
 /** What a state is waiting for. A test cluster reads it to decide how much idle time it may skip. All times are group time. */

@@ -5,7 +5,6 @@ import { type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/
 import { hashCommands, hashQueries } from '../types/hashes/operations.ts';
 import { jobCommands } from '../types/jobs/operations.ts';
 import { jobQueries } from '../types/jobs/queries.ts';
-import { scheduleCommands, scheduleQueries } from '../types/jobs/schedules.ts';
 import { takeCommands } from '../types/jobs/take.ts';
 import { databaseCommands } from '../types/keys/databases.ts';
 import { guardCommands } from '../types/keys/guards.ts';
@@ -17,6 +16,7 @@ import { leaseCommands, leaseQueries } from '../types/locks/leases.ts';
 import { lockListingQueries } from '../types/locks/lock-listing.ts';
 import { waiterCommands, waiterQueries } from '../types/locks/waiters.ts';
 import { rateLimitCommands, rateLimitQueries } from '../types/rate-limits/operations.ts';
+import { scheduleCommands, scheduleQueries } from '../types/schedules/declared.ts';
 import { setCommands, setQueries } from '../types/sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../types/sorted-sets/operations.ts';
 import { deliveryCommands } from '../types/streams/delivery.ts';

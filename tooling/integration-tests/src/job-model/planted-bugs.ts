@@ -1,7 +1,7 @@
 import type { Bug } from '@smalti/simulation/plant';
 import { foundBy } from '../found-by.ts';
 
-const SCHEDULES = 'packages/keyspace/src/types/jobs/schedules.ts';
+const SCHEDULES = 'packages/keyspace/src/types/schedules/declared.ts';
 const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 
 /** The models report a difference with a failed assertion. No other error counts. */

@@ -5,12 +5,12 @@ import type { KvResult, KvScored } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { needs, type OwnNames, touchesAll } from '../../operation/touches.ts';
 import { memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
+import { scheduleRecordOf } from '../schedules/declared.ts';
 import { scored } from '../sorted-sets/member.ts';
 import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, type DeadRecord, deadIn, type JobRecord } from './job-record.ts';
 import { QUEUE_PARTS, type QueuePart, queueKey } from './queue-keys.ts';
-import { scheduleRecordOf } from './schedules.ts';
 import { PARKED, PRIORITY_STEP, recordOf, StoredQueue } from './stored-queue.ts';
 import {
   JOB_STATES,

@@ -7,10 +7,10 @@ import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { newToken, tokenIn, tokenText } from '../../operation/system/token.ts';
 import { needs, type OwnNames } from '../../operation/touches.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
-import { milliseconds, NAME_TOO_LONG } from './fields.ts';
-import { jobId, NO_HEADER } from './job-record.ts';
-import { MAX_QUEUE_NAME_BYTES } from './queue-keys.ts';
-import { StoredQueue } from './stored-queue.ts';
+import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
+import { jobId, NO_HEADER } from '../jobs/job-record.ts';
+import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
+import { StoredQueue } from '../jobs/stored-queue.ts';
 import {
   alreadyRunUntil,
   correctionOf,

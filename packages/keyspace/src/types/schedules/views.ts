@@ -1,0 +1,86 @@
+/* The records of schedules, and the rules that the machine shares with the processes that compute occurrences. Occurrences are calendar time. */
+
+/** An occurrence of a schedule: its instant, and its local date and time as if that were UTC. */
+export type Occurrence = readonly [at: number, local: number];
+
+export interface ScheduleRecord {
+  /** The token of the declaration. */
+  readonly revision: number;
+  /** The declaration of the schedule. The state machine only compares this text, and never interprets it. */
+  readonly spec: string;
+  /** An occurrence that is more than this many milliseconds late is skipped. Null if no occurrence is ever skipped. */
+  readonly skipAfterMs: number | null;
+  /** Null if the expression has no further occurrence. */
+  readonly next: Occurrence | null;
+  /** The last occurrence that was enqueued or skipped. */
+  readonly last: number | null;
+  /** The last occurrence that was enqueued, if `last` was skipped. This field and the following ones exist from machine version 5. */
+  readonly lastRun?: number | null | undefined;
+  /** The lead of group time over the calendar by which `next` was computed. It is absent if `declare` or `fire` wrote the record last. */
+  readonly leadMs?: number | undefined;
+  /**
+   * The group time at which `declare` or `fire` last wrote a record that once had `leadMs`. It shows that a process of release 0.3.0 shares
+   * the schedule.
+   */
+  readonly sharedAt?: number | undefined;
+  /** The latest occurrence that had run when the schedule started again after a large correction. */
+  readonly ranUntil?: number | undefined;
+}
+
+export interface ScheduleView {
+  readonly time: number;
+  /** How far `time` is ahead of calendar time. It is absent until the leader has logged a lead, which needs machine version 5. */
+  readonly leadMs?: number | undefined;
+  readonly record: ScheduleRecord | null;
+  /** The declarations that processes have refreshed recently, newest first. `since` is the token that orders them. */
+  readonly declarations: readonly { readonly spec: string; readonly since: number; readonly until: number }[];
+}
+
+/** A declaration of a schedule lapses after this long without a refresh. */
+export const DECLARATION_MS = 60_000;
+
+/** After a correction of the clocks by up to three hours, no occurrence runs twice. The extra minute allows for errors of measurement. */
+const MAX_SMALL_CORRECTION_MS = 3 * 3_600_000 + 60_000;
+/** A process that computes in group time has stopped, if it has left an occurrence due, and has not written the record, for this long. */
+const ABANDONED_MS = 10_000;
+/** After a large correction, an occurrence that has run before runs again only if it is at most this late. */
+const MAX_REPEAT_DELAY_MS = 10_000;
+
+/** How the calendar has moved back since a schedule's next occurrence was computed. */
+export interface Correction {
+  /** The size of the correction; 0 if there was none. */
+  readonly ms: number;
+  /** True if the schedule starts again from the present, so that occurrences may repeat. */
+  readonly isLarge: boolean;
+  /** True if the next occurrence must be computed again now. */
+  readonly isDue: boolean;
+  /** A next occurrence must be later than this time, as well as in the future. */
+  readonly after: number;
+}
+
+/** Returns the last occurrence that was enqueued, or null. */
+export function lastRunOf({ last, lastRun = last }: ScheduleRecord): number | null {
+  return lastRun;
+}
+
+/**
+ * If the calendar jumped forward over the occurrence `at` to where it was before a large correction, returns the last occurrence that had run
+ * by then; otherwise null. The occurrences up to that one were not missed, so none is made up for. `now` is calendar time.
+ */
+export function alreadyRunUntil({ ranUntil }: ScheduleRecord, at: number, now: number): number | null {
+  const isCovered = ranUntil !== undefined && at <= ranUntil && ranUntil <= now;
+  return isCovered && now - at > MAX_REPEAT_DELAY_MS ? ranUntil : null;
+}
+
+/** Returns the correction that is pending for a record, at the group time `time`. The machine and the processes share this rule. */
+export function correctionOf(record: ScheduleRecord | null, leadMs: number, time: number): Correction {
+  const ms = record === null ? 0 : Math.max(0, leadMs - (record.leadMs ?? 0));
+  const isLarge = ms > MAX_SMALL_CORRECTION_MS;
+  // A process that computes in group time would undo the change at once, so its occurrences stand for as long as it runs.
+  const isContested =
+    record?.sharedAt !== undefined &&
+    record.next !== null &&
+    time < Math.max(record.next[0], record.sharedAt) + ABANDONED_MS;
+  const after = record === null || isLarge ? 0 : (lastRunOf(record) ?? 0);
+  return { ms, isLarge, isDue: ms > 0 && !isContested, after };
+}
