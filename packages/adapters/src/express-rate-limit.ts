@@ -54,7 +54,9 @@ export class SmaltiRateLimitStore {
    * @throws TypeError if another middleware with a different window uses this store. express-rate-limit may only log the error, so the
    * store keeps the longer window, which weakens neither limit.
    */
-  init({ windowMs }: { readonly windowMs: number }): void {
+  init(options: { readonly windowMs: number }): void {
+    // A window from an environment variable is a string.
+    const windowMs = Number(options.windowMs);
     const earlierMs = this.#windowMs ?? windowMs;
     const longerMs = Math.max(earlierMs, windowMs);
     this.#initialized = this.#smalti.rateLimiter(this.#name, { limit: MAX_HITS, windowMs: longerMs });

@@ -151,6 +151,10 @@ export {
 export { decodeGenesis, encodeGenesis, type Genesis } from './group/genesis.ts';
 export { deriveGroupId, type GroupIngredients } from './group/group-id.ts';
 export {
+  ClosableIterator,
+  type IteratorSource,
+} from './iterators/closable-iterator.ts';
+export {
   decodeMachineVersion,
   encodeMachineVersion,
   type KnownVersions,

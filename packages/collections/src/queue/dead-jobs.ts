@@ -42,12 +42,16 @@ export class DeadJobs<V> {
   }
 
   /** Yields the dead jobs, in the order in which they were put into the queue. */
-  async *values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
+  values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
+    return this.#at.iteratePages(options, (read) => this.#list(read));
+  }
+
+  async *#list(options: ReadOptions): AsyncGenerator<DeadJob<V>[]> {
     for (let after: string | null = null; ; ) {
       const { dead }: QueueState = await this.#state(after, PAGE_JOBS, options);
-      for (const { member, score, value } of dead) {
+      yield dead.map(({ member, score, value }) => {
         const { attempt: attempts, header, reason, error, payload } = deadIn(value ?? '');
-        yield {
+        return {
           id: shownId(member),
           value: decodedValue(this.#values, payload),
           attempts,
@@ -56,7 +60,7 @@ export class DeadJobs<V> {
           ...(error === '' ? {} : { error: JSON.parse(toText(error)) as JobError }),
           diedAt: dateOf(this.#at.client, score),
         };
-      }
+      });
       after = dead.at(-1)?.member ?? null;
       if (after === null) return;
     }

@@ -1,10 +1,13 @@
 import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
 import { dateOf } from '../typed/keyspace-client.ts';
 import { viewOf } from '../typed/local-view.ts';
-import { isFinal, jsonIn, throwIfFailed } from '../typed/results.ts';
+import { isFinal, jsonIn } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
+import { onAbort, withSignal } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
+import { eventIterator } from '../waiting/iterators.ts';
+import { configureCommand, configuredIn, sendUntilApplied } from './settings.ts';
 import { RETRY_MS } from './taker.ts';
 
 /**
@@ -39,51 +42,66 @@ export interface JobEventOptions {
 
 const EVENTS_PER_QUERY = 1_000;
 
-/**
- * Yields the events of a queue, until the signal aborts or this process leaves the group.
- *
- * @param lastSequence resolves with the sequence number of the queue's last event, as of a write that the call has made.
- */
-export async function* eventsOf(
+/** Makes the queue record events, and yields them until the signal aborts or this process leaves the group. @throws SmaltiError `BAD_OPTION` */
+export function eventsOf(
+  at: StoredKey,
+  options: JobEventOptions,
+): AsyncIterableIterator<JobEvent | JobEventsLagged> {
+  const { signal, after } = at.options(options, { signal: true, after: true });
+  const start = after === undefined ? undefined : at.whole('after', after, 0);
+  const iterator = eventIterator(at.client, signal, (closed) => generateEvents(at, last, start, closed));
+  const last: Promise<number> = withSignal([signal, iterator.closed], async (stop) => {
+    const stored = await sendUntilApplied(
+      at,
+      () => configureCommand(at, { events: true }),
+      'record events',
+      stop,
+    );
+    return configuredIn(stored).lastSequence;
+  });
+  // Prevent an unhandled rejection. If the caller iterates over the events, the iterator throws the error.
+  last.catch(() => {});
+  return iterator;
+}
+
+/** @param lastSequence resolves with the sequence number of the queue's last event, as of a write that the call has made. */
+async function* generateEvents(
   at: StoredKey,
   lastSequence: Promise<number>,
-  { signal, after: start }: { readonly signal: AbortSignal | undefined; readonly after: number | undefined },
-): AsyncIterableIterator<JobEvent | JobEventsLagged> {
+  start: number | undefined,
+  closed: AbortSignal,
+): AsyncGenerator<JobEvent | JobEventsLagged> {
   const { client, key: name } = at;
-  const isOver = (): boolean => signal?.aborted === true || client.ended.aborted;
-  const ending = aborting(signal, client.ended);
+  const ending = aborting(closed);
   const observation = viewOf(client).observe({ op: 'jobevents', name, after: 0, count: 0 });
-  try {
-    const last = await lastSequence;
-    if (start !== undefined && start > last && !isOver()) yield { type: 'lagged', missed: last };
-    for (let after = /* mark: first-event */ Math.min(start ?? last, last); !isOver(); ) {
-      const current = observation.current();
-      if (current === undefined || jsonIn<JobEventPage>(current).last <= after) {
-        await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
-        continue;
-      }
-      const events = await readEvents(at, after);
-      if (events.length === 0) await firstOf(client.clock, RETRY_MS, ending);
-      for (const { id, reason, time, ...event } of events) {
-        if (isOver()) break;
-        if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
-        after = event.sequence;
-        yield { ...event, id: shownId(id), reason: toText(reason), time: dateOf(client, time) };
-      }
+  onAbort([closed], () => observation.close());
+  const last = await lastSequence;
+  if (start !== undefined && start > last) yield { type: 'lagged', missed: last };
+  for (let after = /* mark: first-event */ Math.min(start ?? last, last); !closed.aborted; ) {
+    const current = observation.current();
+    if (current === undefined || jsonIn<JobEventPage>(current).last <= after) {
+      await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
+      continue;
     }
-  } catch (error) {
-    if (!isOver()) throw error;
-  } finally {
-    observation.close();
+    const events = await readEvents(at, after, closed);
+    if (events.length === 0) await firstOf(client.clock, RETRY_MS, ending);
+    for (const { id, reason, time, ...event } of events) {
+      if (event.sequence > after + 1) yield { type: 'lagged', missed: event.sequence - after - 1 };
+      after = event.sequence;
+      yield { ...event, id: shownId(id), reason: toText(reason), time: dateOf(client, time) };
+    }
   }
-  throwIfFailed(client, signal);
 }
 
 /** Reads the events after the sequence number `after`. Returns an empty list if the caller should repeat the read. */
-async function readEvents(at: StoredKey, after: number): Promise<readonly JobEventView[]> {
+async function readEvents(
+  at: StoredKey,
+  after: number,
+  signal: AbortSignal,
+): Promise<readonly JobEventView[]> {
   try {
     const query = { op: 'jobevents', name: at.key, after, count: EVENTS_PER_QUERY } as const;
-    return jsonIn<JobEventPage>((await at.query(query, { consistency: 'weak' })).result).events;
+    return jsonIn<JobEventPage>((await at.query(query, { consistency: 'weak', signal })).result).events;
   } catch (error) {
     if (isFinal(error)) throw error;
     return [];

@@ -8,6 +8,7 @@ import {
   type TakenJob,
 } from '@smalti/keyspace/wire';
 import { RENEW_SHARE, SAFE_SHARE } from '../locks/claim.ts';
+import { warnOfJsonLoss } from '../typed/json-losses.ts';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { clientFailure, integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
@@ -30,6 +31,7 @@ export class JobLease {
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
   readonly #takenAt: number;
+  readonly #hasCodec: boolean;
   readonly #unregister: (() => void)[];
   /** Most handlers never read the signal, so it is created on demand. */
   #controller: AbortController | null = null;
@@ -49,14 +51,25 @@ export class JobLease {
   /** Set once it is certain that the job no longer belongs to this worker. */
   #refusal: SmaltiError | null = null;
 
-  /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
-  constructor(at: StoredKey, shutdown: Shutdown, job: TakenJob, terms: JobTerms, sentAt: number) {
+  /**
+   * @param sentAt the local time just before the job was requested. The lease is measured from this time.
+   * @param hasCodec true if the queue has a codec of its own, which the program may expect to apply to results too.
+   */
+  constructor(
+    at: StoredKey,
+    shutdown: Shutdown,
+    job: TakenJob,
+    terms: JobTerms,
+    sentAt: number,
+    hasCodec: boolean,
+  ) {
     this.at = at;
     this.job = job;
     this.id = shownId(job.id);
     this.terms = terms;
     this.#shutdown = shutdown;
     this.#takenAt = sentAt;
+    this.#hasCodec = hasCodec;
     this.#until = sentAt + SAFE_SHARE * terms.leaseMs;
     this.#watchExpiry();
     this.#unregister = [
@@ -281,11 +294,12 @@ export class JobLease {
   }
 
   /** @throws SmaltiError `ENCODING` */
-  #json(what: string, value: unknown, maxBytes: number): string {
+  #json(what: 'result' | 'progress', value: unknown, maxBytes: number): string {
     try {
       const text = toStored(JSON.stringify(value) ?? '', what);
       if (text.length > maxBytes)
         throw new RangeError(`it has ${text.length} bytes, and the limit is ${maxBytes}`);
+      warnOfJsonLoss(this.at, what === 'result' ? 'a result' : 'a progress report', value, this.#hasCodec);
       return text;
     } catch (cause) {
       const text = `${this.at.where}: the ${what} of job ${this.id} cannot be stored: ${failureOf(cause).reason}`;

@@ -4,6 +4,7 @@ import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed
 import { toNumber } from '../typed/options.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
+import { warnOfIneffective, warnOfTimestamp } from './ineffective-options.ts';
 import { failureOf, statedFailure } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
 
@@ -51,6 +52,7 @@ export class Job<V> {
   readonly held: Condition;
   readonly #lease: JobLease;
   readonly #values: Values<V>;
+  #decoded: { readonly value: V } | null = null;
 
   /** Instances are created by `WorkQueue`. */
   constructor(lease: JobLease, values: Values<V>) {
@@ -65,9 +67,10 @@ export class Job<V> {
     this.#values = values;
   }
 
-  /** The job's data. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
+  /** The job's data. It is decoded once for each attempt, and changes to it are not stored. @throws SmaltiError `ENCODING` if the queue's codec cannot decode it. */
   get value(): V {
-    return this.#values.fromStored(this.#lease.job.value, this.id);
+    this.#decoded ??= { value: this.#values.fromStored(this.#lease.job.value, this.id) };
+    return this.#decoded.value;
   }
 
   /** Aborts when the lease is lost, at the time limit, or when `close()` times out waiting for the job. A handler that stops early should throw. */
@@ -87,7 +90,9 @@ export class Job<V> {
 
   /** Acknowledges the job, which removes it. @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group. */
   async done(options: DoneOptions = {}): Promise<void> {
-    await this.#lease.done(this.#lease.at.callOf(options, DONE_OPTIONS), options.result);
+    const call = this.#lease.at.callOf(options, DONE_OPTIONS);
+    this.#warnIfDropped(options.result);
+    await this.#lease.done(call, options.result);
   }
 
   /**
@@ -101,14 +106,16 @@ export class Job<V> {
   }
 
   /**
-   * Fails this attempt. The job can be taken again after `delayMs`; after its last attempt it moves to the dead-letter queue.
+   * Fails this attempt. The job can be taken again after `delayMs`, by default at once; after its last attempt it moves to the dead-letter queue.
    *
    * @throws SmaltiError `REJECTED` if the lease is lost, or an error of the group.
    */
-  async retry(delayMs = 0, options: RetryOptions = {}): Promise<void> {
+  async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
     const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
+    warnOfTimestamp(at, delay);
+    if (delayMs == null && this.#lease.job.extras.backoff !== null) warnOfIneffective(at, 'backoff');
     // Callers may also pass the error itself as `reason`.
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
     const failure = thrown === undefined ? statedFailure('') : failureOf(thrown);
@@ -133,11 +140,18 @@ export class Job<V> {
 
   /** Returns the same transaction step as `ending`, but with a result. */
   endingWith(result: unknown): KvPlainCommand {
+    this.#warnIfDropped(result);
     return this.#lease.completion(result);
   }
 
   /** `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
     this.#lease.endedElsewhere();
+  }
+
+  /** A handler may return a value by accident, but a result that is passed explicitly is meant to be read. */
+  #warnIfDropped(result: unknown): void {
+    const { at, job } = this.#lease;
+    if (result !== undefined && job.extras.keepResultMs === 0) warnOfIneffective(at, 'result');
   }
 }

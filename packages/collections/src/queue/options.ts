@@ -18,9 +18,9 @@ import type { Name } from '../typed/texts.ts';
 
 /** An exponential backoff. */
 export interface Backoff {
-  /** The delay after the first failure, in milliseconds. It doubles with each further failure. */
+  /** The delay after the first failure, in milliseconds. It doubles with each further failure, up to `maxDelayMs`. */
   readonly delayMs: number;
-  /** Default: five minutes, and at least `delayMs`. */
+  /** The delay stops doubling here. With `Infinity` it never stops. Default: five minutes, and at least `delayMs`. */
   readonly maxDelayMs?: number;
   /** Each delay is shortened by a random amount of up to this fraction, from 0 to 1. Default 0. */
   readonly jitter?: number;
@@ -62,6 +62,8 @@ export interface ProducerOptions {
 }
 
 const MIN_LEASE_MS = 100;
+/** The stored form of a `maxDelayMs` of `Infinity`: a century. */
+const UNLIMITED_DELAY_MS = 100 * 365 * 86_400_000;
 export const MAX_COUNT = 2 ** 32 - 1;
 export const DEFAULT_BACKOFF: JobBackoff = { delayMs: 1_000, maxDelayMs: 300_000, jitterPercent: 0 };
 
@@ -112,7 +114,7 @@ export interface PutOptions<V = unknown> extends CallOptions, JobOptions, Produc
   readonly delayMs?: number;
   /** Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time. */
   readonly key?: JobKey<V>;
-  /** The job is not added while another job holds the same deduplication key. */
+  /** The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. */
   readonly dedupKey?: JobKey<V>;
   /**
    * A job holds its deduplication key until it has `finished` (completed, died or was cancelled), until it has `started`, or for a
@@ -184,7 +186,10 @@ function backoffOf(where: string, backoff: number | Backoff): JobBackoff {
   if (!(jitter >= 0 && jitter <= 1)) throw badOption(where, 'backoff.jitter', jitter, 'a number from 0 to 1');
   return {
     delayMs,
-    maxDelayMs: milliseconds(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
+    maxDelayMs:
+      Number(maxDelayMs) === Number.POSITIVE_INFINITY
+        ? Math.max(delayMs, UNLIMITED_DELAY_MS)
+        : milliseconds(where, 'backoff.maxDelayMs', maxDelayMs, delayMs),
     jitterPercent: Math.round(100 * jitter),
   };
 }

@@ -12,7 +12,16 @@ import { badOption } from '../typed/options.ts';
 import { integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored } from '../typed/texts.ts';
-import { type JobKey, jobExtrasOf, jobTermsOf, milliseconds, type PutOptions } from './options.ts';
+import { warnOfAccidentalKey, warnOnce } from '../typed/warnings.ts';
+import { warnOfCappedBackoff, warnOfTimestamp } from './ineffective-options.ts';
+import {
+  type JobKey,
+  type JobOptions,
+  jobExtrasOf,
+  jobTermsOf,
+  milliseconds,
+  type PutOptions,
+} from './options.ts';
 
 /** The result of `put`. `changed` is false for a duplicate. */
 export interface PutResult extends Changed {
@@ -24,7 +33,22 @@ export interface PutResult extends Changed {
 export interface PutAllResult extends Changed {
   /** One id for each value, as in {@link PutResult}. It is null only during a rolling upgrade from state machine version 3. */
   readonly ids: readonly string[] | null;
+  /** The positions of the values that were not added, because an earlier job or an earlier value of this call holds their `dedupKey`. */
+  readonly duplicates: readonly number[];
 }
+
+/** The options of a queue, which apply where a put sets none. */
+export interface PutDefaults {
+  readonly terms: JobTerms;
+  readonly extras: JobExtras;
+  /** The option as it was passed. */
+  readonly backoff: JobOptions['backoff'];
+}
+
+const SHARED_KEY_EFFECTS = {
+  key: 'unrelated jobs may wait for each other',
+  dedupKey: 'unrelated jobs may be dropped as duplicates',
+};
 
 /**
  * Checks the options of a put, and returns the function that builds its command. State machine version 3 refuses `addjobs`, so that command is
@@ -36,7 +60,7 @@ export function putCommand<V>(
   at: StoredKey,
   values: readonly V[],
   options: PutOptions<V>,
-  defaults: { readonly terms: JobTerms; readonly extras: JobExtras },
+  defaults: PutDefaults,
 ): (payloads: readonly string[]) => KvPlainCommand {
   const { where } = at;
   const common = {
@@ -45,25 +69,40 @@ export function putCommand<V>(
     terms: jobTermsOf(where, options, defaults.terms),
   };
   const extras = jobExtrasOf(where, options, defaults.extras);
-  const keys = keysOf(where, 'key', options.key, values);
-  const dedupKeys = keysOf(where, 'dedupKey', options.dedupKey, values);
+  const keys = keysOf(at, 'key', options.key, values);
+  const dedupKeys = keysOf(at, 'dedupKey', options.dedupKey, values);
   const dedup = dedupOf(where, options.dedupUntil);
   if (options.dedupUntil !== undefined && options.dedupKey === undefined)
     throw badOption(where, 'dedupKey', undefined, 'given with dedupUntil');
+  if (dedupKeys.length > 1 && typeof options.dedupKey !== 'function') {
+    const expected = `a function that returns a key for each value: one key for ${values.length} values would drop all but the first`;
+    throw badOption(where, 'dedupKey', options.dedupKey, expected);
+  }
+  if (dedupKeys.length > 1 && dedupKeys.every((key) => key === dedupKeys[0]))
+    warnOnce(
+      at,
+      'batch',
+      () =>
+        `dedupKey returned the same key for all ${values.length} values of a putAll, so at most the first is added`,
+    );
+  warnOfTimestamp(at, common.delay);
+  warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
   if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
     return (payloads) => ({ op: 'putjobs', ...common, payloads });
   return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
 }
 
 function keysOf<V>(
-  where: string,
-  option: string,
+  at: StoredKey,
+  option: keyof typeof SHARED_KEY_EFFECTS,
   given: JobKey<V> | undefined,
   values: readonly V[],
 ): string[] {
   if (given === undefined) return [];
+  const { where } = at;
   return values.map((value) => {
     const key = toStored(typeof given === 'function' ? given(value) : given, `${where}: ${option}`);
+    warnOfAccidentalKey(at, option, key, SHARED_KEY_EFFECTS[option]);
     if (key.length > 0 && key.length <= MAX_JOB_KEY_BYTES) return key;
     throw badOption(where, `the length of ${option}`, key.length, `from 1 to ${MAX_JOB_KEY_BYTES} bytes`);
   });
@@ -82,11 +121,16 @@ function dedupOf(where: string, until: PutOptions['dedupUntil'] = 'finished') {
 /** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
 export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
-    return { changed: true, ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`) };
-  if (result.kind !== 'scored') return { changed: integerOf(result) > 0, ids: null };
+    return {
+      changed: true,
+      ids: Array.from({ length: count }, (_, place) => `${result.value}-${place}`),
+      duplicates: [],
+    };
+  if (result.kind !== 'scored') return { changed: integerOf(result) > 0, ids: null, duplicates: [] };
   const members = result.members.filter((each) => each !== null);
   return {
     changed: members.some(({ score }) => score === 1),
     ids: members.map(({ member }) => shownId(member)),
+    duplicates: members.flatMap(({ score }, place) => (score === 1 ? [] : [place])),
   };
 }

@@ -43,17 +43,19 @@ export class Taker {
   readonly terms: JobTerms;
   readonly completions: Completions;
   readonly #shutdown: Shutdown;
+  readonly #hasCodec: boolean;
   readonly #lines = new WaitQueues<null, null>(() => null);
   readonly #expected = new Notifier();
   #isJobExpected = false;
   #observation: Observation | null = null;
   #followers = 0;
 
-  constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown) {
+  constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown, hasCodec: boolean) {
     this.at = at;
     this.terms = terms;
     this.completions = new Completions(at);
     this.#shutdown = shutdown;
+    this.#hasCodec = hasCodec;
   }
 
   /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
@@ -232,7 +234,14 @@ export class Taker {
     const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));
     return jobs.map(
       (job, i) =>
-        new JobLease(at, this.#shutdown, job, effectiveTerms(job.terms, terms), starts[i] ?? sentAt),
+        new JobLease(
+          at,
+          this.#shutdown,
+          job,
+          effectiveTerms(job.terms, terms),
+          starts[i] ?? sentAt,
+          this.#hasCodec,
+        ),
     );
   }
 

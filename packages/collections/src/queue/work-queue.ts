@@ -1,4 +1,4 @@
-import { JOB_STATES, type JobExtras } from '@smalti/keyspace/wire';
+import { JOB_STATES } from '@smalti/keyspace/wire';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -15,6 +15,7 @@ import { Values } from '../typed/values.ts';
 import { withSignal } from '../waiting/abort.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
+import { warnOfCappedBackoff, warnOfIneffective } from './ineffective-options.ts';
 import { Job } from './job.ts';
 import {
   decodedValue,
@@ -26,16 +27,9 @@ import {
   storedId,
 } from './job-info.ts';
 import { jobExtrasOf, jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
-import { type PutAllResult, type PutResult, putCommand, putResultOf } from './put.ts';
+import { type PutAllResult, type PutDefaults, type PutResult, putCommand, putResultOf } from './put.ts';
 import { type ResultOptions, ResultWaiters } from './result-waiters.ts';
-import {
-  configure,
-  configureCommand,
-  configuredIn,
-  QUEUE_LIMITS,
-  type QueueSettings,
-  sendUntilApplied,
-} from './settings.ts';
+import { configure, configureCommand, QUEUE_LIMITS, type QueueSettings } from './settings.ts';
 import { stateOf } from './state.ts';
 import { type QueueStats, statsOf } from './stats.ts';
 import { Taker } from './taker.ts';
@@ -53,7 +47,7 @@ export class WorkQueue<V, R = unknown> {
   readonly #at: StoredKey;
   readonly #values: Values<V>;
   readonly #taker: Taker;
-  readonly #extras: JobExtras;
+  readonly #defaults: PutDefaults;
   readonly #workers: ProcessWorkers;
 
   /** Instances are created by `Collections.queue`. */
@@ -61,8 +55,9 @@ export class WorkQueue<V, R = unknown> {
     this.#workers = workers;
     this.#at = new StoredKey(client, 'queue', name);
     this.#values = new Values(this.#at, options);
-    this.#taker = new Taker(this.#at, jobTermsOf(this.#at.where, options), workers.shutdown);
-    this.#extras = jobExtrasOf(this.#at.where, options);
+    const terms = jobTermsOf(this.#at.where, options);
+    this.#taker = new Taker(this.#at, terms, workers.shutdown, options.codec !== undefined);
+    this.#defaults = { terms, extras: jobExtrasOf(this.#at.where, options), backoff: options.backoff };
     this.dead = new DeadJobs(this.#at, this.#values);
   }
 
@@ -86,10 +81,10 @@ export class WorkQueue<V, R = unknown> {
   async putAll(values: Iterable<V>, options: PutOptions<V> = {}): Promise<PutAllResult> {
     const read = this.#at.options(options, PUT_OPTIONS);
     const all = this.#values.toArray(values);
-    const commandOf = putCommand(this.#at, all, read, { terms: this.#taker.terms, extras: this.#extras });
+    const commandOf = putCommand(this.#at, all, read, this.#defaults);
     const encoded = this.#values.allToStored(all);
     const payloads = encoded instanceof Promise ? await encoded : encoded;
-    if (payloads.length === 0) return { ...(await this.#at.nothing(callOf(read))), ids: [] };
+    if (payloads.length === 0) return { ...(await this.#at.nothing(callOf(read))), ids: [], duplicates: [] };
     const { result, at } = await this.#at.execute(commandOf(payloads), callOf(read));
     return { at: at.index, ...putResultOf(result, payloads.length) };
   }
@@ -109,11 +104,14 @@ export class WorkQueue<V, R = unknown> {
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
     checkFunction(this.#at.where, 'the handler', work);
     const read = this.#at.options(options, WORK_OPTIONS);
+    const { terms, extras, backoff } = this.#defaults;
+    if (read.retryMs === undefined) warnOfCappedBackoff(this.#at, backoff, extras.backoff, terms);
+    else if (backoff !== undefined) warnOfIneffective(this.#at, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
       return new Worker(this.#taker, this.#values, this.#workers, work, {
         ...read,
         signal,
-        defaults: this.#extras,
+        defaults: extras,
       }).run();
     });
   }
@@ -139,7 +137,10 @@ export class WorkQueue<V, R = unknown> {
       const [lease] = await withSignal([call.signal, drained], (signal) =>
         this.#taker.take(() => 1, { ...call, signal }, null),
       );
-      return lease === undefined ? undefined : new Job(lease, this.#values);
+      if (lease === undefined) return undefined;
+      if (lease.job.extras.timeLimitMs > 0 || this.#defaults.extras.timeLimitMs > 0)
+        warnOfIneffective(this.#at, 'timeLimitMs');
+      return new Job(lease, this.#values);
     } catch (error) {
       if (call.signal?.aborted !== true) drained.throwIfAborted();
       throw error;
@@ -176,7 +177,11 @@ export class WorkQueue<V, R = unknown> {
   }
 
   /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
-  async *list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
+  list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
+    return this.#at.iteratePages(options, (read) => this.#list(state, read));
+  }
+
+  async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {
     if (!JOB_STATES.includes(state))
       throw badOption(this.#at.where, 'the state', state, `one of ${JOB_STATES.join(', ')}`);
     for (let after: string | null = ''; after !== null; ) {
@@ -185,8 +190,10 @@ export class WorkQueue<V, R = unknown> {
         options,
       );
       const { jobs, payloads, next } = pageOf(result);
-      for (const [i, job] of jobs.entries())
-        yield { ...statusOf<R>(this.#at.client, job), value: decodedValue(this.#values, payloads[i]) };
+      yield jobs.map((job, i) => ({
+        ...statusOf<R>(this.#at.client, job),
+        value: decodedValue(this.#values, payloads[i]),
+      }));
       after = next;
     }
   }
@@ -241,6 +248,7 @@ export class WorkQueue<V, R = unknown> {
   /** Stores the settings that are given, for all processes. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
     const read = this.#at.options(settings, { ...QUEUE_LIMITS, events: true });
+    if (settings.rateLimit === null) warnOfIneffective(this.#at, 'rateLimit');
     return await configure(this.#at, configureCommand(this.#at, read), options);
   }
 
@@ -259,19 +267,7 @@ export class WorkQueue<V, R = unknown> {
    * ```
    */
   events(options: JobEventOptions = {}): AsyncIterableIterator<JobEvent | JobEventsLagged> {
-    const at = this.#at;
-    const { signal, after } = at.options(options, { signal: true, after: true });
-    if (after !== undefined) at.whole('after', after, 0);
-    const stored = sendUntilApplied(
-      at,
-      () => configureCommand(at, { events: true }),
-      'record events',
-      signal,
-    );
-    const last = stored.then((result) => configuredIn(result).lastSequence);
-    // Prevent an unhandled rejection. If the caller iterates over the events, the iterator throws the error.
-    last.catch(() => {});
-    return eventsOf(at, last, { signal, after });
+    return eventsOf(this.#at, options);
   }
 
   async #lookUp(id: string | null, values: boolean, options: ReadOptions) {

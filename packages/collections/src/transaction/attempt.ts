@@ -5,6 +5,7 @@ import type { Condition, Placed } from '../typed/keyspace-client.ts';
 import { conditionsOn, viewOf } from '../typed/local-view.ts';
 import { badOption } from '../typed/options.ts';
 import type { Backend, Looked, RemoteBackend, StateView } from '../typed/state-view.ts';
+import { warnOnce } from '../typed/warnings.ts';
 import { type InTransaction, isUnfit, isWrite } from './in-transaction.ts';
 import { type Source, sourceOf } from './sources.ts';
 
@@ -38,6 +39,9 @@ interface Call {
   readonly failure: Promise<{ readonly error: unknown } | null>;
 }
 
+/** The values that iterators have yielded to earlier attempts of a transaction. */
+export type DrainedIterators = Map<unknown, readonly unknown[]>;
+
 /** A placeholder position for writes within a transaction, whose results the program never sees. */
 const AT = Object.freeze({ index: 0, term: 0 }) as Placed['at'];
 
@@ -49,14 +53,19 @@ export class Attempt implements Transaction {
   readonly read: Condition[] = [];
   readonly #client: Backend;
   readonly #upToDate: () => Promise<Placed>;
+  readonly #drained: DrainedIterators;
   readonly #calls: Call[] = [];
   readonly #jobs: Job<unknown>[] = [];
   /** The reads in flight. */
   readonly #reads = new Set<string>();
   #over = false;
 
-  /** @param upToDate resolves when this process has applied every write that was acknowledged before the transaction. */
-  constructor(client: Backend, upToDate: () => Promise<Placed>) {
+  /**
+   * @param upToDate resolves when this process has applied every write that was acknowledged before the transaction.
+   * @param drained is shared by all attempts of the transaction.
+   */
+  constructor(client: Backend, upToDate: () => Promise<Placed>, drained: DrainedIterators) {
+    this.#drained = drained;
     this.#client = client;
     this.#upToDate = upToDate;
   }
@@ -117,7 +126,9 @@ export class Attempt implements Transaction {
     if (isUnfit(name)) throw unfit(what);
     const call = (client: Backend): unknown => {
       const collection = make(client) as Record<PropertyKey, (...given: readonly unknown[]) => unknown>;
-      return collection[name]?.(...given);
+      return collection[name]?.(
+        ...(name === 'putAll' || name === 'extend' ? this.#repeatable(given) : given),
+      );
     };
     if (!isWrite(name)) {
       if (this.#calls.length > 0)
@@ -131,6 +142,14 @@ export class Attempt implements Transaction {
     );
     this.#calls.push({ what, steps, failure });
     return undefined;
+  }
+
+  /** Replaces an iterator in the first argument with its values. A second attempt would otherwise find it empty, and write nothing. */
+  #repeatable([values, ...rest]: readonly unknown[]): readonly unknown[] {
+    const iterator = values as Partial<IterableIterator<unknown>> | undefined;
+    if (typeof iterator?.next === 'function' && Symbol.iterator in iterator && !this.#drained.has(values))
+      this.#drained.set(values, Array.from(values as Iterable<unknown>));
+    return [this.#drained.get(values) ?? values, ...rest];
   }
 
   /**
@@ -156,6 +175,7 @@ export class Attempt implements Transaction {
       query: async (query) => (await look(query)).placed,
       pages: (query) => this.#pages(what, query),
       logger: this.#client.logger,
+      ended: this.#client.ended,
       peek: (query) => this.#peek(what, query),
       view: only<StateView>(what, { look }),
     });
@@ -196,7 +216,13 @@ function writing(what: string, steps: KvStep[], logger: Logger): Backend {
     logger,
     // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded when it is sent.
     downgrades: true,
-    execute: async (command) => {
+    execute: async (command, options) => {
+      if (options?.signal !== undefined || options?.timeoutMs !== undefined)
+        warnOnce(
+          { client: { logger }, where: what },
+          'call',
+          () => 'signal and timeoutMs have no effect within a transaction; pass them to transaction()',
+        );
       if (command.op !== 'transaction') {
         steps.push(command);
         return { result: OK, at: AT };

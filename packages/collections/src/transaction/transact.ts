@@ -12,7 +12,7 @@ import { BARRIER, viewOf } from '../typed/local-view.ts';
 import { checkFunction, readOptions } from '../typed/options.ts';
 import { checked } from '../typed/results.ts';
 import type { Backend } from '../typed/state-view.ts';
-import { Attempt, type TransactionWork, type WrittenStep } from './attempt.ts';
+import { Attempt, type DrainedIterators, type TransactionWork, type WrittenStep } from './attempt.ts';
 import { Turn } from './turn.ts';
 
 /**
@@ -63,11 +63,12 @@ export async function transact(
     fresh ??= client.query(BARRIER, 'strong', turn.deadline.call);
     return fresh;
   };
+  const drained: DrainedIterators = new Map();
   let hasCommitted = false;
   try {
     for (;;) {
       tries++;
-      const attempt = new Attempt(client, upToDate);
+      const attempt = new Attempt(client, upToDate, drained);
       const written = await attempt.run(work).catch(async (error) => {
         if ((await attempt.conflict()) === undefined) throw error;
         // Retry, because the transaction's function has read values that never existed at the same moment.

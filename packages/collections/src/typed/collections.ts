@@ -52,6 +52,7 @@ import { QUEUE_OPTIONS, type QueueOptions, ReplicatedPriorityQueue } from './rep
 import { ReplicatedSet } from './replicated-set.ts';
 import { ReplicatedVec } from './replicated-vec.ts';
 import type { Backend } from './state-view.ts';
+import { StoredKey } from './stored-key.ts';
 import { type Name, toStored, toText } from './texts.ts';
 import { Topic } from './topic.ts';
 
@@ -232,8 +233,14 @@ export class Collections {
   }
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
-  async *queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
-    for await (const view of queueViews(this.#client, false, options)) yield statsOf(this.#client, view);
+  queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
+    return new StoredKey(this.#client, 'list of', 'queues').iteratePages(options, (read) =>
+      this.#queues(read),
+    );
+  }
+
+  async *#queues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
+    for await (const view of queueViews(this.#client, false, options)) yield [statsOf(this.#client, view)];
   }
 
   /**
@@ -280,7 +287,13 @@ export class Collections {
 
   /** Yields the stored schedules, in the order of their names. */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
-    return schedules(this.#client, options);
+    return new StoredKey(this.#client, 'list of', 'schedules').iteratePages(options, (read) =>
+      this.#schedules(read),
+    );
+  }
+
+  async *#schedules(options: ReadOptions): AsyncGenerator<ScheduleInfo[]> {
+    for await (const info of schedules(this.#client, options)) yield [info];
   }
 
   /**

@@ -36,9 +36,27 @@ const RULES: Readonly<Record<string, Rule>> = {
   concurrency: toNumber,
   permits: toNumber,
   capacity: toNumber,
+  after: toNumber,
+  cost: toNumber,
+  window: toNumber,
   retryMs: (where, option, value) => (typeof value === 'function' ? value : timeout(where, option, value)),
   onError: checkFunction,
   onProgress: checkFunction,
+};
+
+/** The names that BullMQ, Bull and common rate limiters use, where the nearest spelling would suggest nothing, or the wrong option. */
+const FOREIGN_NAMES: Readonly<Record<string, string>> = {
+  timeout: 'timeLimitMs',
+  jobId: 'dedupKey',
+  deduplication: 'dedupKey',
+  lockDuration: 'leaseMs',
+  maxStalledCount: 'maxLostLeases',
+  removeOnComplete: 'keepResultMs',
+  limiter: 'rateLimit',
+  max: 'limit',
+  points: 'limit',
+  duration: 'windowMs',
+  tz: 'timeZone',
 };
 
 /**
@@ -53,7 +71,7 @@ export function readOptions<Options extends object>(
   given: Options,
   known: OptionNames<Options>,
 ): Options {
-  checkOptions(where, given, known);
+  checkNames(where, given, known);
   const values = given as Readonly<Record<string, unknown>>;
   const read: Record<string, unknown> = {};
   for (const option in known) {
@@ -65,6 +83,18 @@ export function readOptions<Options extends object>(
   return read as Options;
 }
 
+function checkNames(where: string, given: object, known: Readonly<Record<string, true>>): void {
+  try {
+    checkOptions(where, given, known);
+  } catch (error) {
+    const option = String((error as SmaltiError).details?.option);
+    const ours = FOREIGN_NAMES[option];
+    if (ours === undefined || !Object.hasOwn(known, ours)) throw error;
+    const text = `${where}: unknown option ${option}; did you mean ${ours}?`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
+  }
+}
+
 /** @throws SmaltiError `BAD_OPTION` if the value is neither a number nor a string that holds one. */
 export function toNumber(where: string, option: string, value: unknown): number {
   if (typeof value === 'number') return value;
@@ -73,9 +103,9 @@ export function toNumber(where: string, option: string, value: unknown): number 
   return number;
 }
 
-/** @throws SmaltiError `BAD_OPTION` if the value is not a whole number of at least `min`. */
+/** @throws SmaltiError `BAD_OPTION` if the value is not a whole number of at least `min`. It returns 0 for -0. */
 export function wholeNumber(where: string, option: string, value: number, min: number): number {
-  if (Number.isSafeInteger(value) && value >= min) return value;
+  if (Number.isSafeInteger(value) && value >= min) return value === 0 ? 0 : value;
   throw badOption(
     where,
     option,

@@ -2,10 +2,12 @@ import type { OptionNames } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, callOf, type ReadOptions } from './keyspace-client.ts';
 import { badOption, readOptions, toNumber, wholeNumber } from './options.ts';
+import { RateConflicts } from './rate-conflicts.ts';
 import { integerOf } from './results.ts';
 import type { Backend } from './state-view.ts';
 import { StoredKey } from './stored-key.ts';
 import type { Name } from './texts.ts';
+import { warnOfAccidentalKey, warnOnce } from './warnings.ts';
 
 /** A rate: at most `limit` units in `windowMs` milliseconds. */
 export interface RateLimit {
@@ -15,7 +17,7 @@ export interface RateLimit {
 
 /** The options of `consume`. */
 export interface ConsumeOptions extends CallOptions {
-  /** The number of units. Default 1. */
+  /** The number of units. A fraction is rounded up, and 0 changes nothing. Default 1. */
   readonly cost?: number;
 }
 
@@ -38,7 +40,7 @@ export interface RateLimitState {
 /** The result of `consume`. */
 export interface RateLimitDecision extends RateLimitState {
   readonly allowed: boolean;
-  /** The milliseconds until the same request can be allowed; 0 if it was allowed. */
+  /** The milliseconds until the same request can be allowed; 0 if it was allowed. A cost above the limit is never allowed, and gets `windowMs`. */
   readonly retryAfterMs: number;
   /** Identifies the key's window, for `refund`. */
   readonly window: number;
@@ -48,6 +50,15 @@ const RATE_LIMIT_OPTIONS: OptionNames<RateLimit> = { limit: true, windowMs: true
 const CONSUME_OPTIONS: OptionNames<ConsumeOptions> = { ...CALL_OPTIONS, cost: true };
 const REFUND_OPTIONS: OptionNames<RefundOptions> = { ...CONSUME_OPTIONS, window: true };
 const MAX_UNITS = 2 ** 32 - 1;
+/** The longest key that the group stores. */
+const MAX_KEY_BYTES = 1_024;
+
+/** A key's window, and what a request has done to it. */
+interface Answer {
+  readonly isApplied: boolean;
+  readonly state: RateLimitState;
+  readonly window: number;
+}
 
 /** Checks a rate. @throws SmaltiError `BAD_OPTION` */
 export function rateLimitOf(where: string, given: RateLimit): RateLimit {
@@ -65,69 +76,108 @@ export function rateLimitOf(where: string, given: RateLimit): RateLimit {
 export class RateLimiter {
   readonly #at: StoredKey;
   readonly #rate: RateLimit;
+  readonly #conflicts: RateConflicts;
 
   /** Instances are created by `Collections.rateLimiter`. */
   constructor(client: Backend, name: Name, rate: RateLimit) {
     this.#at = new StoredKey(client, 'rate limiter', name);
     this.#rate = rateLimitOf(this.#at.where, rate);
+    this.#conflicts = new RateConflicts(this.#at, this.#rate);
   }
 
   /**
-   * Decides on one request, in one log entry. A denied request uses no units.
+   * Decides on one request, in one log entry. A denied request uses no units. A number counts as its text, and calls without a key
+   * share one counter.
    *
    * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory is full.
    */
-  async consume(key: Name = '', options: ConsumeOptions = {}): Promise<RateLimitDecision> {
-    const { isApplied, state, window } = await this.#change(
-      'consume',
-      key,
-      this.#at.options(options, CONSUME_OPTIONS),
-    );
+  async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
+    const at = this.#at;
+    const read = at.options(options, CONSUME_OPTIONS);
+    const [member, cost] = [this.#member(key), this.#costOf(read)];
+    // biome-ignore lint/complexity/noArguments: a key that is undefined by accident differs from no key
+    if (key == null && arguments.length > 0)
+      warnOnce(
+        at,
+        'key',
+        () => `a key is ${key}, and all such requests share one counter; pass '' if that is intended`,
+      );
+    warnOfAccidentalKey(at, 'key', member, 'unrelated requests may share one counter');
+    if (cost === 0 || cost > this.#rate.limit) {
+      const { state, window } = await this.#query(member, callOf(read));
+      return { allowed: cost === 0, ...state, retryAfterMs: cost === 0 ? 0 : this.#rate.windowMs, window };
+    }
+    const { isApplied, state, window } = await this.#change('consume', member, cost, read);
+    this.#conflicts.check({ key: member, used: state.used, time: window - state.resetAfterMs, end: window });
     return { allowed: isApplied, ...state, retryAfterMs: isApplied ? 0 : state.resetAfterMs, window };
   }
 
   /** Gives units back to the key's window. Pass the `window` of the decision, so that a late refund is not taken off the next window. */
-  async refund(key: Name = '', options: RefundOptions = {}): Promise<RateLimitState> {
-    return (await this.#change('refund', key, this.#at.options(options, REFUND_OPTIONS))).state;
+  async refund(key: Name | number = '', options: RefundOptions = {}): Promise<RateLimitState> {
+    const read = this.#at.options(options, REFUND_OPTIONS);
+    const [member, cost] = [this.#member(key), Math.min(this.#costOf(read), MAX_UNITS)];
+    return (
+      await (cost === 0 ? this.#query(member, callOf(read)) : this.#change('refund', member, cost, read))
+    ).state;
   }
 
   /** Ends the key's window, so that the key's whole limit is available again. */
-  async reset(key: Name = '', options: CallOptions = {}): Promise<void> {
-    await this.#change('refund', key, { ...this.#at.callOf(options, CALL_OPTIONS), cost: MAX_UNITS });
+  async reset(key: Name | number = '', options: CallOptions = {}): Promise<void> {
+    await this.#change('refund', this.#member(key), MAX_UNITS, this.#at.callOf(options, CALL_OPTIONS));
   }
 
   /** Returns the state of a key without using a unit. */
-  async get(key: Name = '', options: ReadOptions = {}): Promise<RateLimitState> {
-    const query = { op: 'limitstate', name: this.#at.key, key: this.#at.member(key) } as const;
-    return this.#read((await this.#at.query(query, options)).result).state;
+  async get(key: Name | number = '', options: ReadOptions = {}): Promise<RateLimitState> {
+    return (await this.#query(this.#member(key), options)).state;
   }
 
-  async #change(how: 'consume' | 'refund', key: Name, read: RefundOptions) {
+  /** Keys come from requests, and a server may let a request pass if the limiter throws. So no text, number or missing key is refused. */
+  #member(key: Name | number | undefined): string {
+    const isNumber = typeof key === 'number' || typeof key === 'bigint';
+    const member = this.#at.member(isNumber ? String(key) : (key ?? ''));
+    return member.length <= MAX_KEY_BYTES ? member : shortened(member);
+  }
+
+  /** Returns a whole number or Infinity. @throws SmaltiError `BAD_OPTION` */
+  #costOf({ cost = 1 }: ConsumeOptions): number {
+    if (cost >= 0) return Math.ceil(cost);
+    throw badOption(this.#at.where, 'cost', cost, 'a number of at least 0');
+  }
+
+  async #change(how: 'consume' | 'refund', key: string, cost: number, read: RefundOptions): Promise<Answer> {
     const at = this.#at;
-    const cost = at.whole('cost', toNumber(at.where, 'cost', read.cost ?? 1), 1);
-    const maxCost = how === 'consume' ? this.#rate.limit : MAX_UNITS;
-    if (cost > maxCost) throw badOption(at.where, 'cost', cost, `at most ${maxCost}`);
     const window = read.window === undefined ? null : at.whole('window', read.window, 0);
-    const command = {
-      op: 'limit',
-      name: at.key,
-      key: at.member(key),
-      how,
-      cost,
-      window,
-      ...this.#rate,
-    } as const;
-    return this.#read((await at.execute(command, callOf(read))).result);
+    const command = { op: 'limit', name: at.key, key, how, cost, window, ...this.#rate } as const;
+    return this.#read((await at.execute(command, callOf(read))).result, null);
   }
 
-  #read(result: KvResult): {
-    readonly isApplied: boolean;
-    readonly state: RateLimitState;
-    readonly window: number;
-  } {
-    const [applied, used = 0, resetAfterMs = 0, window = 0] =
+  /** A query answers as of the last log entry, which is old in an idle group. So this process counts the time that has passed since. */
+  async #query(key: string, options: ReadOptions): Promise<Answer> {
+    const { result } = await this.#at.query({ op: 'limitstate', name: this.#at.key, key }, options);
+    return this.#read(result, this.#at.client.time());
+  }
+
+  /** @param now the group time at which to describe the window; null for the time of the result. */
+  #read(result: KvResult, now: number | null): Answer {
+    const [applied, stored = 0, leftMs = 0, window = 0] =
       result.kind === 'results' ? result.results.map(integerOf) : [];
+    const resetAfterMs = now === null ? leftMs : Math.max(0, Math.min(leftMs, Math.ceil(window - now)));
+    const used = resetAfterMs === 0 ? 0 : stored;
     const remaining = Math.max(0, this.#rate.limit - used);
     return { isApplied: applied === 1, state: { used, remaining, resetAfterMs }, window };
   }
+}
+
+/**
+ * Replaces the end of a long key with a 64-bit hash of the whole key. The hash need not resist attacks: a collision takes the first kilobyte of
+ * the other key, and only makes the two share a counter.
+ */
+function shortened(key: string): string {
+  let [high, low] = [0x811c9dc5, key.length];
+  for (let i = 0; i < key.length; i++) {
+    high = Math.imul(high ^ key.charCodeAt(i), 0x01000193);
+    low = Math.imul(low ^ (low >>> 15) ^ high, 0x5bd1e995);
+  }
+  const hash = `#${(high >>> 0).toString(16)}-${(low >>> 0).toString(16)}`;
+  return key.slice(0, MAX_KEY_BYTES - hash.length) + hash;
 }

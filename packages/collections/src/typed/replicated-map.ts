@@ -242,9 +242,13 @@ export class ReplicatedMap<V> {
    * for await (const [key, value] of smalti.map('users').entries()) console.log(key, value);
    * ```
    */
-  async *entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
+  entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
+    return this.#at.iterateSnapshot(options, (read) => this.#iterate(read));
+  }
+
+  async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<[string, V]>> {
     for await (const page of wholePairs(this.#at.pages(this.#all, options)))
-      yield* this.#pairs(page, (read) => [read()]);
+      yield this.#pairs(page, (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<[string, V]> {

@@ -8,6 +8,7 @@ import {
   kept,
   scored,
 } from '@smalti/keyspace/wire';
+import { readIterator } from '../waiting/iterators.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -231,12 +232,16 @@ export class ReplicatedPriorityQueue<V> {
   }
 
   /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
-  async *entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
-    const { order = 'up', ...read } = this.#at.options(options, ENTRIES_OPTIONS);
+  entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
+    const check = () => this.#at.options(options, ENTRIES_OPTIONS);
+    return readIterator(check, (read) => this.#iterate(read), this.#at.client);
+  }
+
+  async *#iterate({ order = 'up', ...read }: EntriesOptions): AsyncGenerator<Iterable<QueueEntry<V>>> {
     if (order !== 'up' && order !== 'down')
       throw bad(`${this.#at.where}: order is ${kindOf(order)}, but must be "up" or "down"`);
     for await (const page of this.#at.pages(this.#range(order, null), read))
-      yield* this.#all(page, (decode) => [decode()]);
+      yield this.#all(page, (decode) => [decode()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<QueueEntry<V>> {

@@ -90,9 +90,13 @@ export class ReplicatedSet<T = string> {
   }
 
   /** Yields all values from one snapshot, in byte order. A large set is read as the loop advances. */
-  async *values(options: ReadOptions = {}): AsyncIterableIterator<T> {
+  values(options: ReadOptions = {}): AsyncIterableIterator<T> {
+    return this.#at.iterateSnapshot(options, (read) => this.#iterate(read));
+  }
+
+  async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<T>> {
     for await (const page of this.#at.pages(this.#union, options))
-      yield* this.#all(valuesOf(page), (read) => [read()]);
+      yield this.#all(valuesOf(page), (read) => [read()]);
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<T> {

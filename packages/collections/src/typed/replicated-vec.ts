@@ -158,9 +158,10 @@ export class ReplicatedVec<V> {
   }
 
   /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
-  async *values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    for await (const page of this.#decoded(this.#at.pages(this.#range, options), (read) => [read()]))
-      yield* page;
+  values(options: ReadOptions = {}): AsyncIterableIterator<V> {
+    return this.#at.iterateSnapshot(options, (call) =>
+      this.#decoded(this.#at.pages(this.#range, call), (read) => [read()]),
+    );
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<V> {

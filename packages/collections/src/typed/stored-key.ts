@@ -7,6 +7,7 @@ import type {
   KvStep,
   MirroredQuery,
 } from '@smalti/keyspace/wire';
+import { type Pages, readIterator } from '../waiting/iterators.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -120,6 +121,22 @@ export class StoredKey {
     for await (const page of this.client.pages(query, read.consistency ?? 'strong', callOf(read))) {
       yield checked(page, this.where);
     }
+  }
+
+  /** Returns an iterator over a read that holds a snapshot, as {@link pages} does. */
+  iterateSnapshot<T>(
+    options: ReadOptions,
+    generate: (options: ReadOptions) => Pages<T>,
+  ): AsyncIterableIterator<T> {
+    return readIterator(() => this.options(options, READ_OPTIONS), generate, this.client);
+  }
+
+  /** Returns an iterator over a read that makes one query for each page, and holds nothing in between. */
+  iteratePages<T>(
+    options: ReadOptions,
+    generate: (options: ReadOptions) => Pages<T>,
+  ): AsyncIterableIterator<T> {
+    return readIterator(() => this.options(options, READ_OPTIONS), generate);
   }
 
   /**

@@ -48,6 +48,8 @@ export function kindOf(value: unknown): string {
   if (value == null) return String(value);
   if (value === '') return 'an empty string';
   if (Array.isArray(value)) return 'an array';
+  if (value instanceof Date) return 'a Date';
+  if (value instanceof Promise) return 'a promise';
   if (typeof value === 'object') return 'an object';
   return typeof value === 'function' || typeof value === 'symbol'
     ? `a ${typeof value}`

@@ -1,8 +1,10 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { type OptionNames, SmaltiError } from '@smalti/core';
+
+import { ClosableIterator, type OptionNames, SmaltiError } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace/wire';
 import { onAbort } from '../waiting/abort.ts';
 import { aborting, Deadline, firstOf, Notifier } from '../waiting/deadline.ts';
+import { endWith } from '../waiting/iterators.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -108,44 +110,25 @@ export class Topic<T> {
       unsubscribe();
       throw error;
     }
-    const left = new AbortController();
-    const stops = [left.signal, call.signal];
-    onAbort([ended, ...stops], unsubscribe);
-    const events = this.#events(inbox, stops, left, onError);
-    const close = (): void => left.abort();
-    const subscription: TopicSubscription<T> = {
-      next: () => events.next(),
-      // Override `return`, because a generator queues `return` behind a pending `next`, and on a quiet topic that `next` would never
-      // resolve.
-      return() {
-        close();
-        return events.return();
-      },
-      close,
-      [Symbol.asyncIterator]: () => subscription,
-      [Symbol.dispose]: close,
-    };
+    const subscription = new ClosableIterator<TopicEvent<T>>(({ closed }) =>
+      this.#events(inbox, closed, onError),
+    );
+    onAbort([subscription.closed], unsubscribe);
+    endWith(subscription, this.#client, call.signal);
     return subscription;
   }
 
   async *#events(
     inbox: Inbox,
-    stops: readonly (AbortSignal | undefined)[],
-    left: AbortController,
+    closed: AbortSignal,
     onError: SubscribeOptions['onError'],
-  ): AsyncGenerator<TopicEvent<T>, void, void> {
-    const ends = [this.#client.ended, ...stops];
-    try {
-      while (!ends.some((each) => each?.aborted)) {
-        const payload = inbox.take();
-        if (payload === undefined && inbox.failure !== null) throw inbox.failure;
-        if (payload === undefined)
-          await firstOf(this.#client.clock, Infinity, inbox.changed.listen, aborting(...ends));
-        else yield* payload === null ? [LAGGED] : this.#decode(payload, onError);
-      }
-      throwIfFailed(this.#client, ...stops);
-    } finally {
-      left.abort();
+  ): AsyncGenerator<TopicEvent<T>> {
+    while (!closed.aborted) {
+      const payload = inbox.take();
+      if (payload === undefined && inbox.failure !== null) throw inbox.failure;
+      if (payload === undefined)
+        await firstOf(this.#client.clock, Infinity, inbox.changed.listen, aborting(closed));
+      else yield* payload === null ? [LAGGED] : this.#decode(payload, onError);
     }
   }
 
@@ -169,7 +152,10 @@ export class Topic<T> {
 }
 
 /** The messages of a topic, in the order in which each publisher has sent them. The iteration ends when this process closes, and throws if a client gives up. */
-export interface TopicSubscription<T> extends AsyncIterableIterator<TopicEvent<T>>, Disposable {
+export interface TopicSubscription<T>
+  extends AsyncIterableIterator<TopicEvent<T>>,
+    AsyncDisposable,
+    Disposable {
   /** Unsubscribes, and ends the iteration. Unread messages are dropped. */
   close(): void;
 }

@@ -10,7 +10,7 @@ const json = jsonCodec<unknown>();
 
 /** Validates, encodes and decodes the values of one collection. */
 export class Values<V> {
-  readonly #at: Pick<StoredKey, 'client'>;
+  readonly #at: Pick<StoredKey, 'client' | 'where'>;
   readonly #where: string;
   readonly codec: Codec<V>;
   readonly #schema: Schema<V> | null;
@@ -84,7 +84,7 @@ export class Values<V> {
 
   #written(value: V): string {
     const stored = this.encoded(value);
-    if (this.codec === json) warnOfJsonLoss(this.#at.client.logger, this.#where, value);
+    if (this.codec === json) warnOfJsonLoss(this.#at, 'a value', value);
     return stored;
   }
 

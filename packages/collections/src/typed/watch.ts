@@ -1,10 +1,12 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
+import { onAbort } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
+import { eventIterator } from '../waiting/iterators.ts';
 import type { CallOptions } from './keyspace-client.ts';
 import { viewOf } from './local-view.ts';
 import { badOption } from './options.ts';
-import { checked, isOfAnother, throwIfFailed } from './results.ts';
+import { checked, isOfAnother } from './results.ts';
 import type { Backend, Feed, FeedChange, FeedContent, FeedStart, FeedSubject } from './state-view.ts';
 import type { StoredKey } from './stored-key.ts';
 
@@ -78,54 +80,36 @@ export function watch<State, Event extends object>(
   const start = from === undefined ? null : startOf(stored, from);
   const { client, key } = stored;
   const { type, content, merges = false } = watched;
-  const left = new AbortController();
   // The feed starts now, so changes before the first `next()` are not missed.
   const feed = viewOf(client).feed({ key, type, content, merges, from: start, signal: read.signal });
-  const events = eventsOf(stored, watched, feed, read, left.signal);
-  const { return: end, throw: fail } = events;
-  // Override `return` and `throw`, because a generator queues them behind a pending `next`, and on a quiet collection that `next` would
-  // never resolve.
-  events.return = (value) => {
-    left.abort(null);
-    feed.close();
-    return end.call(events, value);
-  };
-  events.throw = (error) => {
-    left.abort(null);
-    feed.close();
-    return fail.call(events, error);
-  };
-  return events;
+  const iterator = eventIterator(client, read.signal, (closed) =>
+    eventsOf(stored, watched, feed, read.onError, closed),
+  );
+  onAbort([iterator.closed], () => feed.close());
+  return iterator;
 }
 
 async function* eventsOf<State, Event extends object>(
   stored: StoredKey,
   watched: Watched<State, Event>,
   feed: Feed,
-  { signal, onError }: WatchOptions,
-  left: AbortSignal,
-): AsyncGenerator<Event | Cleared | Lagged<State>, void, void> {
+  onError: WatchOptions['onError'],
+  closed: AbortSignal,
+): AsyncGenerator<Event | Cleared | Lagged<State>> {
   const { client } = stored;
-  const ends = [client.ended, left, signal];
-  const hasEnded = (): boolean => ends.some((each) => each?.aborted);
-  try {
-    while (!hasEnded()) {
-      const change = feed.next();
-      if (change === null) {
-        await firstOf(client.clock, Number.POSITIVE_INFINITY, feed.changed, aborting(...ends));
-      } else if (change === 'content') {
-        let event: Cleared | Lagged<State> | undefined;
-        while (event === undefined && !hasEnded())
-          event = await wholeOf(feed.content(), watched, stored, onError);
-        if (event !== undefined && !hasEnded()) yield event;
-      } else {
-        const event = eventOf(change, watched, client, onError);
-        if (event !== undefined) yield event;
-      }
+  while (!closed.aborted) {
+    const change = feed.next();
+    if (change === null) {
+      await firstOf(client.clock, Number.POSITIVE_INFINITY, feed.changed, aborting(closed));
+    } else if (change === 'content') {
+      let event: Cleared | Lagged<State> | undefined;
+      while (event === undefined && !closed.aborted)
+        event = await wholeOf(feed.content(), watched, stored, onError);
+      if (event !== undefined) yield event;
+    } else {
+      const event = eventOf(change, watched, client, onError);
+      if (event !== undefined) yield event;
     }
-    throwIfFailed(client, left, signal);
-  } finally {
-    feed.close();
   }
 }
 

@@ -150,7 +150,7 @@ describe('options', () => {
     ['ttlMs is 0', () => collections.cell('c').increment(1, { ttlMs: 0 })],
     ['ttlMs is the string 5m', () => map.set('k', 1, { ttlMs: wrong('5m') })],
     ['ttlMs is undefined', () => map.expire('k', wrong(undefined))],
-    ['delayMs is an object', () => queue.put(1, { delayMs: wrong(new Date()) })],
+    ['delayMs is a Date', () => queue.put(1, { delayMs: wrong(new Date()) })],
     ['attempts is 0', () => queue.put(1, { attempts: 0 })],
     [
       'signal is an object, but must be an AbortSignal: pass controller.signal',
@@ -162,7 +162,7 @@ describe('options', () => {
     ['retryMs is an array', () => queue.work(() => {}, { retryMs: wrong([1, 2]) })],
     ['the handler is an object', () => queue.work(wrong({ concurrency: 2 }))],
     ['the work is undefined', () => lock.run(wrong(undefined))],
-    ['the work is an object', () => collections.elect('e', wrong(Promise.resolve()))],
+    ['the work is a promise', () => collections.elect('e', wrong(Promise.resolve()))],
     ['the work is 5', () => collections.transaction(wrong(5))],
     ['the updater is 5', () => map.update('k', wrong(5))],
     ['timeoutMs is -1', () => collections.transaction(() => {}, { timeoutMs: -1 })],

@@ -2,7 +2,7 @@ import { type Clock, type Cursor, type PeerId, SmaltiError } from '@smalti/core'
 import type { EventOptions, GroupEvent, GroupNews } from '../api/events.ts';
 import type { Role } from '../api/options.ts';
 import type { Position } from '../api/when.ts';
-import { Stream } from './stream.ts';
+import { streamOf } from './stream.ts';
 
 /** An internal event: either a public event or a change of a log position. Log positions change too often to be public events. */
 export type Happening =
@@ -80,7 +80,7 @@ export function eventStream(
     const text = `option buffer is ${String(buffer)}, but must be an integer of at least 2`;
     throw new SmaltiError('BAD_OPTION', text, { details: { option: 'buffer', value: buffer } });
   }
-  return new Stream<GroupEvent>({
+  return streamOf<GroupEvent>({
     clock,
     options: signal === undefined ? {} : { signal },
     keep: (kept, event) => keep(kept, event, buffer),

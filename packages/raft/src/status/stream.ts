@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '@smalti/core';
+import { type Clock, ClosableIterator, type IteratorSource, type Timer } from '@smalti/core';
 import { callError } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 
@@ -22,11 +22,14 @@ interface Waiter<T> {
   readonly timer: Timer | null;
 }
 
-/**
- * An async iterator that ends with the group or its abort signal. Unlike a generator, it can be returned while a `next` is pending, which
- * then resolves as done.
- */
-export class Stream<T> implements AsyncIterableIterator<T> {
+/** Returns an async iterator that ends with the group or its abort signal, once its buffered values have been read. */
+export function streamOf<T>(source: Source<T>): ClosableIterator<T> {
+  return new ClosableIterator(() => new StreamBuffer(source));
+}
+
+/** Hands the values that a source pushes to the calls of `next`. */
+class StreamBuffer<T> implements IteratorSource<T> {
+  readonly survivesErrors = true;
   readonly #source: Source<T>;
   readonly #kept: T[] = [];
   #waiters: Waiter<T>[] = [];
@@ -35,10 +38,6 @@ export class Stream<T> implements AsyncIterableIterator<T> {
 
   constructor(source: Source<T>) {
     this.#source = source;
-  }
-
-  [Symbol.asyncIterator](): this {
-    return this;
   }
 
   /** Rejects with `TIMEOUT` if no value arrives in time. The stream stays usable. */
@@ -60,10 +59,9 @@ export class Stream<T> implements AsyncIterableIterator<T> {
     });
   }
 
-  return(): Promise<IteratorResult<T>> {
+  async return(): Promise<void> {
     this.#kept.length = 0;
     this.#end();
-    return Promise.resolve({ done: true, value: undefined });
   }
 
   #start(): void {

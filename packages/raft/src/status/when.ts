@@ -4,7 +4,7 @@ import type { CallOptions, Role } from '../api/options.ts';
 import { atOnce, checkTimeout, type WaitEnds, waitFor } from '../api/wait-for.ts';
 import type { Position, Reached, When } from '../api/when.ts';
 import type { GroupEvents, GroupNow, Happening } from './events.ts';
-import { newest, Stream } from './stream.ts';
+import { newest, streamOf } from './stream.ts';
 
 /**
  * Returns the result of a wait if the event ends that wait, and otherwise null. A wait without a timeout lasts until it is aborted or
@@ -148,7 +148,7 @@ export class GroupWhen implements When {
   ): AsyncIterable<T> {
     checkTimeout(options);
     const events = this.#events;
-    return new Stream<T>({
+    return streamOf<T>({
       clock: this.#clock,
       options,
       keep: newest,

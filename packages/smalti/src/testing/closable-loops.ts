@@ -1,3 +1,5 @@
+import type { ClosableIterator } from '@smalti/core';
+
 /** The methods that return a promise which stays pending for as long as the process runs. */
 const LOOPS = ['work', 'schedule', 'elect'];
 /** The methods that return an endless iterator, or a promise of one. */
@@ -40,7 +42,7 @@ export class ClosableLoops {
   }
 
   #trackMethods(owner: object): object {
-    mapResults(owner, LOOPS, (loop) => this.#untilClosed(loop, undefined));
+    mapResults(owner, LOOPS, (loop) => this.#untilClosed(loop));
     mapResults(owner, STREAMS, (stream) =>
       stream instanceof Promise ? stream.then((each) => this.#trackStream(each)) : this.#trackStream(stream),
     );
@@ -48,15 +50,17 @@ export class ClosableLoops {
   }
 
   #trackStream(stream: unknown): unknown {
-    const done = { done: true, value: undefined };
-    mapResults(stream as object, ['next', 'return'], (step) => this.#untilClosed(step, done));
+    const { close, closed } = stream as ClosableIterator<unknown>;
+    if (this.#isClosed) close();
+    if (!closed.aborted) this.#pending.add(close);
+    closed.addEventListener('abort', () => this.#pending.delete(close));
     return stream;
   }
 
-  /** Settles like `work`, or resolves with `last` when the cluster closes. */
-  #untilClosed(work: unknown, last: unknown): Promise<unknown> {
+  /** Settles like `work`, or resolves when the cluster closes. */
+  #untilClosed(work: unknown): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      const end = (): void => resolve(last);
+      const end = (): void => resolve(undefined);
       if (this.#isClosed) end();
       else this.#pending.add(end);
       Promise.resolve(work)

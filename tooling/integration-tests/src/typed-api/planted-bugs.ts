@@ -8,7 +8,7 @@ const HELD = 'packages/collections/src/locks/held.ts';
 const SHUTDOWN = 'packages/collections/src/waiting/shutdown.ts';
 const LOCAL_WAITERS = 'packages/collections/src/locks/waiters.ts';
 const TURN = 'packages/collections/src/transaction/turn.ts';
-const WATCH = 'packages/collections/src/typed/watch.ts';
+const ITERATOR = 'packages/core/src/iterators/closable-iterator.ts';
 const LEASES = 'packages/keyspace/src/types/locks/leases.ts';
 const WAITERS = 'packages/keyspace/src/types/locks/waiters.ts';
 const CHANGES = 'packages/keyspace/src/storage/changes/changes.ts';
@@ -190,9 +190,9 @@ export const BUGS: readonly Bug[] = [
     },
     'return-hangs': {
       what: 'return() waits for the next change',
-      file: WATCH,
-      find: '    left.abort(null);\n    feed.close();\n    return end.call',
-      replace: '    return end.call',
+      file: ITERATOR,
+      find: '    this.close();\n    await this.#cleanup;',
+      replace: '    await this.#source?.return?.(undefined);\n    this.close();',
       symptom: /return\(\) of a watch/,
     },
   }),
