@@ -43,7 +43,7 @@ export class DeadJobs<V> {
 
   /** Yields the dead jobs, in the order in which they were put into the queue. */
   values(options: ReadOptions = {}): AsyncIterableIterator<DeadJob<V>> {
-    return this.#at.iteratePages(options, (read) => this.#list(read));
+    return this.#at.iterate(options, (read) => this.#list(read));
   }
 
   async *#list(options: ReadOptions): AsyncGenerator<DeadJob<V>[]> {

@@ -71,7 +71,7 @@ export function putCommand<V>(
   const extras = jobExtrasOf(where, options, defaults.extras);
   const keys = keysOf(at, 'key', options.key, values);
   const dedupKeys = keysOf(at, 'dedupKey', options.dedupKey, values);
-  const dedup = dedupOf(where, options.dedupUntil);
+  const dedup = dedupOf(at, options.dedupUntil);
   if (options.dedupUntil !== undefined && options.dedupKey === undefined)
     throw badOption(where, 'dedupKey', undefined, 'given with dedupUntil');
   if (dedupKeys.length > 1 && typeof options.dedupKey !== 'function') {
@@ -108,14 +108,16 @@ function keysOf<V>(
   });
 }
 
-function dedupOf(where: string, until: PutOptions['dedupUntil'] = 'finished') {
+function dedupOf(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
+  const { where } = at;
   if (until === 'finished' || until === 'started') return { dedupUntil: until, dedupMs: null };
   if (typeof until !== 'object')
     throw badOption(where, 'dedupUntil', until, "'finished', 'started' or { afterMs }");
-  return {
-    dedupUntil: 'finished',
-    dedupMs: milliseconds(where, 'dedupUntil.afterMs', until.afterMs, 1),
-  } as const;
+  const dedupMs = milliseconds(where, 'dedupUntil.afterMs', until.afterMs, 1);
+  const unknown = Object.keys(until).find((name) => name !== 'afterMs');
+  if (unknown !== undefined)
+    warnOnce(at, 'dedupUntil', () => `dedupUntil.${unknown} is unknown, and has no effect`);
+  return { dedupUntil: 'finished', dedupMs } as const;
 }
 
 /** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */

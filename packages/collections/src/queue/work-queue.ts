@@ -178,7 +178,7 @@ export class WorkQueue<V, R = unknown> {
 
   /** Yields the jobs in a state. It reads them in pages, so a job that changes meanwhile may be missed or repeated. */
   list(state: JobState, options: ReadOptions = {}): AsyncIterableIterator<JobInfo<V, R>> {
-    return this.#at.iteratePages(options, (read) => this.#list(state, read));
+    return this.#at.iterate(options, (read) => this.#list(state, read));
   }
 
   async *#list(state: JobState, options: ReadOptions): AsyncGenerator<JobInfo<V, R>[]> {

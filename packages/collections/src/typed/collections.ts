@@ -234,9 +234,7 @@ export class Collections {
 
   /** Yields the statistics of every queue that has jobs, settings or recent activity, in the order of their names. */
   queues(options: ReadOptions = {}): AsyncIterableIterator<QueueStats> {
-    return new StoredKey(this.#client, 'list of', 'queues').iteratePages(options, (read) =>
-      this.#queues(read),
-    );
+    return new StoredKey(this.#client, 'list of', 'queues').iterate(options, (read) => this.#queues(read));
   }
 
   async *#queues(options: ReadOptions): AsyncGenerator<QueueStats[]> {
@@ -287,7 +285,7 @@ export class Collections {
 
   /** Yields the stored schedules, in the order of their names. */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
-    return new StoredKey(this.#client, 'list of', 'schedules').iteratePages(options, (read) =>
+    return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
       this.#schedules(read),
     );
   }

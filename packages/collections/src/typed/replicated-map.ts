@@ -243,7 +243,7 @@ export class ReplicatedMap<V> {
    * ```
    */
   entries(options: ReadOptions = {}): AsyncIterableIterator<[string, V]> {
-    return this.#at.iterateSnapshot(options, (read) => this.#iterate(read));
+    return this.#at.iterate(options, (read) => this.#iterate(read));
   }
 
   async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<[string, V]>> {

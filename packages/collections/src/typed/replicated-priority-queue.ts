@@ -234,7 +234,7 @@ export class ReplicatedPriorityQueue<V> {
   /** Yields all entries from one snapshot, ordered by priority. A large queue is read as the loop advances. */
   entries(options: EntriesOptions = {}): AsyncIterableIterator<QueueEntry<V>> {
     const check = () => this.#at.options(options, ENTRIES_OPTIONS);
-    return readIterator(check, (read) => this.#iterate(read), this.#at.client);
+    return readIterator(this.#at.client, check, (read) => this.#iterate(read));
   }
 
   async *#iterate({ order = 'up', ...read }: EntriesOptions): AsyncGenerator<Iterable<QueueEntry<V>>> {

@@ -91,7 +91,7 @@ export class ReplicatedSet<T = string> {
 
   /** Yields all values from one snapshot, in byte order. A large set is read as the loop advances. */
   values(options: ReadOptions = {}): AsyncIterableIterator<T> {
-    return this.#at.iterateSnapshot(options, (read) => this.#iterate(read));
+    return this.#at.iterate(options, (read) => this.#iterate(read));
   }
 
   async *#iterate(options: ReadOptions): AsyncGenerator<Iterable<T>> {

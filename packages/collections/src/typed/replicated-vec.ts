@@ -159,7 +159,7 @@ export class ReplicatedVec<V> {
 
   /** Yields all values from one snapshot, in order. A large vec is read as the loop advances. */
   values(options: ReadOptions = {}): AsyncIterableIterator<V> {
-    return this.#at.iterateSnapshot(options, (call) =>
+    return this.#at.iterate(options, (call) =>
       this.#decoded(this.#at.pages(this.#range, call), (read) => [read()]),
     );
   }

@@ -123,20 +123,9 @@ export class StoredKey {
     }
   }
 
-  /** Returns an iterator over a read that holds a snapshot, as {@link pages} does. */
-  iterateSnapshot<T>(
-    options: ReadOptions,
-    generate: (options: ReadOptions) => Pages<T>,
-  ): AsyncIterableIterator<T> {
-    return readIterator(() => this.options(options, READ_OPTIONS), generate, this.client);
-  }
-
-  /** Returns an iterator over a read that makes one query for each page, and holds nothing in between. */
-  iteratePages<T>(
-    options: ReadOptions,
-    generate: (options: ReadOptions) => Pages<T>,
-  ): AsyncIterableIterator<T> {
-    return readIterator(() => this.options(options, READ_OPTIONS), generate);
+  /** Returns an iterator over the values of the pages that `generate` yields. */
+  iterate<T>(options: ReadOptions, generate: (options: ReadOptions) => Pages<T>): AsyncIterableIterator<T> {
+    return readIterator(this.client, () => this.options(options, READ_OPTIONS), generate);
   }
 
   /**

@@ -46,39 +46,43 @@ export function eventIterator<T>(
  *
  * @param check returns the checked options. It is called at the first `next`.
  * @param generate yields the values in pages. It receives those options, with a signal that aborts when the iterator ends.
- * @param snapshotOf is given if the read holds a snapshot between its pages, which the end of that process must release.
  */
 export function readIterator<T, Options extends CallOptions>(
+  client: Ending,
   check: () => Options,
   generate: (options: Options) => Pages<T>,
-  snapshotOf?: Ending,
 ): ClosableIterator<T> {
   return new ClosableIterator((iterator) => {
+    const { closed } = iterator;
     const options = check();
-    // If the process has already ended, the read itself fails with the reason.
-    const process = snapshotOf?.ended.aborted === false ? snapshotOf : undefined;
-    onAbort([options.signal, process?.ended, iterator.closed], () => {
-      if (iterator.closed.aborted) return;
-      iterator.fail(process?.ended.aborted === true ? endedError(process) : abortedError());
-    });
-    return new PageReader(generate({ ...options, signal: iterator.closed }));
+    const failAt = (signal: AbortSignal | undefined, error: () => SmaltiError) =>
+      onAbort([signal, closed], () => {
+        if (!closed.aborted) iterator.fail(error());
+      });
+    failAt(options.signal, abortedError);
+    // A listener that stayed between pages would keep an iterator alive that a program has dropped after its first value.
+    const whileWaiting = () => failAt(client.ended, () => endedError(client));
+    return new PageReader(generate({ ...options, signal: closed }), whileWaiting);
   });
 }
 
-function endedError(process: Ending): SmaltiError {
+function endedError(client: Ending): SmaltiError {
   return (
-    clientFailure(process) ?? new SmaltiError('GROUP_CLOSED', 'this process has closed during the iteration')
+    clientFailure(client) ?? new SmaltiError('GROUP_CLOSED', 'cannot read further: this process has closed')
   );
 }
 
 /** Returns the values of pages one by one. That takes fewer microtasks for each value than a generator's `yield*`. */
 class PageReader<T> implements IteratorSource<T> {
   readonly #pages: AsyncIterator<Iterable<T>>;
+  readonly #whileWaiting: () => () => void;
   #page: Iterator<T> | undefined;
   /** The request for the next page, which concurrent calls of `next` share. */
   #request: Promise<IteratorResult<Iterable<T>>> | null = null;
 
-  constructor(pages: Pages<T>) {
+  /** @param whileWaiting is called before each wait for a page, and the function that it returns after the wait. */
+  constructor(pages: Pages<T>, whileWaiting: () => () => void) {
+    this.#whileWaiting = whileWaiting;
     this.#pages = pages[Symbol.asyncIterator]();
   }
 
@@ -86,9 +90,11 @@ class PageReader<T> implements IteratorSource<T> {
     for (;;) {
       const item = this.#page?.next();
       if (item !== undefined && item.done !== true) return item;
+      const stopWaiting = this.#whileWaiting();
       this.#request ??= this.#pages.next();
       const request = this.#request;
       const page = await request;
+      stopWaiting();
       if (page.done === true) return page;
       if (this.#request !== request) continue;
       this.#request = null;

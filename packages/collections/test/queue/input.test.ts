@@ -103,6 +103,10 @@ describe('the input of a queue', () => {
     ],
     ['key contains "[object Object]"', (smalti) => smalti.queue('q').put({}, { key: String })],
     ['the same key for all 2 values', (smalti) => smalti.queue('q').putAll([1, 2], { dedupKey: () => 'k' })],
+    [
+      'dedupUntil.extend is unknown',
+      (smalti) => smalti.queue('q').put(1, { dedupKey: 'k', dedupUntil: { afterMs: 1, extend: true } }),
+    ],
     ['if that is a timestamp', (smalti) => smalti.queue('q').put(1, { delayMs: 1.8e12 })],
     ['if that is a timestamp', async (smalti) => (await taken(smalti)).retry(1.8e12)],
     [

@@ -39,6 +39,11 @@ const loops: Record<string, (process: Process, signal: AbortSignal) => Promise<R
     return () =>
       Promise.allSettled([lock.acquire({ signal, timeoutMs: 10 }), queue.take({ signal, timeoutMs: 10 })]);
   },
+  async 'reads that are dropped after their first value'({ collections }) {
+    const [map, queue] = [collections.map('read'), collections.queue('read')];
+    await Promise.all([map.set('a', 1), queue.put(1)]);
+    return () => Promise.all([map.entries().next(), queue.list('waiting').next()]);
+  },
   async 'watches, transactions and updates'({ collections }, signal) {
     const cell = collections.cell<number>('c');
     const lasting = cell.watch({ signal });
