@@ -20,6 +20,7 @@ export {
   varintBytes,
 } from './storage/values/latin1-bytes.ts';
 export { withFallbacks } from './types/fallbacks.ts';
+export { type FailedAttemptView, MAX_TRACE_BYTES, notesIn } from './types/jobs/job-notes.ts';
 export {
   effectiveTerms,
   type JobBackoff,

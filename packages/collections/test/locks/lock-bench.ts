@@ -56,13 +56,13 @@ export class LockBench {
   jump(ms: number): void {
     this.#jumpedMs += ms;
     this.machine.timeJumped(ms, { time: this.time, version: this.version });
-    this.machine.tick({ time: this.time });
+    this.machine.tick({ time: this.time, version: this.version });
   }
 
   /** Logs how far group time is ahead of calendar time, as a leader does when the wall clocks have been set back. */
   setLead(ms: number): void {
     this.machine.setCalendarLead(ms, { time: this.time, version: this.version });
-    this.machine.tick({ time: this.time });
+    this.machine.tick({ time: this.time, version: this.version });
   }
 
   process(name: string): Process {
@@ -103,11 +103,11 @@ export class LockBench {
 
   /** Applies a tick, as a leader does when its clock has passed the state machine's next deadline. */
   #tickInTime(): void {
-    const deadline = this.machine.nextDeadline();
+    const deadline = this.machine.nextDeadline(this.version);
     if (deadline === null) return;
     this.sim.schedule(deadline - this.time, 'tick', () => {
-      if (deadline !== this.machine.nextDeadline()) return;
-      this.machine.tick({ time: this.time });
+      if (deadline !== this.machine.nextDeadline(this.version)) return;
+      this.machine.tick({ time: this.time, version: this.version });
       this.#tickInTime();
     });
   }
@@ -128,7 +128,12 @@ export class LockBench {
           if (signal?.aborted) return fail('ABORTED');
           const sent = downgrade(command, this.version);
           if (needsVersion(sent) > this.version)
-            return reject(new SmaltiError('REJECTED', `${sent.op} needs version 4 of the state machine`));
+            return reject(
+              new SmaltiError(
+                'REJECTED',
+                `${sent.op} needs version ${needsVersion(sent)} of the state machine`,
+              ),
+            );
           const abort = () => fail('ABORTED');
           signal?.addEventListener('abort', abort);
           const deadline = node.clock.setTimer(timeoutMs, () => fail('UNKNOWN_OUTCOME'));
@@ -162,6 +167,7 @@ export class LockBench {
       logger: { ...silentLogger, warn: (message, fields) => void process.warnings.push({ message, fields }) },
       time: () => this.time,
       leadMs: () => machine.leadMs,
+      machineVersion: () => this.version,
       ended: process.end.signal,
       applied: () => this.log.length,
       reaches: async () => {},

@@ -12,6 +12,9 @@ describe('a job', () => {
   it('has an id by which it can be read, listed, cancelled and retried', async () => {
     const { sim, a, b } = three();
     const queue = queueOf(a);
+    // Without a timer that is near, the simulation would skip ahead to the end of the lease while it waits for a read.
+    const beat = (): unknown => a.node.clock.setTimer(1, beat);
+    beat();
     const { ids } = await sim.complete(queue.putAll(['running', 'dead', 'waiting'], { attempts: 1 }));
     const [running = '', dead = '', waiting = ''] = ids ?? [];
     const { id: delayed } = await sim.complete(queue.put('delayed', { delayMs: 60_000, priority: 2 }));

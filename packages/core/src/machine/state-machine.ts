@@ -114,11 +114,11 @@ export interface StateMachine<Command, Query, Result> {
    *
    * Once the leader's wall clock passes the deadline, the leader commits one tick entry, on a timer or before the next linearizable read.
    * The leader commits another tick if the next deadline has passed too. The rate is limited to 40 ticks per second, not counting the ticks
-   * that reads require. An error stops
-   * applying on this
-   * node, as in `apply`.
+   * that reads require. An error stops applying on this node, as in `apply`.
+   *
+   * @param version the active machine version, for a state machine whose ticks do more from some version on.
    */
-  nextDeadline?(): number | null;
+  nextDeadline?(version?: number): number | null;
 
   /**
    * Called when group time advances to `context.time` without a command: once per tick entry, in log order, on every replica. It must be

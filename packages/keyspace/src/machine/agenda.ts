@@ -40,8 +40,7 @@ export function agendaOf(databases: Databases, system: Database, now: number, le
     const running = queue.part('running');
     for (const [id] of running.content?.walk() ?? []) leaseEnds.set(`${key} ${id}`, running.score(id) ?? 0);
     note(firstDelayedAt(queue, now));
-    const { blockedUntil } = queue.rate;
-    if ((blockedUntil ?? 0) > now) note(blockedUntil);
+    if (queue.nextStart > now) note(queue.nextStart);
   }
   for (const [, queue] of queuesWith('schedule')) {
     const declared = declarationsOf(queue).length;

@@ -130,6 +130,7 @@ export function isDatabase(db: number): boolean {
   return Number.isInteger(db) && db >= 0 && db < DATABASE_COUNT;
 }
 
-function earlier(a: number | null, b: number | null): number | null {
+/** Returns the earlier of two deadlines, of which null means never. */
+export function earlier(a: number | null, b: number | null): number | null {
   return a === null || b === null ? (a ?? b) : Math.min(a, b);
 }

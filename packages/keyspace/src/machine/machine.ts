@@ -16,6 +16,7 @@ import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scan-order.ts';
 import { jobsKey } from '../types/jobs/queue-keys.ts';
+import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
@@ -24,7 +25,7 @@ import { type Agenda, agendaOf } from './agenda.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
-import { Databases } from './databases.ts';
+import { Databases, earlier } from './databases.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LiveDatabases } from './live-database.ts';
 import { type NotificationSink, Notifier } from './notifier.ts';
@@ -64,6 +65,8 @@ export interface KvContext {
   readonly time: number;
   /** The entry's position in the log. It defaults to the index after the last entry. */
   readonly at?: { readonly index: number };
+  /** The active machine version, which a Raft group passes. It defaults to the newest. */
+  readonly version?: number;
 }
 
 /** Runs a script on a fork (the leader's copy of the machine), and returns its effects. */
@@ -219,14 +222,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
-    // A Raft group passes the active machine version. A standalone caller passes only the time, and gets the newest version.
-    const { time, version = KV_VERSION }: KvContext & Partial<Pick<ApplyContext, 'version'>> = context;
+    const { time, version = KV_VERSION } = context;
     if (version < KV_VERSION && version < needsVersion(command)) {
       const needed = `needs version ${needsVersion(command)} of the state machine`;
       throw new RejectCommand('version', `${command.op} ${needed}`);
     }
-    this.#turn.begin(context.at?.index ?? this.#turn.index + 1);
-    this.#turn.version = version;
+    this.#begin(context.at, version);
     const budget = command.limits === undefined ? null : new Budget(this.#database, command.limits);
     if (command.op !== 'transaction') return this.#run(command, time, budget, evaluate);
     this.#moveTo(time, REMOVED_BY_COMMAND);
@@ -240,6 +241,12 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const answer = carryOut(steps, this.#live, this.#turn, run, whole);
     for (const each of undoable) each?.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
+  }
+
+  /** Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from an earlier entry. */
+  #begin(at: KvContext['at'], version: number): void {
+    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+    this.#turn.version = version;
   }
 
   #run(step: KvStep, time: number, budget: Budget | null, evaluate?: Evaluate): KvResult {
@@ -341,7 +348,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   timeJumped(ms: number, { time, at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 4) return;
-    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+    this.#begin(at, version);
     const extraMs = Math.min(ms, time - this.time + MAX_EXTRA_LEASE_MS);
     extendLeases(this.#database.system, extraMs);
     extendJobLeases(this.#database.system, extraMs);
@@ -358,7 +365,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {
     if (version < 5) return;
-    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+    this.#begin(at, version);
     storeLead(this.#database, ms);
   }
 
@@ -373,14 +380,15 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return agendaOf(this.#databases, this.#database.system, now, this.leadMs);
   }
 
-  tick({ time, at }: KvContext): void {
-    this.#turn.begin(at?.index ?? this.#turn.index + 1);
+  tick({ time, at, version = KV_VERSION }: KvContext): void {
+    this.#begin(at, version);
     this.#moveTo(time, REMOVED_BY_TICK);
+    tickQueues(this.#database.system);
     this.#flushEvents();
   }
 
-  nextDeadline(): number | null {
-    return this.#databases.deadline;
+  nextDeadline(version = 1): number | null {
+    return earlier(this.#databases.deadline, queueDeadline(this.#database.system, version));
   }
 
   query(query: KvQuery): KvResult {

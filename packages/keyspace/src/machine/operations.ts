@@ -3,8 +3,10 @@ import { atLeast, databaseNumber, type Field } from '../operation/fields.ts';
 import type { AnyOperation, CommandFacts, Sent } from '../operation/operation.ts';
 import { type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
 import { hashCommands, hashQueries } from '../types/hashes/operations.ts';
-import { jobCommands } from '../types/jobs/operations.ts';
+import { addCommands } from '../types/jobs/add.ts';
+import { controlCommands } from '../types/jobs/control.ts';
 import { jobQueries } from '../types/jobs/queries.ts';
+import { settleCommands } from '../types/jobs/settle.ts';
 import { takeCommands } from '../types/jobs/take.ts';
 import { databaseCommands } from '../types/keys/databases.ts';
 import { guardCommands } from '../types/keys/guards.ts';
@@ -63,8 +65,10 @@ const commands = [
   ...deliveryCommands,
   ...leaseCommands,
   ...waiterCommands,
-  ...jobCommands,
+  ...addCommands,
   ...takeCommands,
+  ...settleCommands,
+  ...controlCommands,
   ...scheduleCommands,
   ...rateLimitCommands,
   ...guardCommands,

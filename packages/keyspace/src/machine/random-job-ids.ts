@@ -4,32 +4,37 @@ import { NO_EXTRAS } from '../types/jobs/job-options.ts';
 import { RANDOM_ID_BYTES } from '../types/jobs/job-record.ts';
 import type { KvCommand, KvStep } from './types.ts';
 
-/** The machine version that introduced `addrandomjobs`. */
+/** The machine version that introduced `enqueue`. */
 export const RANDOM_JOB_IDS_SINCE = 5;
 
-/** The fields of `addjobs` that `putjobs` lacks. */
+/** The fields of `enqueue` that `putjobs` lacks. */
 const PLAIN_JOBS = {
   extras: NO_EXTRAS,
   dedupUntil: 'finished',
   dedupMs: null,
   keys: [],
   dedupKeys: [],
+  at: null,
+  replaces: false,
+  trace: '',
 } as const;
 
 /**
- * Replaces each operation that adds jobs by `addrandomjobs`, and draws the random part of their ids. A node does this for its callers, so
+ * Replaces each operation that adds jobs by `enqueue`, and draws the random part of their ids. A node does this for its callers, so
  * that the jobs of older clients get such ids too.
  */
 export function withRandomJobIds(command: KvCommand, random: Pick<Random, 'bytes'>): KvCommand {
   const convert = <Step extends KvStep>(step: Step): Step => {
     if (!addsJobs(step)) return step;
     const bytes = latin1Of(random.bytes(step.payloads.length * RANDOM_ID_BYTES), 0);
-    return { ...PLAIN_JOBS, ...step, op: 'addrandomjobs', random: bytes };
+    return { ...PLAIN_JOBS, ...step, op: 'enqueue', random: bytes };
   };
   if (command.op !== 'transaction') return convert(command);
   return command.steps.some(addsJobs) ? { ...command, steps: command.steps.map(convert) } : command;
 }
 
-function addsJobs(step: KvStep): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' }> {
-  return (step.op === 'putjobs' || step.op === 'addjobs') && step.payloads.length > 0;
+function addsJobs(step: KvStep): step is Extract<KvStep, { op: 'putjobs' | 'addjobs' | 'enqueue' }> {
+  return (
+    (step.op === 'putjobs' || step.op === 'addjobs' || step.op === 'enqueue') && step.payloads.length > 0
+  );
 }

@@ -28,6 +28,8 @@ export const FALLBACKS = {
     ({ op: 'put', name, delay, payloads }) as const,
   finish: ({ name, id, token }: JobLease) =>
     ({ op: 'settle', name, id, token, how: 'done', delay: 0, reason: '' }) as const,
+  failjob: ({ name, id, token, delay, reason }: JobLease & { delay: number; reason: string }) =>
+    ({ op: 'settle', name, id, token, how: 'again', delay, reason }) as const,
   bury: ({ name, id, token, reason }: JobLease & { reason: string }) =>
     ({ op: 'settle', name, id, token, how: 'dead', delay: 0, reason }) as const,
   takejobs({ name, terms, count }: Queue & { count: number }) {

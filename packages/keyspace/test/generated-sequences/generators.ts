@@ -279,7 +279,8 @@ const id: Value<string> = ({ lease }) => lease.id;
 const token: Value<number> = ({ lease }) => lease.token;
 const lease = { name: leasedQueue, id, token };
 const terms = record({ attempts: between(0, 2), leaseMs: delay, maxLostLeases: between(0, 2) });
-const jobKeys = list(oneOf('', 'a', 'b'), between(0, 3));
+const jobKey = oneOf('', 'a', 'b');
+const jobKeys = list(jobKey, between(0, 3));
 
 const addition = {
   name,
@@ -302,7 +303,26 @@ const JOBS = {
   put: { name, delay, payloads: texts },
   putjobs: { name, delay, terms, payloads: texts },
   addjobs: addition,
-  addrandomjobs: { ...addition, random: oneOf('', 'abcd'.repeat(16), '\xff'.repeat(64)) },
+  enqueue: {
+    ...addition,
+    at: optional(groupTime),
+    replaces: boolean,
+    trace: text,
+    random: oneOf('', 'a', 'abcd'.repeat(16), '\xff'.repeat(64)),
+  },
+  failjob: { ...lease, delay, reason: text },
+  canceljob: { name: leasedQueue, by: oneOf('id', 'dedupKey'), id: either(id, jobKey), running: boolean },
+  drainjobs: { name, before: optional(id) },
+  deletequeue: { name },
+  setlimits: {
+    name,
+    pauseMs: optional(duration),
+    queueConcurrency: optional(between(0, 2)),
+    keyRate: optional(tuple(between(0, 2), duration)),
+    keepDead: optional(tuple(delay, optional(between(0, 2)))),
+  },
+  findjob: { name, dedupKey: jobKey, values: boolean },
+  cancelledjobs: { name: leasedQueue },
   take: { name, lease: duration, attempts: between(1, 2), count },
   takejobs: { name, terms, count, suspect: boolean },
   finishjobs: { name: leasedQueue, leases: list(tuple(id, token)), next: optional(tuple(terms, count)) },

@@ -293,7 +293,8 @@ function liveState(machine: KvMachine, { context }: Entry, stored?: StoredState)
   const hasExpired = (machine.nextDeadline() ?? Number.POSITIVE_INFINITY) <= context.time;
   if (!hasExpired && machine.time === context.time) return stored ?? new StoredState(machine);
   const fork = machine.fork();
-  fork.tick(context);
+  // Until version 5, a tick does nothing but remove expired data.
+  fork.tick({ ...context, version: 4 });
   const state = new StoredState(fork);
   fork.release();
   return state;
@@ -318,13 +319,13 @@ function cut(machine: KvMachine, base: CheckpointBase | null) {
   return { root: cutter.result.name, base: cutter.base };
 }
 
-/** Returns the bytes of all names, members and values. The collections of one lock or queue share their name. */
+/** Returns the bytes of all names, members and values. The collections of one lock or queue, and its alarm, share their name. */
 function storedBytes({ keys }: StoredState): number {
   const names = new Set<string>();
   let bytes = 0;
   for (const { place, key, members } of keys.values()) {
     names.add(idOf(place, place === 'system' ? key.slice(1) : key));
-    for (const [member, value] of members) bytes += member.length + value.length;
+    for (const [member, value] of members) bytes += (key === '#alarms' ? 0 : member.length) + value.length;
   }
   for (const name of names) bytes += name.length;
   return bytes;

@@ -255,7 +255,7 @@ export function expensiveArguments(
         dedupKeys: fresh(),
         payloads: fresh(),
       })),
-    addrandomjobs: () => [
+    enqueue: () => [
       {
         name,
         delay: 0,
@@ -266,9 +266,19 @@ export function expensiveArguments(
         keys: fresh(),
         dedupKeys: fresh(),
         payloads: fresh(),
+        at: 1,
+        replaces: true,
+        trace: 't'.repeat(1_024),
         random: 'abcd'.repeat(length),
       },
     ],
+    failjob: () => [{ ...job, delay: 0, reason: long() }],
+    canceljob: () => [{ name, by: 'dedupKey', id: long(), running: true }],
+    drainjobs: () => [{ name, before: null }],
+    deletequeue: () => [{ name }],
+    setlimits: () => [{ name, pauseMs: null, queueConcurrency: MAX, keyRate: [MAX, 1], keepDead: [1, 0] }],
+    findjob: () => [{ name, dedupKey: long(), values: true }],
+    cancelledjobs: () => [{ name }],
     finish: () => [{ ...job, result: long() }],
     finishjobs: () => [{ name, leases: fresh().map((id) => [id, 1]), next: null }],
     progress: () => [{ ...job, value: long() }],

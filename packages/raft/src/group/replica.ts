@@ -59,10 +59,11 @@ export class Replica implements ReplicaComponents {
     this.applier = this.#makeApplier();
     this.#reports = new Reports(group, repeatMs);
     this.checkpoints = this.#makeCheckpoints(restored);
-    this.#ticker = new Ticker(machine, group, (cause, at) => {
+    const failed = (cause: unknown, at: Cursor): void => {
       this.applier.stop();
       this.#machineFailed(cause, at);
-    });
+    };
+    this.#ticker = new Ticker(machine, group, failed, this.applier.version);
     this.installer = this.#makeInstaller();
     this.#again = new Retry(group.platform.clock, repeatMs, () => group.wake());
     this.#versions = new VersionRaiser(group, this.applier.version, this.#reports, this.#again);

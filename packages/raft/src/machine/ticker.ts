@@ -40,6 +40,8 @@ interface HeldRead {
 export class Ticker {
   readonly #machine: TickedMachine;
   readonly #context: TickerContext;
+  /** The active machine version. */
+  readonly #version: { readonly now: number };
   /** Called if `nextDeadline` throws. */
   readonly #failed: (error: unknown, at: Cursor) => void;
   /** The tick that has been proposed and not yet applied. */
@@ -54,8 +56,14 @@ export class Ticker {
   #lookDue = false;
   #stopped: boolean;
 
-  constructor(machine: TickedMachine, context: TickerContext, failed: (error: unknown, at: Cursor) => void) {
+  constructor(
+    machine: TickedMachine,
+    context: TickerContext,
+    failed: (error: unknown, at: Cursor) => void,
+    version: { readonly now: number } = { now: 1 },
+  ) {
     this.#machine = machine;
+    this.#version = version;
     this.#context = context;
     this.#failed = failed;
     this.#stopped = machine.nextDeadline === undefined && machine.calendarLead === undefined;
@@ -177,7 +185,7 @@ export class Ticker {
 
   #deadline(): number | null {
     try {
-      return this.#machine.nextDeadline?.() ?? null;
+      return this.#machine.nextDeadline?.(this.#version.now) ?? null;
     } catch (error) {
       this.stop();
       this.#failed(error, this.#context.applied());

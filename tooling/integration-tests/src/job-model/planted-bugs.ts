@@ -76,7 +76,7 @@ export const BUGS: readonly Bug[] = [
       what: 'A dead job is requeued without its deduplication key',
       seed: 3,
       file: QUEUE,
-      find: 'this.claim(header.dedupKey, id, null) !== id',
+      find: 'this.dedup.claim(header.dedupKey, id, null) !== id',
       replace: 'false',
     },
     'result-without-token': {
@@ -84,6 +84,34 @@ export const BUGS: readonly Bug[] = [
       file: QUEUE,
       find: 'job?.token === token ? job : null',
       replace: 'token && job?.token ? job : null',
+    },
+    'alarm-at-version-4': { what: 'Alarms are set at every version', marks: { 'sets-no-alarm': '5' } },
+    'refresh-overlaps': {
+      what: 'A job runs beside the started job with its deduplication key',
+      marks: { 'waits-for-started': 'false' },
+    },
+    'cancelled-job-returns': {
+      what: 'A running job that was cancelled is retried',
+      marks: { 'stays-cancelled': 'false' },
+    },
+    'debounce-keeps-slot': {
+      what: 'A job that is replaced keeps the slot of its old key',
+      marks: { 'replaced-job-frees-slot': 'undefined' },
+    },
+    'front-stays': {
+      what: 'A key stops when the job that waits for its rate loses its slot',
+      marks: { 'front-leaves': 'undefined' },
+    },
+    'unlimited-queue': {
+      what: 'A take ignores the concurrency of the queue',
+      marks: { 'queue-slots': 'count' },
+    },
+    'date-in-group-time': { what: 'A date is taken for a group time', marks: { 'job-date': 'at' } },
+    'drains-running-jobs': { what: 'Draining removes running jobs', marks: { 'drain-spares': 'false' } },
+    'pause-is-shortened': { what: 'A short pause ends a longer one', marks: { 'longest-pause': 'pauseEnd' } },
+    'polls-for-suspects': {
+      what: 'Workers poll for a suspect that may not start',
+      marks: { 'suspect-due': '0' },
     },
     'fixed-rate-window': {
       what: 'The rate has fixed windows',

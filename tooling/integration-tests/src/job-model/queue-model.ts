@@ -1,13 +1,31 @@
-/** A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue (`line`) of its key. */
+/**
+ * A job of the model. A `parked` job is delayed: it has neither become ready nor joined the wait queue (`line`) of its key. A job is `behind`
+ * while it waits for a started job with its deduplication key.
+ */
 export interface ModelJob {
   readonly id: string;
   readonly createdAt: number;
-  readonly priority: number;
-  readonly key: string;
   readonly dedupKey: string;
-  readonly dedupEndsAtStart: boolean;
-  readonly keepsResult: boolean;
-  state: 'parked' | 'line' | 'ready' | 'running' | 'suspect' | 'dead' | 'completed' | 'cancelled';
+  priority: number;
+  key: string;
+  dedupEndsAtStart: boolean;
+  keepsResult: boolean;
+  payload: string;
+  trace: string;
+  /** The attempts whose errors are recorded. */
+  errors: number[];
+  isCancelling: boolean;
+  state:
+    | 'parked'
+    | 'behind'
+    | 'line'
+    | 'ready'
+    | 'running'
+    | 'suspect'
+    | 'dead'
+    | 'completed'
+    | 'cancelled'
+    | 'removed';
   /** When the job is due, or when its lease ends. */
   at: number;
   /** False while only operations of state machine version 3 have handled the job. */
@@ -21,12 +39,25 @@ export interface ModelJob {
 const byId = (a: ModelJob, b: ModelJob): number => (a.id < b.id ? -1 : 1);
 const byTime = (a: ModelJob, b: ModelJob): number => a.at - b.at || byId(a, b);
 
+export const RATE_WINDOW_MS = 60;
+export const LIVE = ['parked', 'behind', 'line', 'ready', 'running', 'suspect'] as const;
+
 /** A job queue without indexes: every rule is a scan over one list. */
 export class QueueModel {
   readonly jobs: ModelJob[] = [];
   readonly dedup = new Map<string, string>();
   readonly events: string[] = [];
+  /** The job that has released each deduplication key by starting. */
+  readonly started = new Map<string, ModelJob>();
+  /** The job of each key that waits for the key's rate. */
+  readonly fronts = new Map<string, ModelJob>();
+  readonly keyStarts: { readonly key: string; readonly at: number }[] = [];
   time = 1_000;
+  version = 3;
+  pausedUntil = 0;
+  queueConcurrency = 0;
+  keyRateLimit = 0;
+  deadMaxJobs = Number.POSITIVE_INFINITY;
   isPaused = false;
   recordsEvents = false;
   keyConcurrency = 1;
@@ -42,7 +73,8 @@ export class QueueModel {
   /** Returns the state that the API reports; undefined for a job that is not retained. */
   shownState({ state, at, keepsResult }: ModelJob): string | undefined {
     if (state === 'completed' || state === 'cancelled') return keepsResult ? state : undefined;
-    if (state === 'running' || state === 'dead') return state;
+    if (state === 'removed') return undefined;
+    if ((state === 'running' && at > this.time) || state === 'dead') return state;
     return (state === 'parked' || state === 'ready') && at > this.time ? 'delayed' : 'waiting';
   }
 
@@ -55,24 +87,58 @@ export class QueueModel {
     );
   }
 
+  get freeSlots(): number {
+    const running = this.in('running').filter(({ isTracked }) => isTracked);
+    return Math.max(0, (this.queueConcurrency || Number.POSITIVE_INFINITY) - running.length);
+  }
+
+  /** The earliest time at which a job may start, but not earlier than now. */
+  get nextStart(): number {
+    if (this.isPaused || this.freeSlots === 0) return Number.POSITIVE_INFINITY;
+    const slot = this.allowance > 0 ? 0 : (this.starts.at(-this.rateLimit) ?? 0) + this.rateWindowMs;
+    return Math.max(this.time, this.pausedUntil, slot);
+  }
+
   /** The earliest time at which `take` has something to do, but not earlier than now. */
   get due(): number | null {
-    const slot = this.allowance > 0 ? 0 : (this.starts.at(-this.rateLimit) ?? 0) + this.rateWindowMs;
+    const { nextStart } = this;
     const times = this.in('ready', 'running', 'parked').map(({ state, at, isTracked }) =>
-      Math.max(at, this.time, state === 'ready' || !isTracked ? slot : 0),
+      Math.max(at, this.time, this.pausedUntil, state === 'ready' || !isTracked ? nextStart : 0),
     );
-    return this.isPaused || times.length === 0 ? null : Math.min(...times);
+    const first = Math.min(...times);
+    return this.isPaused || !Number.isFinite(first) ? null : first;
+  }
+
+  /** The next time at which the state that the API reports changes without a command. */
+  get nextChange(): number {
+    const times = this.in('ready', 'running', 'parked').map(({ at }) => at);
+    return Math.min(...times.filter((at) => at > this.time));
   }
 
   enqueue(job: ModelJob, at: number): void {
     const needsSlot = job.key !== '' && !job.hasSlot;
+    const isBehind = this.started.has(job.dedupKey) && this.dedup.get(job.dedupKey) === job.id;
     job.at = at;
-    job.state = at > this.time && (needsSlot || job.priority > 0) ? 'parked' : 'ready';
-    if (job.state === 'parked' || !needsSlot) return;
+    job.state = isBehind ? 'behind' : 'ready';
+    if (at > this.time && (needsSlot || isBehind || job.priority > 0)) job.state = 'parked';
+    if (job.state !== 'ready' || !needsSlot) return;
     job.hasSlot = this.#hasFreeSlot(job.key) && this.#line(job.key).length === 0;
     if (job.hasSlot) return;
     job.state = 'line';
     this.#admit(job.key);
+  }
+
+  /** Gives a job that has not started other options. */
+  replace(job: ModelJob, options: Partial<ModelJob>, at: number): void {
+    job.state = 'parked';
+    this.#releaseSlot(job);
+    this.enqueue(Object.assign(job, options), at);
+  }
+
+  trimDead(most: number): void {
+    const dead = this.in('dead').sort(byTime);
+    const excess = Math.max(0, Math.min(most, dead.length - this.deadMaxJobs));
+    for (const job of dead.slice(0, excess)) job.state = 'removed';
   }
 
   /**
@@ -80,7 +146,7 @@ export class QueueModel {
    * leases, and does not isolate jobs that are suspected of crashing a worker.
    */
   take(count: number, leaseMs: number, isOld: boolean, suspect: boolean): ModelJob[] {
-    if (this.isPaused) return [];
+    if (this.isPaused || this.pausedUntil > this.time) return [];
     const due = (...states: ModelJob['state'][]) =>
       this.in(...states)
         .filter(({ at }) => at <= this.time)
@@ -89,42 +155,82 @@ export class QueueModel {
     for (const job of due('parked')) this.enqueue(job, job.at);
     const isolated = suspect ? due('suspect')[0] : undefined;
     const taken: ModelJob[] = [];
-    const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowance);
+    const maxJobs = Math.min(isolated === undefined ? count : 1, count, this.allowance, this.freeSlots);
+    if (isolated !== undefined && maxJobs > 0 && this.#throttle(isolated)) return [];
     while (taken.length < maxJobs) {
       const job = isolated ?? due('ready', 'running').sort((a, b) => b.priority - a.priority)[0];
       if (job === undefined) break;
       if (job !== isolated && job.hasSlot && this.#slotsOf(job.key) > this.keyConcurrency)
-        Object.assign(job, { state: 'line', hasSlot: false });
+        this.#returnToLine(job);
       else if (!isOld && job.state === 'running') this.#recover(job, false);
       else if (!isOld && job.state === 'ready' && job.lostLeases >= 2)
         Object.assign(job, { state: 'suspect', at: this.time });
-      else taken.push(this.#start(job, leaseMs, isOld));
+      else if (!this.#throttle(job)) taken.push(this.#start(job, leaseMs, isOld));
     }
     return taken;
   }
 
+  giveBack(job: ModelJob, delayMs: number): void {
+    if (this.#endIfCancelled(job)) return;
+    job.attempt--;
+    this.enqueue(job, this.time + delayMs);
+  }
+
   fail(job: ModelJob, delayMs: number): void {
+    if (this.#endIfCancelled(job)) return;
     this.#event('failed', job);
     if (delayMs > 0 && this.keyConcurrency > 1) this.#releaseSlot(job);
     this.enqueue(job, this.time + delayMs);
   }
 
   end(job: ModelJob, state: 'completed' | 'dead' | 'cancelled'): void {
-    job.state = state;
+    if (state === 'dead' && this.#endIfCancelled(job)) return;
+    Object.assign(job, { state, at: this.time, isCancelling: false });
     this.#releaseDedupKey(job);
+    if (this.started.get(job.dedupKey) === job) {
+      this.started.delete(job.dedupKey);
+      for (const next of this.in('behind')) if (next.dedupKey === job.dedupKey) this.enqueue(next, this.time);
+    }
     this.#releaseSlot(job);
     this.#event(state, job);
+    if (state === 'dead') this.trimDead(1);
+  }
+
+  #endIfCancelled(job: ModelJob): boolean {
+    const { isCancelling } = job;
+    if (isCancelling) this.end(job, 'cancelled');
+    return isCancelling;
+  }
+
+  #throttle(job: ModelJob): boolean {
+    const starts = this.keyStarts.filter(({ key, at }) => key === job.key && at > this.time - RATE_WINDOW_MS);
+    if (job.key === '' || this.keyRateLimit === 0 || starts.length < this.keyRateLimit) return false;
+    if ((this.fronts.get(job.key) ?? job) !== job) this.#returnToLine(job);
+    else {
+      this.fronts.set(job.key, job);
+      this.enqueue(job, (starts.at(-this.keyRateLimit)?.at ?? 0) + RATE_WINDOW_MS);
+    }
+    return true;
+  }
+
+  #returnToLine(job: ModelJob): void {
+    this.#releaseSlot(job);
+    this.enqueue(job, this.time);
   }
 
   #start(job: ModelJob, leaseMs: number, isOld: boolean): ModelJob {
-    if (job.dedupEndsAtStart) this.#releaseDedupKey(job);
+    if (job.dedupEndsAtStart && this.#releaseDedupKey(job) && this.version >= 5)
+      this.started.set(job.dedupKey, job);
+    if (this.keyRateLimit > 0) this.keyStarts.push({ key: job.key, at: this.time });
+    if (this.fronts.get(job.key) === job) this.fronts.delete(job.key);
     if (this.rateLimit > 0) this.starts.push(this.time);
-    job.isTracked ||= !isOld;
+    job.isTracked ||= !isOld || this.queueConcurrency > 0;
     this.#admit(job.key);
     return Object.assign(job, { state: 'running', at: this.time + leaseMs, attempt: job.attempt + 1 });
   }
 
   #recover(job: ModelJob, isOld: boolean): void {
+    if (this.#endIfCancelled(job)) return;
     this.#event('failed', job);
     this.enqueue(job, job.createdAt);
     job.isTracked = true;
@@ -142,22 +248,23 @@ export class QueueModel {
   }
 
   #hasFreeSlot(key: string): boolean {
-    return this.#slotsOf(key) < this.keyConcurrency;
+    return !(this.keyRateLimit > 0 && this.fronts.has(key)) && this.#slotsOf(key) < this.keyConcurrency;
   }
 
   #admit(key: string): void {
-    for (const job of this.#line(key))
+    for (const job of this.#line(key).slice(0, this.keyRateLimit > 0 ? 1 : undefined))
       if (this.#hasFreeSlot(key)) Object.assign(job, { state: 'ready', at: this.time, hasSlot: true });
   }
 
   #releaseSlot(job: ModelJob): void {
     if (!job.hasSlot) return;
     job.hasSlot = false;
+    if (this.fronts.get(job.key) === job) this.fronts.delete(job.key);
     this.#admit(job.key);
   }
 
-  #releaseDedupKey({ id, dedupKey }: ModelJob): void {
-    if (this.dedup.get(dedupKey) === id) this.dedup.delete(dedupKey);
+  #releaseDedupKey({ id, dedupKey }: ModelJob): boolean {
+    return this.dedup.get(dedupKey) === id && this.dedup.delete(dedupKey);
   }
 
   #event(type: string, { id }: ModelJob): void {

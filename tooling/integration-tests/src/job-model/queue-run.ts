@@ -1,4 +1,4 @@
-import { deepStrictEqual } from 'node:assert';
+import { deepStrictEqual, ok } from 'node:assert';
 import {
   idOf,
   type KvCommand,
@@ -13,19 +13,22 @@ import {
   type JobEventPage,
   type JobPage,
   NO_EXTRAS,
+  notesIn,
   type QueueView,
 } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
-import { type ModelJob, QueueModel } from './queue-model.ts';
+import { LIVE, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';
 
 const name = 'q';
 const NO_TERMS = { attempts: 0, leaseMs: 0, maxLostLeases: 0 };
 /** These limits are so high that no job reaches the dead-letter queue because of them. */
 const WORKER = { attempts: 1_000, leaseMs: 40, maxLostLeases: 1_000 };
-const RATE_WINDOW_MS = 60;
 const KEEP_RESULT_MS = 1_000_000;
-const STEPS = 250;
+const STEPS = 400;
 const STEPS_AT_VERSION_3 = 25;
+const STEPS_BEFORE_VERSION_5 = 125;
+/** A due job or an expired lease shows in queries at most this late. */
+const MAX_TICK_DELAY_MS = 250;
 
 function jsonOf<T>(result: KvResult | undefined): T {
   if (result?.kind === 'results') return jsonOf(result.results[0]);
@@ -33,7 +36,7 @@ function jsonOf<T>(result: KvResult | undefined): T {
 }
 
 /**
- * Applies random operations of both state machine versions to a real state machine and to the model, and compares the two after each
+ * Applies random operations of all state machine versions to a real state machine and to the model, and compares the two after each
  * operation.
  */
 export class QueueRun {
@@ -43,7 +46,8 @@ export class QueueRun {
   readonly #payload: string;
   readonly #leases: { readonly job: ModelJob; readonly token: number }[] = [];
   #machine = new KvMachine();
-  #version = 3;
+  /** How far group time is ahead of the calendar. */
+  #leadMs = 0;
 
   constructor(seed: number) {
     this.#random = new Simulation({ seed }).random;
@@ -70,12 +74,20 @@ export class QueueRun {
       () => this.#configure(),
       () => this.#disturb(),
     ];
+    const newest = [
+      ...all,
+      () => this.#add(),
+      () => this.#cancel(),
+      () => this.#setLimits(),
+      () => this.#empty(),
+    ];
     const reached = new Set<string>();
     for (let step = 0; step < STEPS; step++) {
-      if (step === STEPS_AT_VERSION_3) this.#upgrade();
+      if (step === STEPS_AT_VERSION_3) this.#upgrade(/[dqt]/g);
+      if (step === STEPS_BEFORE_VERSION_5) this.#upgrade(/[a-z]/g);
       this.#model.time += 1 + this.#random.below(12);
-      this.#machine.tick({ time: this.#model.time });
-      this.#random.pick(this.#version === 3 ? old : all)();
+      this.#tick();
+      this.#random.pick([old, all, newest][this.#model.version - 3] ?? [])();
       this.#compare();
       for (const { state } of this.#model.jobs) reached.add(state);
     }
@@ -85,7 +97,7 @@ export class QueueRun {
 
   #apply(command: KvCommand): KvResult {
     const { commands } = this.#machine;
-    const context = { time: this.#model.time, version: this.#version };
+    const context = { time: this.#model.time, version: this.#model.version };
     return kvResults.decode(
       kvResults.encode(this.#machine.apply(commands.decode(commands.encode(command)), context)),
     );
@@ -105,9 +117,21 @@ export class QueueRun {
     return [...new Set(letters)].join('');
   }
 
-  #upgrade(): void {
-    deepStrictEqual(this.#letters().replace(/[dqt]/g, ''), '', 'a newer collection was written at version 3');
-    this.#version = 4;
+  #tick(): void {
+    const { time, version } = this.#model;
+    this.#machine.tick({ time, version });
+    this.#model.trimDead(Number.POSITIVE_INFINITY);
+  }
+
+  /** @param letters matches the collections that the version so far may have written. */
+  #upgrade(letters: RegExp): void {
+    const { version } = this.#model;
+    deepStrictEqual(
+      this.#letters().replace(letters, ''),
+      '',
+      `a newer collection was written at version ${version}`,
+    );
+    this.#model.version++;
   }
 
   #enqueue(id: string, delay: number, options: Partial<ModelJob>): void {
@@ -122,7 +146,8 @@ export class QueueRun {
       isTracked: false,
     };
     const plain = { key: '', dedupKey: '', dedupEndsAtStart: false, keepsResult: false };
-    const job: ModelJob = { id, createdAt: time, state: 'ready', ...counts, ...plain, ...options };
+    const notes = { payload: this.#payload, trace: '', errors: [], isCancelling: false };
+    const job: ModelJob = { id, createdAt: time, state: 'ready', ...counts, ...plain, ...notes, ...options };
     this.#model.jobs.push(job);
     this.#model.enqueue(job, time + delay);
   }
@@ -139,7 +164,7 @@ export class QueueRun {
 
   #addition(): Extract<KvCommand, { op: 'addjobs' }> {
     const random = this.#random;
-    const payloads = [this.#payload, this.#payload, this.#payload].slice(random.below(3));
+    const payloads = [0, 1, 2].slice(random.below(3)).map(() => this.#payload + random.below(100));
     return {
       op: 'addjobs',
       name,
@@ -159,20 +184,38 @@ export class QueueRun {
   }
 
   #add(): void {
-    const command = this.#addition();
-    const { dedup, time } = this.#model;
-    const { priority, keepResultMs } = command.extras;
+    const [random, model] = [this.#random, this.#model];
+    const { dedup, time } = model;
+    const addition = this.#addition();
+    const isNew = model.version >= 5 && random.chance(0.7);
+    const at = isNew && random.chance(0.2) ? time - this.#leadMs + random.pick([-30, 30]) : null;
+    const added = {
+      at,
+      replaces: isNew && random.chance(0.5),
+      trace: isNew ? random.pick(['', 't', 'u']) : '',
+    };
+    const command: KvCommand = isNew ? { ...addition, ...added, op: 'enqueue', random: '' } : addition;
+    const delay = Math.max(addition.delay, (at ?? 0) + this.#leadMs - time);
+    const { priority, keepResultMs } = addition.extras;
     const shared = {
       priority,
       keepsResult: keepResultMs > 0,
-      dedupEndsAtStart: command.dedupUntil === 'started',
+      dedupEndsAtStart: addition.dedupUntil === 'started',
       isTracked: true,
+      trace: added.trace,
     };
-    const ids = command.dedupKeys.map((dedupKey, place) => {
+    const ids = addition.dedupKeys.map((dedupKey, place) => {
       const id = dedup.get(dedupKey) ?? idOf(`${time * 1_000}-${place}`) ?? '';
-      if (!dedup.has(dedupKey))
-        this.#enqueue(id, command.delay, { ...shared, dedupKey, key: command.keys[place] ?? '' });
+      const options = {
+        ...shared,
+        dedupKey,
+        key: addition.keys[place] ?? '',
+        payload: addition.payloads[place] ?? '',
+      };
+      const holder = model.jobs.find((job) => job.id === id);
       if (dedupKey !== '') dedup.set(dedupKey, id);
+      if (holder === undefined) this.#enqueue(id, delay, options);
+      else if (added.replaces && holder.dedupEndsAtStart) model.replace(holder, options, time + delay);
       return id;
     });
     const result = this.#apply(command);
@@ -199,8 +242,20 @@ export class QueueRun {
 
   #compareTaken(result: KvResult, expected: ModelJob[]): ModelJob[] {
     const { jobs } = takenIn(result);
-    const summary = (each: { id: string; attempt: number }) => [each.id, each.attempt];
-    deepStrictEqual(jobs.map(summary), expected.map(summary), 'the jobs of a take differ');
+    const hasNotes = result.kind === 'results';
+    deepStrictEqual(
+      jobs.map(({ id, attempt, value, notes }) => {
+        const { trace, errors } = notesIn(notes);
+        return [id, attempt, value, ...(hasNotes ? [trace, errors.map((error) => error.attempt)] : [])];
+      }),
+      expected.map(({ id, attempt, payload, trace, errors }) => [
+        id,
+        attempt,
+        payload,
+        ...(hasNotes ? [trace, errors.slice(-10)] : []),
+      ]),
+      'the jobs of a take differ',
+    );
     for (const job of expected) {
       job.token = jobs[0]?.token ?? 0;
       this.#leases.push({ job, token: job.token });
@@ -216,10 +271,12 @@ export class QueueRun {
     const lease = { name, id: job.id, token };
     const how = random.pick(['done', 'done', 'again', 'back', 'keep', 'dead'] as const);
     const delay = this.#delay();
-    const isNew = this.#version === 4 && random.chance(0.5);
+    const isNew = model.version >= 4 && random.chance(0.5);
     let command: KvCommand = { op: 'settle', ...lease, how, delay, reason: 'r' };
     if (isNew && how === 'done') command = { op: 'finish', ...lease, result: '1' };
     if (isNew && how === 'dead') command = { op: 'bury', ...lease, reason: 'r', error: '{}' };
+    if (isNew && how === 'again' && model.version >= 5)
+      command = { op: 'failjob', ...lease, delay, reason: 'r' };
     const isHeld = job.state === 'running' && job.token === token;
     deepStrictEqual(
       this.#apply(command),
@@ -227,8 +284,8 @@ export class QueueRun {
       'the check of a token differs',
     );
     if (!isHeld) return;
-    if (how === 'back') job.attempt--;
-    if (how === 'back') model.enqueue(job, model.time + delay);
+    if (command.op === 'failjob') job.errors.push(job.attempt);
+    if (how === 'back') model.giveBack(job, delay);
     else if (how === 'keep') job.at = model.time + delay;
     else if (how === 'again') model.fail(job, delay);
     else model.end(job, how === 'done' ? 'completed' : 'dead');
@@ -257,7 +314,9 @@ export class QueueRun {
     const state = model.shownState(job);
     const how = state === 'dead' || random.chance(0.4) ? 'retry' : 'cancel';
     const isDuplicate = state === 'dead' && model.dedup.has(job.dedupKey);
-    const applies = !isDuplicate && (state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting'));
+    const isLeased = job.state === 'running' && model.version < 5;
+    const applies =
+      !isDuplicate && !isLeased && (state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting'));
     const isOld = state === 'dead' && random.chance(0.5);
     const result = this.#apply(
       isOld
@@ -266,11 +325,68 @@ export class QueueRun {
     );
     deepStrictEqual(result, { kind: 'integer', value: Number(applies) }, `the result of ${how} differs`);
     if (applies && state === 'dead') {
-      Object.assign(job, { attempt: 0, lostLeases: 0 });
+      Object.assign(job, { attempt: 0, lostLeases: 0, errors: [] });
       if (job.dedupKey !== '') model.dedup.set(job.dedupKey, job.id);
     }
     if (applies && how === 'cancel') model.end(job, 'cancelled');
     else if (applies) model.enqueue(job, model.time);
+  }
+
+  #cancel(): void {
+    const [random, model] = [this.#random, this.#model];
+    const [running, dedupKey] = [random.chance(0.7), random.pick([null, null, 'x', 'y'])];
+    const id = dedupKey ?? random.pick([...model.in('running'), ...model.jobs.slice(-2), { id: '' }]).id;
+    const ids = dedupKey === null ? [id] : [model.dedup.get(dedupKey), model.started.get(dedupKey)?.id];
+    if (dedupKey !== null) {
+      const { jobs } = this.#query<JobPage>({ op: 'findjob', name, dedupKey, values: false });
+      deepStrictEqual(jobs[0]?.id, ids[0] ?? ids[1], 'another job was found');
+    }
+    let value = 0;
+    for (const job of ids.flatMap((each) => model.in(...LIVE).filter((live) => live.id === each))) {
+      if (model.shownState(job) !== 'running') model.end(job, 'cancelled');
+      else if (running && !job.isCancelling) Object.assign(job, { isCancelling: true, isTracked: true });
+      else continue;
+      value++;
+    }
+    const result = this.#apply({
+      op: 'canceljob',
+      name,
+      by: dedupKey === null ? 'id' : 'dedupKey',
+      id,
+      running,
+    });
+    deepStrictEqual(result, { kind: 'integer', value }, 'the result of a cancellation differs');
+  }
+
+  #setLimits(): void {
+    const [random, model] = [this.#random, this.#model];
+    const pauseMs = random.pick([null, null, null, 10, 80]);
+    const [queueConcurrency, keyRateLimit] = [random.pick([0, 0, 1, 4]), random.pick([0, 1, 1, 2])];
+    const deadMaxJobs = random.pick([null, null, 0, 2]);
+    const keyRate = [keyRateLimit, RATE_WINDOW_MS] as const;
+    this.#apply({ op: 'setlimits', name, pauseMs, queueConcurrency, keyRate, keepDead: [0, deadMaxJobs] });
+    Object.assign(model, { queueConcurrency, keyRateLimit, deadMaxJobs: deadMaxJobs ?? Infinity });
+    if (pauseMs !== null && !model.isPaused)
+      model.pausedUntil = Math.max(model.pausedUntil, model.time + pauseMs);
+  }
+
+  /** Sometimes drains the queue, or deletes it. */
+  #empty(): void {
+    const model = this.#model;
+    if (this.#random.chance(0.15)) {
+      const waiting = model.in(...LIVE).filter((job) => model.shownState(job) !== 'running');
+      for (const job of waiting.reverse()) model.end(job, 'cancelled');
+      const results = [
+        { kind: 'integer', value: waiting.length },
+        { kind: 'value', value: null },
+      ];
+      deepStrictEqual(this.#apply({ op: 'drainjobs', name, before: null }), { kind: 'results', results });
+    } else if (this.#random.chance(0.04)) {
+      this.#apply({ op: 'deletequeue', name });
+      deepStrictEqual(this.#letters().replace(/[#t]/g, ''), '', 'a deleted queue has left a collection');
+      for (const job of model.jobs) job.state = 'removed';
+      Object.assign(model, new QueueModel(), { time: model.time, version: model.version });
+    }
   }
 
   #configure(paused = this.#random.chance(0.15), limit = this.#random.pick([0, 2, 5])): void {
@@ -285,6 +401,7 @@ export class QueueRun {
     });
     Object.assign(this.#model, {
       isPaused: paused,
+      pausedUntil: 0,
       recordsEvents: true,
       keyConcurrency,
       rateLimit: limit,
@@ -293,7 +410,7 @@ export class QueueRun {
     if (limit === 0) this.#model.starts = [];
   }
 
-  /** Rolls back a `put`, or lets group time jump. */
+  /** Rolls back a `put`, or lets group time jump, also ahead of the calendar. */
   #disturb(): void {
     const model = this.#model;
     if (this.#random.chance(0.6)) {
@@ -304,15 +421,17 @@ export class QueueRun {
     const ms = 500;
     for (const job of model.in('running')) if (job.isTracked && job.at > model.time) job.at += ms;
     model.time += ms;
-    const context = { time: model.time, version: 4 };
+    const context = { time: model.time, version: model.version };
     this.#machine.timeJumped(ms, context);
-    this.#machine.tick(context);
+    if (model.version >= 5) this.#leadMs += this.#random.pick([0, ms]);
+    this.#machine.setCalendarLead(this.#leadMs, context);
+    this.#tick();
   }
 
   /** Continues on a new state machine that has installed a checkpoint. */
   #restore(): void {
     const copy = new KvMachine();
-    const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(this.#version)];
+    const [snapshot, empty] = [this.#machine.createSnapshot(), copy.emptySnapshot(this.#model.version)];
     empty.append(snapshot.items(0, snapshot.length));
     copy.installSnapshot(empty);
     this.#machine = copy;
@@ -321,9 +440,19 @@ export class QueueRun {
   #compare(): void {
     const model = this.#model;
     const state = this.#machine.query({ op: 'jobs', name, after: null, dead: 0 });
-    const [next] = state.kind === 'results' ? state.results : [];
-    const due = next?.kind === 'expiry' && next.at !== null ? Math.max(Number(next.at), model.time) : null;
-    deepStrictEqual(due, model.due, 'the due time differs');
+    const [next, , , , suspect] = state.kind === 'results' ? state.results : [];
+    const timeOf = (found: KvResult | undefined): number | null =>
+      found?.kind === 'expiry' && found.at !== null ? Math.max(Number(found.at), model.time) : null;
+    deepStrictEqual(timeOf(next), model.due, 'the due time differs');
+    const suspectDue = model.in('suspect').length > 0 ? model.nextStart : Infinity;
+    deepStrictEqual(timeOf(suspect) ?? Infinity, suspectDue, 'the due time of suspects differs');
+    const tickAt = this.#machine.nextDeadline(model.version) ?? Infinity;
+    ok(model.version < 5 || tickAt <= model.nextChange + MAX_TICK_DELAY_MS, 'no tick will show a change');
+    deepStrictEqual(
+      this.#machine.query({ op: 'cancelledjobs', name }),
+      { kind: 'values', values: model.jobs.flatMap((job) => (job.isCancelling ? job.id : [])) },
+      'other running jobs are cancelled',
+    );
     if (this.#random.chance(0.85)) return;
     const ids = model.jobs.map(({ id }) => id);
     const shown = model.jobs.flatMap((job) =>
@@ -360,17 +489,17 @@ export class QueueRun {
   #drain(): void {
     const model = this.#model;
     this.#configure(false, 0);
-    for (
-      let left = 4 * model.jobs.length;
-      left > 0 && model.in('parked', 'line', 'ready', 'running', 'suspect').length > 0;
-      left--
-    ) {
+    for (let left = 4 * model.jobs.length; left > 0 && model.in(...LIVE).length > 0; left--) {
       model.time += 50;
       for (const job of this.#take(false, 1_000, true)) {
         this.#apply({ op: 'finish', name, id: job.id, token: job.token, result: '' });
         model.end(job, 'completed');
       }
     }
-    deepStrictEqual(this.#letters().replace(/[demnot]/g, ''), '', 'a collection is left over');
+    const dead = model.in('dead').map(({ id }) => id);
+    this.#apply({ op: 'deadjobs', name, ids: dead, how: 'remove' });
+    model.time += 2_000;
+    this.#tick();
+    deepStrictEqual(this.#letters().replace(/[#emnot]/g, ''), '', 'a collection is left over');
   }
 }

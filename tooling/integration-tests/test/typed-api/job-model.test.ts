@@ -10,7 +10,9 @@ describe('the state machine', () => {
     timeout: 300_000,
   }, () => {
     const reached = new Set(SEEDS.flatMap((seed) => [...new QueueRun(seed).run()]));
-    expect([...reached].sort().join()).toBe('cancelled,completed,dead,line,parked,ready,running,suspect');
+    expect([...reached].sort().join()).toBe(
+      'behind,cancelled,completed,dead,line,parked,ready,removed,running,suspect',
+    );
   });
 
   it('enqueues each occurrence of a schedule once, whatever the order of the commands', {

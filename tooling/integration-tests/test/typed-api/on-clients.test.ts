@@ -13,7 +13,7 @@ Object.assign(backend, {
   isClient: true,
   Collections,
   of: clientOn,
-  putOp: 'addrandomjobs',
+  putOp: 'enqueue',
   microtaskTurns: MICROTASK_TURNS,
 });
 

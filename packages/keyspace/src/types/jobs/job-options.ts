@@ -67,3 +67,5 @@ export const MAX_PROGRESS_BYTES = 16 * 1024;
  * yielding to the event loop.
  */
 export const MAX_JOBS_PER_ENTRY = 1_000;
+/** One command also stops moving jobs once it has copied this many bytes of payloads. */
+export const MAX_MOVED_BYTES = 16 * 1024 * 1024;

@@ -191,7 +191,10 @@ function countIn(text: string, from: number): number {
   return count;
 }
 
-export interface TakenJob extends KvJob, JobHeader {}
+export interface TakenJob extends KvJob, JobHeader {
+  /** The job's notes as they are stored, if it has any: see `notesIn`. */
+  readonly notes?: string | null | undefined;
+}
 
 /** A lease that a take operation found to have expired. */
 export interface ExpiredLease {
@@ -210,11 +213,18 @@ export interface TakenJobs {
 export function takenIn(result: KvResult): TakenJobs {
   if (result.kind === 'jobs')
     return { jobs: result.jobs.map((job) => ({ ...job, ...NO_HEADER })), expired: [] };
-  const [taken, expired] = result.kind === 'results' ? result.results : [];
+  const [taken, expired, , noted] = result.kind === 'results' ? result.results : [];
+  const notes = noted?.kind === 'values' ? noted.values : [];
   return {
-    jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map(({ id, token, attempt, value }) => {
+    jobs: (taken?.kind === 'jobs' ? taken.jobs : []).map(({ id, token, attempt, value }, at) => {
       const reader = new PackedReader(value);
-      return Object.assign(readHeader(reader), { id, token, attempt, value: reader.rest() });
+      return Object.assign(readHeader(reader), {
+        id,
+        token,
+        attempt,
+        value: reader.rest(),
+        notes: notes[at],
+      });
     }),
     expired: (expired?.kind === 'scored' ? expired.members : []).flatMap((each) => {
       return each === null ? [] : { id: each.member, lostLeases: each.score, isDead: each.value !== null };

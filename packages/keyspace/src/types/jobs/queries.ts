@@ -37,13 +37,13 @@ interface LiveJob {
   readonly due: number;
 }
 
-/** Finds a job that has not ended. A job with an expired lease still counts as running, until a take operation ends the lease. */
+/** Finds a job that has not ended. A job whose lease has expired counts as waiting, although it has its token until a take operation ends the lease. */
 export function liveJob(queue: StoredQueue, id: string): LiveJob | null {
   const found = queue.jobs.scored(id) ?? queue.part('suspects').scored(id);
   if (found === undefined) return null;
   const job = recordOf(found) as JobRecord;
   const due = found.score === PARKED ? (queue.part('delayed').score(id) ?? 0) : found.score;
-  return { job, due, state: job.token !== 0 ? 'running' : due > queue.time ? 'delayed' : 'waiting' };
+  return { job, due, state: due <= queue.time ? 'waiting' : job.token !== 0 ? 'running' : 'delayed' };
 }
 
 interface Found {
@@ -59,10 +59,9 @@ function findJob(queue: StoredQueue, id: string): Found | null {
   ): Found => {
     const { lostLeases, key, extras } = header;
     const keepsResult = extras.keepResultMs > 0;
-    return {
-      view: { id, attempt, lostLeases, priority: extras.priority, key, keepsResult, ...rest },
-      payload,
-    };
+    const { errors } = queue.notesOf(id);
+    const view = { id, attempt, lostLeases, priority: extras.priority, key, keepsResult, ...rest };
+    return { view: errors.length === 0 ? view : { ...view, errors }, payload };
   };
   const live = liveJob(queue, id);
   if (live !== null) {
@@ -71,6 +70,7 @@ function findJob(queue: StoredQueue, id: string): Found | null {
       state,
       progress: queue.part('progress').text(id),
       ...(state === 'delayed' ? { at: due } : {}),
+      ...(queue.isCancelling(id) ? { isCancelling: true } : {}),
     });
   }
   const dead = queue.part('dead').scored(id);
@@ -101,6 +101,7 @@ class PageBuilder {
     this.#payloads.push(payload);
     for (const each of [payload, view.progress, view.result, view.reason, view.error])
       this.#bytes += each?.length ?? 0;
+    for (const { reason } of view.errors ?? []) this.#bytes += reason.length;
   }
 
   answer(next: string | null): KvResult {
@@ -126,6 +127,39 @@ const getjobs = defineQuery({
       if (found !== null) page.add(values ? found : { ...found, payload: null });
     }
     return page.answer(null);
+  },
+});
+
+/** Like `getjobs`, for the holder of a deduplication key, or else for the job that has released the key by starting. */
+const findjob = defineQuery({
+  op: 'findjob',
+  number: 247,
+  since: 5,
+  touches: ({ name, values }): OwnNames => [[values ? 'work' : 'inspect', name]],
+  step: false,
+  fields: { name: text, dedupKey: text, values: boolean },
+  run({ system }, { name, dedupKey, values }) {
+    const [queue, page] = [new StoredQueue(system, name), new PageBuilder()];
+    const id = queue.dedup.holderOf(dedupKey) ?? queue.dedup.startedWith(dedupKey);
+    const found = id === undefined ? null : findJob(queue, id);
+    if (found !== null) page.add(values ? found : { ...found, payload: null });
+    return page.answer(null);
+  },
+});
+
+/** Returns the ids of the running jobs that were cancelled, up to the number that one command may handle. */
+const cancelledjobs = defineQuery({
+  op: 'cancelledjobs',
+  number: 248,
+  since: 5,
+  touches: needs('work'),
+  step: false,
+  fields: { name: text },
+  run({ system }, { name }) {
+    const values: string[] = [];
+    for (const [id] of new StoredQueue(system, name).part('cancelling').content?.walk() ?? [])
+      if (values.push(id) === MAX_JOBS_PER_ENTRY) break;
+    return { kind: 'values', values };
   },
 });
 
@@ -206,17 +240,18 @@ function viewOfQueue(system: Database, name: string): QueueView {
   const { jobs, time, settings } = queue;
   const [running, parked] = [queue.part('running'), queue.part('delayed')];
   const later = (part: typeof jobs): number => part.countBelow(PARKED) - part.countBelow(time + 1);
-  const delayed = later(jobs) - later(running) + later(parked);
+  const leased = later(running);
+  const delayed = later(jobs) - leased + later(parked);
   return {
     name,
-    waiting: jobs.size + queue.part('suspects').size - running.size - delayed,
+    waiting: jobs.size + queue.part('suspects').size - leased - delayed,
     delayed,
-    running: running.size,
+    running: leased,
     dead: queue.part('dead').size,
     oldestWaitingAt: oldestWaitingAt(queue),
     bytes: ALL_PARTS.reduce((sum, part) => sum + (system.memoryOf(queueKey(part, name)) ?? 0), 0),
     counters: queue.history.counters,
-    settings,
+    settings: { ...settings, isPaused: settings.isPaused || settings.pausedUntil > 0 },
     schedule: scheduleRecordOf(queue),
   };
 }
@@ -305,7 +340,8 @@ const jobs = defineQuery({
   run({ system, time }, { name, after, dead }) {
     const queue = new StoredQueue(system, name);
     const suspects = queue.part('suspects').size;
-    const suspectDue = suspects === 0 || queue.settings.isPaused ? null : (queue.rate.blockedUntil ?? 0);
+    const suspectDue =
+      suspects === 0 || queue.nextStart === PARKED ? null : /* mark: suspect-due */ queue.nextStart;
     return {
       kind: 'results',
       results: [
@@ -330,4 +366,13 @@ function deadJobsAfter(system: Database, queue: StoredQueue, after: string | nul
   return { kind: 'scored', key: null, members };
 }
 
-export const jobQueries = [jobs, getjobs, listjobs, jobevents, queuestats, queues] as const;
+export const jobQueries = [
+  jobs,
+  getjobs,
+  findjob,
+  cancelledjobs,
+  listjobs,
+  jobevents,
+  queuestats,
+  queues,
+] as const;

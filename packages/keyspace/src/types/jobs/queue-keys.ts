@@ -5,7 +5,7 @@ export const MAX_QUEUE_NAME_BYTES = MAX_COLLECTION_KEY_BYTES - 1;
 
 /**
  * A queue consists of these collections of the system database. The key of each is a letter and the queue's name. State machine version 3 has only
- * `jobs` and `dead`.
+ * `jobs` and `dead`, and version 5 added those with a capital letter.
  */
 export const QUEUE_PARTS = {
   /** The record of every live job except those in `suspects`. `StoredQueue` explains the scores. */
@@ -20,12 +20,19 @@ export const QUEUE_PARTS = {
   delayed: ['u', 'zset'],
   /** See `KeySlots`. */
   slots: ['k', 'hash'],
-  /** The id of the job that holds each deduplication key. */
+  /** `DedupKeys` describes this collection and the next. */
   dedup: ['x', 'hash'],
+  started: ['S', 'hash'],
   /** See `QueueSettings`. */
   settings: ['m', 'hash'],
   /** See `RateLog`. */
   rate: ['v', 'zset'],
+  /** See `KeyRates`. */
+  keyRates: ['K', 'hash'],
+  /** See `JobNotes`. */
+  notes: ['N', 'hash'],
+  /** The ids of the running jobs that were cancelled, and whose attempts have not ended yet. */
+  cancelling: ['C', 'hash'],
   /** The last progress report of each job. */
   progress: ['g', 'hash'],
   /** `QueueHistory` describes this collection and the next two. */

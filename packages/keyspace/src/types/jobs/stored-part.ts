@@ -64,7 +64,8 @@ export class StoredPart {
   }
 
   delete(member: string): void {
-    this.change((draft) => draft.delete(member));
+    // Most of a queue's collections are absent, and opening a draft costs more than this check.
+    if (this.content !== null) this.change((draft) => draft.delete(member));
   }
 
   clear(): void {

@@ -2,19 +2,22 @@ import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { kept } from '../sorted-sets/member.ts';
+import { ALARM_STEP_MS, alarmOf, setAlarm } from './alarms.ts';
+import { DedupKeys } from './dedup-keys.ts';
+import { type JobNotes, notesIn, notesText } from './job-notes.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
 import { createdAt, deadIn, deadText, type JobHeader, type JobRecord, jobIn, jobText } from './job-record.ts';
+import { KeyRates } from './key-rates.ts';
 import { KeySlots } from './key-slots.ts';
-import { PackedReader, packedText } from './packed-text.ts';
 import { QueueHistory } from './queue-history.ts';
 import type { QueuePart } from './queue-keys.ts';
+import { readSettings, type Settings, writeSettings } from './queue-settings.ts';
 import { RateLog } from './rate-log.ts';
 import { StoredPart } from './stored-part.ts';
-import type { QueueSettings } from './views.ts';
 
 /** The score of a ready job is lower by this much for each level of priority. Group time stays below this constant until the year 2109. */
 export const PRIORITY_STEP = 2 ** 42;
-/** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for a concurrency slot. */
+/** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job. */
 export const PARKED = Number.POSITIVE_INFINITY;
 
 /**
@@ -24,33 +27,34 @@ export const PARKED = Number.POSITIVE_INFINITY;
  * - a plain job that is ready or delayed has its due time;
  * - a ready job with a priority has its ready time, minus a multiple of {@link PRIORITY_STEP};
  * - a running job has the end of its lease, and is in `running` too;
- * - a job that is in `delayed`, or waits for a slot of its key, is {@link PARKED}.
+ * - a job that is in `delayed`, waits for a slot of its key, or waits for a started job with its deduplication key, is {@link PARKED}.
  *
  * A job that gets a slot is ready from that moment, so the keys take turns and a saturated key is never scanned.
  *
- * Operations do not know the active state machine version, and at version 3 they must write exactly what that version wrote. So the newer
- * collections are written only for a job with `isTracked` set, or because of queue settings. Only operations of version 4 create such jobs
- * and settings.
+ * At each state machine version, operations must write exactly what that version's release wrote. So the collections of version 4 are
+ * written only for a job with `isTracked` set, or because of queue settings, which only operations of version 4 create. Likewise, only
+ * operations of version 5 create notes, cancellations and the newer settings. Alarms and started jobs depend on the active version.
  */
 export class StoredQueue {
   readonly time: number;
+  readonly name: string;
   readonly jobs: StoredPart;
   readonly #system: Database;
-  readonly #name: string;
   readonly #parts: Partial<Record<QueuePart, StoredPart>> = {};
   #history: QueueHistory | undefined;
-  #settings: QueueSettings | undefined;
+  #settings: Settings | undefined;
+  #alarm: number | undefined;
   #admissionsLeft = MAX_JOBS_PER_ENTRY;
 
   constructor(system: Database, name: string) {
     this.time = system.time;
     this.#system = system;
-    this.#name = name;
+    this.name = name;
     this.jobs = this.part('jobs');
   }
 
   part(part: QueuePart): StoredPart {
-    this.#parts[part] ??= new StoredPart(this.#system, part, this.#name);
+    this.#parts[part] ??= new StoredPart(this.#system, part, this.name);
     return this.#parts[part];
   }
 
@@ -62,7 +66,7 @@ export class StoredQueue {
   }
 
   get history(): QueueHistory {
-    this.#history ??= new QueueHistory(this.#system, this.#name);
+    this.#history ??= new QueueHistory(this.#system, this.name);
     return this.#history;
   }
 
@@ -70,32 +74,36 @@ export class StoredQueue {
     return new RateLog(this.part('rate'), this.time, this.settings);
   }
 
-  get settings(): QueueSettings {
-    if (this.#settings !== undefined) return this.#settings;
-    const reader = new PackedReader(this.part('settings').text('') ?? '');
-    this.#settings = {
-      isPaused: reader.number() === 1,
-      recordsEvents: reader.number() === 1,
-      keyConcurrency: reader.number() + 1,
-      rateLimit: reader.number(),
-      rateWindowMs: reader.number(),
-    };
+  get dedup(): DedupKeys {
+    return new DedupKeys(this.part('dedup'), this.part('started'));
+  }
+
+  get settings(): Settings {
+    this.#settings ??= readSettings(this.part('settings'));
     return this.#settings;
   }
 
   /** Stores the settings. Returns false if they are unchanged. */
-  configure(settings: QueueSettings): boolean {
-    const { isPaused, recordsEvents, keyConcurrency, rateLimit, rateWindowMs } = settings;
-    const numbers = [Number(isPaused), Number(recordsEvents), keyConcurrency - 1, rateLimit, rateWindowMs];
-    const text = numbers.some((each) => each > 0) ? packedText(...numbers) : undefined;
-    const part = this.part('settings');
-    if (text === part.text('')) return false;
-    if (this.settings.recordsEvents && !recordsEvents) this.history.trimEvents();
-    if (rateLimit === 0) this.part('rate').clear();
-    if (text === undefined) part.clear();
-    else part.set('', text);
+  configure(settings: Settings): boolean {
+    const before = this.settings;
+    if (!writeSettings(this.part('settings'), before, settings)) return false;
+    if (before.recordsEvents && !settings.recordsEvents) this.history.trimEvents();
+    if (settings.rateLimit === 0) this.part('rate').clear();
     this.#settings = settings;
+    this.wakeAt(this.#nextTrim);
     return true;
+  }
+
+  /** The number of jobs that the limit on the whole queue's concurrency allows to start. */
+  get freeSlots(): number {
+    const { queueConcurrency } = this.settings;
+    return queueConcurrency === 0 ? PARKED : Math.max(0, queueConcurrency - this.part('running').size);
+  }
+
+  /** The earliest time at which the settings allow a job to start. It may be 0. Infinity if only a write can allow it. */
+  get nextStart(): number {
+    const { isPaused, pausedUntil } = this.settings;
+    return isPaused || this.freeSlots === 0 ? PARKED : Math.max(pausedUntil, this.rate.blockedUntil ?? 0);
   }
 
   /**
@@ -107,9 +115,36 @@ export class StoredQueue {
     if (this.settings.isPaused) return null;
     const firstOf = (part: StoredPart): number => part.scoredAt(0)?.score ?? PARKED;
     const head = firstOf(this.jobs);
-    const ready = Math.max(head < 0 ? this.time : head, this.rate.blockedUntil ?? 0);
+    const ready = Math.max(head < 0 ? this.time : head, this.nextStart);
     const due = Math.min(ready, firstOf(this.part('delayed')), firstOf(this.part('running')));
-    return due === PARKED ? null : due;
+    return due === PARKED ? null : Math.max(due, this.settings.pausedUntil);
+  }
+
+  /** The next time at which a delay or a lease ends, or at which a dead job must be removed. Infinity if there is none. */
+  get nextChange(): number {
+    const nextIn = (part: StoredPart): number =>
+      part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED;
+    return Math.min(nextIn(this.jobs), nextIn(this.part('delayed')), this.#nextTrim);
+  }
+
+  /** Makes sure that the group logs a tick at or soon after the group time `at`. */
+  wakeAt(at: number): void {
+    if (/* mark: sets-no-alarm */ this.#system.version < 5 || at === PARKED) return;
+    const alarm = at > this.time ? coarseExpiry(at, ALARM_STEP_MS) : this.time;
+    this.#alarm ??= alarmOf(this.#system, this.name);
+    if (alarm >= this.#alarm) return;
+    this.#alarm = alarm;
+    setAlarm(this.#system, this.name, alarm);
+  }
+
+  notesOf(id: string): JobNotes {
+    return notesIn(this.part('notes').text(id));
+  }
+
+  setNotes(id: string, notes: JobNotes): void {
+    const text = notesText(notes);
+    if (text === '') this.part('notes').delete(id);
+    else this.part('notes').set(id, text);
   }
 
   /** Looks up a job in the `jobs` collection. */
@@ -139,25 +174,22 @@ export class StoredQueue {
     return recordOf(this.part('suspects').scoredAt(0));
   }
 
-  /** Takes a deduplication key for the job. Returns the id of the job that holds the key afterwards. */
-  claim(dedupKey: string, id: string, forMs: number | null): string {
-    const dedup = this.part('dedup');
-    const holder = dedup.text(dedupKey);
-    if (holder !== undefined) return holder;
-    dedup.set(dedupKey, forMs === null ? id : { value: id, at: coarseExpiry(this.time + forMs) });
-    return id;
-  }
-
   /** Stores a job that is not leased. It can be taken from the time `due` on. */
   enqueue(job: JobRecord, due: number): void {
     const { key, hasSlot, extras } = job.header;
     const needsSlot = key !== '' && !hasSlot;
-    if (due > this.time && (needsSlot || extras.priority > 0)) {
+    const isBehind = job.header.dedupKey !== '' && /* mark: waits-for-started */ this.dedup.isBehind(job);
+    if (due > this.time) this.wakeAt(due);
+    if (due > this.time && (needsSlot || isBehind || extras.priority > 0)) {
       this.#store(job, PARKED);
       this.part('delayed').set(job.id, kept(due, null));
+    } else if (isBehind) {
+      // The job must not hold a slot meanwhile, because the started job may need that slot for a retry.
+      this.#store(job, PARKED);
+      this.dedup.setDue(job, true);
     } else if (!needsSlot) {
       this.#store(job, due - /* mark: job-priority */ extras.priority * PRIORITY_STEP);
-    } else if (this.#slots.enter(key, job.id, this.settings.keyConcurrency)) {
+    } else if (this.#slots.enter(key, job.id, this.#maxSlots(key))) {
       this.enqueue(withHeader(job, { hasSlot: true }), due);
     } else {
       this.#store(job, PARKED);
@@ -176,11 +208,29 @@ export class StoredQueue {
   /** Starts an attempt. The job may come from `jobs` or from `suspects`. */
   lease(job: JobRecord, token: number, leaseMs: number): JobRecord {
     const leased = { ...job, token, attempt: job.attempt + 1 };
-    if (job.header.dedupEndsAtStart) this.#releaseDedupKey(job);
+    const { key, hasSlot, dedupKey, dedupEndsAtStart } = job.header;
+    if (dedupEndsAtStart && dedupKey !== '') this.dedup.start(job, this.#system.version);
     this.renew(leased, this.time + leaseMs);
+    if (!hasSlot) return leased;
+    this.#keyRates.leaveFront(key, job.id);
+    if (this.settings.keyRateLimit > 0) this.#keyRates.charge(key);
     // The per-key concurrency limit may have been raised since the key's jobs were put.
-    if (job.header.hasSlot && this.settings.keyConcurrency > 1) this.#admitWaiting(job.header.key, 0);
+    if (this.settings.keyConcurrency > 1) this.#admitWaiting(key, 0);
     return leased;
+  }
+
+  /** If the rate of a ready job's key is used up, delays the job or returns it to the key's wait queue, and returns true. */
+  throttle(job: JobRecord): boolean {
+    const { key, hasSlot } = job.header;
+    const until = hasSlot && this.settings.keyRateLimit > 0 ? this.#keyRates.blockedUntil(key) : null;
+    if (until === null) return false;
+    if ((this.#keyRates.frontOf(key) ?? job.id) === job.id) {
+      this.#keyRates.setFront(key, job.id);
+      this.enqueue(job, until);
+    } else {
+      this.enqueue(this.#releaseSlot(job), this.time);
+    }
+    return true;
   }
 
   /**
@@ -196,12 +246,14 @@ export class StoredQueue {
 
   renew(job: JobRecord, leaseEnd: number): void {
     this.#store(job, leaseEnd);
+    this.wakeAt(Math.max(leaseEnd, this.time + 1));
     if (/* mark: indexes-lease */ job.header.isTracked)
       this.part('running').set(job.id, kept(leaseEnd, null));
   }
 
   /** Ends a lease without counting its attempt. The handler may still be running, so the job keeps its concurrency slot. */
   giveBack(job: JobRecord, delayMs: number): void {
+    if (this.endIfCancelled(job)) return;
     this.enqueue({ ...this.#endLease(job), attempt: job.attempt - 1 }, this.time + delayMs);
   }
 
@@ -210,6 +262,7 @@ export class StoredQueue {
    * job overtakes it.
    */
   retry(job: JobRecord, delayMs: number, reason: string): void {
+    if (this.endIfCancelled(job)) return;
     this.#record('failed', job, reason);
     const waiting = this.#endLease(job);
     const keepsSlot = delayMs === 0 || this.settings.keyConcurrency === /* mark: ordered-concurrency */ 1;
@@ -222,6 +275,7 @@ export class StoredQueue {
    * job of a large batch can return behind the rest of that batch. It keeps its concurrency slot, and with it its turn within its key.
    */
   recover(job: JobRecord): void {
+    if (this.endIfCancelled(job)) return;
     this.#record('failed', job, 'the lease expired');
     this.enqueue(this.#endLease(job), Math.min(createdAt(job.id), this.time));
   }
@@ -237,23 +291,56 @@ export class StoredQueue {
     this.#remove(job);
     this.#record('completed', job, '');
     this.history.keepOutcome(job, 'completed', result);
+    this.part('notes').delete(job.id);
   }
 
-  /** Removes a job that is not running. */
+  /** Removes a live job. */
   cancel(job: JobRecord): void {
-    this.part('suspects').delete(job.id);
-    this.part('delayed').delete(job.id);
-    this.#slots.leaveLine(job.header.key, job.id);
+    this.#leaveWaitQueues(job);
     this.#remove(job);
     this.#record('cancelled', job, '');
     this.history.keepOutcome(job, 'cancelled', null);
+    this.part('notes').delete(job.id);
+  }
+
+  /**
+   * Cancels a running job. It keeps its lease and its slot while the handler runs, and is not run again. Returns false if it was already
+   * cancelled.
+   */
+  cancelRunning(job: JobRecord): boolean {
+    if (this.isCancelling(job.id)) return false;
+    this.part('cancelling').set(job.id, '');
+    // Every take operation ends the expired lease of a tracked job before it could lease that job again.
+    if (!job.header.isTracked) this.renew(withHeader(job, { isTracked: true }), this.jobs.score(job.id) ?? 0);
+    return true;
+  }
+
+  isCancelling(id: string): boolean {
+    return this.part('cancelling').text(id) !== undefined;
+  }
+
+  /** Ends an attempt that has not completed, if its job was cancelled meanwhile. Returns true in that case. */
+  endIfCancelled(job: JobRecord): boolean {
+    const isCancelled = /* mark: stays-cancelled */ this.isCancelling(job.id);
+    if (isCancelled) this.cancel(job);
+    return isCancelled;
+  }
+
+  /** Replaces a job that has not started by `next`, which has the same id and deduplication key. */
+  replace(job: JobRecord, next: JobRecord, due: number): void {
+    this.#leaveWaitQueues(job);
+    /* mark: replaced-job-frees-slot */ this.#releaseSlot(job);
+    this.enqueue(next, due);
   }
 
   /** Moves a job to the dead-letter queue. */
   bury(job: JobRecord, reason: string, error: string): void {
+    if (this.endIfCancelled(job)) return;
     const dead = deadText({ ...this.#remove(job), reason, error });
     this.part('dead').set(job.id, kept(this.time, dead));
     this.#record('dead', job, reason);
+    this.trimDead(1);
+    this.wakeAt(this.#nextTrim);
   }
 
   /** Removes a dead job, or requeues it with its counts reset. Returns false if there is none, or if another job has its deduplication key. */
@@ -263,11 +350,47 @@ export class StoredQueue {
     if (found === undefined) return false;
     if (revives) {
       const { header, payload } = deadIn(found.value ?? '');
-      if (header.dedupKey !== '' && this.claim(header.dedupKey, id, null) !== id) return false;
+      if (header.dedupKey !== '' && this.dedup.claim(header.dedupKey, id, null) !== id) return false;
       this.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, this.time);
+      this.setNotes(id, { ...this.notesOf(id), errors: [] });
+    } else {
+      this.part('notes').delete(id);
     }
     dead.delete(id);
     return true;
+  }
+
+  /** Removes up to `most` of the dead jobs that the settings no longer retain, oldest first. Returns their number. */
+  trimDead(most: number): number {
+    let removed = 0;
+    for (; removed < most && this.#nextTrim <= this.time; removed++)
+      this.removeDead(this.part('dead').scoredAt(0)?.member ?? '', false);
+    return removed;
+  }
+
+  /** The time from which the oldest dead job is no longer retained, or infinity. */
+  get #nextTrim(): number {
+    const { deadMaxAgeMs, deadMaxJobs } = this.settings;
+    const dead = this.part('dead');
+    if (deadMaxJobs >= 0 && dead.size > deadMaxJobs) return this.time;
+    return deadMaxAgeMs === 0 ? PARKED : (dead.scoredAt(0)?.score ?? PARKED) + deadMaxAgeMs;
+  }
+
+  get #keyRates(): KeyRates {
+    return new KeyRates(this.part('keyRates'), this.time, this.settings);
+  }
+
+  /** Returns the number of slots that the key's jobs may hold now. No job gets a slot while another waits for the key's rate. */
+  #maxSlots(key: string): number {
+    const { keyRateLimit, keyConcurrency } = this.settings;
+    return keyRateLimit > 0 && this.#keyRates.frontOf(key) !== undefined ? 0 : keyConcurrency;
+  }
+
+  #leaveWaitQueues(job: JobRecord): void {
+    this.part('suspects').delete(job.id);
+    this.part('delayed').delete(job.id);
+    this.#slots.leaveLine(job.header.key, job.id);
+    if (this.dedup.isBehind(job)) this.dedup.setDue(job, false);
   }
 
   get #slots(): KeySlots {
@@ -287,34 +410,33 @@ export class StoredQueue {
   #remove(job: JobRecord): JobRecord {
     this.jobs.delete(job.id);
     this.part('progress').delete(job.id);
-    this.#releaseDedupKey(job);
+    this.part('cancelling').delete(job.id);
+    // The next job enters its key's wait queue before the slot is released, so that no later job overtakes it.
+    const next = job.header.dedupKey === '' ? null : this.dedup.end(job);
+    if (next !== null) this.enqueue(this.find(next) as JobRecord, this.time);
     return this.#releaseSlot(this.#endLease(job));
-  }
-
-  /** A job that has released its key at its start may find that another job has taken it. */
-  #releaseDedupKey({ id, header: { dedupKey } }: JobRecord): void {
-    if (dedupKey !== '' && /* mark: dedup-holder */ this.part('dedup').text(dedupKey) === id)
-      /* mark: frees-dedup-key */ this.part('dedup').delete(dedupKey);
   }
 
   #releaseSlot(job: JobRecord): JobRecord {
     if (!job.header.hasSlot) return job;
+    /* mark: front-leaves */ this.#keyRates.leaveFront(job.header.key, job.id);
     this.#admitWaiting(job.header.key, 1);
     return withHeader(job, { hasSlot: false });
   }
 
   /**
    * Gives the key's free concurrency slots to waiting jobs. Many slots may be free after the limit was raised, so each admission after
-   * the first counts against a limit for the whole operation.
+   * the first counts against a limit for the whole operation. With a rate for each key, one job is admitted, and its start admits the
+   * next. Otherwise every window would move the key's whole backlog out of the wait queue and back.
    */
   #admitWaiting(key: string, freed: 0 | 1): void {
     let toFree = freed;
     do {
-      const id = this.#slots.admitNext(key, this.settings.keyConcurrency, toFree);
+      const id = this.#slots.admitNext(key, this.#maxSlots(key), toFree);
       toFree = 0;
       if (id === null) return;
       this.enqueue(withHeader(this.find(id) as JobRecord, { hasSlot: true }), this.time);
-    } while (this.#admissionsLeft-- > 0);
+    } while (this.settings.keyRateLimit === 0 && this.#admissionsLeft-- > 0);
   }
 
   #record(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {

@@ -7,7 +7,7 @@ import { newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
 import { jobTerms, milliseconds, TOO_MANY_IDS } from './fields.ts';
-import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY } from './job-options.ts';
+import { effectiveTerms, type JobTerms, MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
 import { headerText, type JobRecord } from './job-record.ts';
 import { queueKey } from './queue-keys.ts';
 import { StoredQueue, withHeader } from './stored-queue.ts';
@@ -17,9 +17,6 @@ import { StoredQueue, withHeader } from './stored-queue.ts';
  * low: after an ordinary crash, a worker's whole batch would be run one job at a time.
  */
 const SUSPECT_LOST_LEASES = 2;
-
-/** A take operation stops moving due jobs out of an index (`running` or `delayed`) once it has copied this many bytes of payloads. */
-const MAX_MOVED_BYTES = 16 * 1024 * 1024;
 
 /** The rules in which the two take operations differ. */
 interface TakeRules {
@@ -40,13 +37,18 @@ function leaseJobs(
   suspect: boolean,
   rules: TakeRules,
 ): JobRecord[] {
-  if (/* mark: queue-is-paused */ queue.settings.isPaused) return [];
+  if (/* mark: queue-is-paused */ queue.settings.isPaused || queue.settings.pausedUntil > 0) return [];
   /* mark: reaps-leases */ forEachDue(queue, 'running', rules.reap);
   // Lease nothing while due jobs remain in `delayed`, because one of them may take precedence by its priority or its key. The worker
   // asks again at once.
   if (!forEachDue(queue, 'delayed', (job) => queue.promote(job))) return [];
   const { rate } = queue;
-  const maxJobs = Math.min(count, rate.allowance, MAX_JOBS_PER_ENTRY);
+  const maxJobs = Math.min(
+    count,
+    rate.allowance,
+    /* mark: queue-slots */ queue.freeSlots,
+    MAX_JOBS_PER_ENTRY,
+  );
   const leased: JobRecord[] = [];
   const lease = (job: JobRecord): void => {
     leased.push(queue.lease(rules.prepare(job), leased[0]?.token ?? newToken(system), rules.leaseMs(job)));
@@ -54,14 +56,15 @@ function leaseJobs(
   const isolated = suspect && maxJobs > 0 ? queue.firstSuspect() : null;
   if (isolated !== null) {
     queue.part('suspects').delete(isolated.id);
-    lease(isolated);
+    if (!queue.throttle(isolated)) lease(isolated);
   }
+  const notes = queue.part('notes').size > 0 ? queue.part('notes') : null;
   queue.batch(() => {
     for (let diverted = 0; isolated === null && leased.length < maxJobs && diverted < MAX_JOBS_PER_ENTRY; ) {
       const job = queue.firstDue();
       if (job === null) break;
-      if (queue.revokeExcessSlot(job) || rules.divert(job)) diverted++;
-      else if (system.mayAnswer(1, job.payload.length)) lease(job);
+      if (queue.revokeExcessSlot(job) || rules.divert(job) || queue.throttle(job)) diverted++;
+      else if (system.mayAnswer(1, job.payload.length + (notes?.text(job.id)?.length ?? 0))) lease(job);
       else break;
     }
   });
@@ -114,7 +117,8 @@ const take = defineCommand({
         return isSpent;
       },
       leaseMs: () => lease,
-      prepare: (job) => job,
+      // The limit on the queue's concurrency counts only tracked jobs.
+      prepare: (job) => (queue.settings.queueConcurrency > 0 ? withHeader(job, { isTracked: true }) : job),
     });
     if (leased.length === 0) return { kind: 'expiry', at: queue.nextDue, time };
     return { kind: 'jobs', jobs: leased.map((job) => takenJob(job, '')) };
@@ -138,15 +142,15 @@ const takejobs = defineCommand({
   fields: { name: text, terms: jobTerms, count: natural, suspect: boolean },
   events: null,
   fallback: FALLBACKS.takejobs,
-  run: ({ system }, { name, terms, count, suspect }) => ({
-    kind: 'results',
-    results: takeJobs(system, new StoredQueue(system, name), terms, count, suspect),
-  }),
+  run({ system }, { name, terms, count, suspect }) {
+    const [jobs, expired, notes] = takeJobs(system, new StoredQueue(system, name), terms, count, suspect);
+    return { kind: 'results', results: notes === undefined ? [jobs, expired] : [jobs, expired, NONE, notes] };
+  },
 });
 
 /**
  * Completes many jobs as `settle` does, and then takes further jobs, as specified by `next`, as `takejobs` does. The result is that of
- * `takejobs`, followed by the ids of the jobs whose fencing token was no longer valid.
+ * `takejobs`, with the ids of the jobs whose fencing token was no longer valid as its third element.
  */
 const finishjobs = defineCommand({
   op: 'finishjobs',
@@ -176,22 +180,23 @@ const finishjobs = defineCommand({
         else queue.complete(job, null);
       }
     });
-    const taken = next === null ? [NONE, NONE] : takeJobs(system, queue, ...next, false);
-    return { kind: 'results', results: [...taken, { kind: 'values', values: lost }] };
+    const [jobs, expired, ...notes] = next === null ? [NONE, NONE] : takeJobs(system, queue, ...next, false);
+    return { kind: 'results', results: [jobs, expired, { kind: 'values', values: lost }, ...notes] };
   },
 });
 
-/** Returns the leased jobs, and the leases that were found expired. */
+/** Returns the leased jobs, the leases that were found expired, and the notes of the leased jobs if any has notes. */
 function takeJobs(
   system: Database,
   queue: StoredQueue,
   terms: JobTerms,
   count: number,
   suspect: boolean,
-): KvResult[] {
+): readonly [jobs: KvResult, expired: KvResult, ...notes: KvResult[]] {
   const expired: KvScored[] = [];
   const divert = (found: JobRecord): boolean => {
     const isExpired = found.token !== 0;
+    if (isExpired && queue.endIfCancelled(found)) return true;
     const job = isExpired
       ? withHeader(found, {
           isTracked: true,
@@ -216,9 +221,12 @@ function takeJobs(
     leaseMs: (job) => effectiveTerms(job.header.terms, terms).leaseMs,
     prepare: (job) => (job.header.isTracked ? job : withHeader(job, { isTracked: true })),
   });
+  const notes = queue.part('notes');
+  const values = notes.size === 0 ? [] : leased.map(({ id }) => notes.text(id) ?? null);
   return [
     { kind: 'jobs', jobs: leased.map((job) => takenJob(job, headerText(job.header))) },
     { kind: 'scored', key: null, members: expired },
+    ...(values.some((each) => each !== null) ? [{ kind: 'values', values } as const] : []),
   ];
 }
 

@@ -3,8 +3,10 @@ import type { ScheduleRecord } from '../schedules/views.ts';
 /* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
  * Only the occurrences of schedules are dates, in calendar time. */
 
+import type { FailedAttemptView } from './job-notes.ts';
+
 /**
- * `waiting` includes jobs that wait for a concurrency slot of their key. Only jobs with `keepResultMs` are retained as `completed` or
+ * `waiting` includes jobs that wait for another job, and jobs whose lease has expired. Only jobs with `keepResultMs` are retained as `completed` or
  * `cancelled`.
  */
 export const JOB_STATES = ['waiting', 'delayed', 'running', 'dead', 'completed', 'cancelled'] as const;
@@ -26,6 +28,10 @@ export interface JobView {
   readonly result?: string;
   readonly reason?: string;
   readonly error?: string;
+  /** The last failed attempts that were followed by a retry. */
+  readonly errors?: readonly FailedAttemptView[];
+  /** Set for a running job that was cancelled. */
+  readonly isCancelling?: true;
 }
 
 export interface JobPage {
@@ -59,6 +65,17 @@ export interface QueueSettings {
   /** At most this many jobs start in any `rateWindowMs`. 0 means no limit. */
   readonly rateLimit: number;
   readonly rateWindowMs: number;
+  /** At most this many jobs run at a time. 0 means no limit. A node of release 0.3.0 omits this field and the following ones. */
+  readonly queueConcurrency?: number;
+  /** At most this many jobs of one key start in any `keyRateWindowMs`. 0 means no limit. */
+  readonly keyRateLimit?: number;
+  readonly keyRateWindowMs?: number;
+  /** A dead job is removed at this age. 0 means never. */
+  readonly deadMaxAgeMs?: number;
+  /** Only this many of the newest dead jobs are retained. -1 means all. */
+  readonly deadMaxJobs?: number;
+  /** The end of a timed pause; 0 if there is none, or if the queue is paused until it is resumed. */
+  readonly pausedUntil?: number;
 }
 
 /** How many attempts have ended in each way. A job's last failure counts as both `failed` and `dead`. */

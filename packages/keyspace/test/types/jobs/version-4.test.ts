@@ -56,7 +56,7 @@ const bytesOf = (text = ''): Uint8Array => Uint8Array.from(Buffer.from(text, 'he
 
 it('the queue, schedule and rate limit operations of version 4 keep their bytes, and lead to the same checkpoint items', () => {
   const machine = new KvMachine();
-  for (const [i, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 200 * i });
+  for (const [i, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 200 * i, version: 4 });
   const snapshot = machine.createSnapshot();
   const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
   expect({ log: LOG.map((each) => hex(kvCommands.encode(each))), items }).toEqual(JOBS_SAMPLE);

@@ -1,0 +1,37 @@
+import { contentAt, type Database } from '../../operation/database.ts';
+import { OK } from '../../operation/result.ts';
+import { memberAt, scoreOf } from '../../storage/entries/number-text.ts';
+import { textOf } from '../../storage/values/item.ts';
+import { kept } from '../sorted-sets/member.ts';
+
+/*
+ * Queries never read a clock, so the end of a delay or of a lease shows only once an entry has advanced group time. From state machine
+ * version 5, each queue therefore has an alarm: the next time at which it needs a tick. Operations only move an alarm to an earlier time, so
+ * it may be too early, which costs one tick. `tickQueues` sets the next one.
+ */
+
+/** The key of the sorted set in the system database that has the time of each queue's alarm as a score. */
+const ALARMS_KEY = '#alarms';
+
+/** Alarms are rounded up to a multiple of this, so that all queues together cause at most four ticks a second. */
+export const ALARM_STEP_MS = 250;
+
+/** Returns the group time of the queue's alarm, or infinity. */
+export function alarmOf(system: Database, name: string): number {
+  const item = contentAt(system, ALARMS_KEY, 'zset')?.get(name);
+  return item === undefined ? Number.POSITIVE_INFINITY : scoreOf(textOf(item));
+}
+
+/** Infinity removes the alarm. */
+export function setAlarm(system: Database, name: string, at: number): void {
+  system.change(ALARMS_KEY, 'zset', (alarms) => {
+    if (Number.isFinite(at)) alarms.set(name, kept(at, null));
+    else alarms.delete(name);
+    return OK;
+  });
+}
+
+export function firstAlarm(system: Database): { readonly name: string; readonly at: number } | null {
+  const place = contentAt(system, ALARMS_KEY, 'zset')?.order.at(0)?.[0];
+  return place === undefined ? null : { name: memberAt(place), at: alarmOf(system, memberAt(place)) };
+}

@@ -1,0 +1,57 @@
+import { PackedReader, packedText } from './packed-text.ts';
+
+/** An attempt that has failed. `time` is group time. */
+export interface FailedAttemptView {
+  readonly attempt: number;
+  readonly time: number;
+  readonly reason: string;
+}
+
+/**
+ * The facts about a job that state machine version 5 added. They are stored beside the job's record, because clients of release 0.3.0 parse
+ * that record themselves. A job keeps its notes until it is neither live nor dead.
+ */
+export interface JobNotes {
+  /** The producer's trace context; empty if there is none. The state machine never interprets it. */
+  readonly trace: string;
+  /** Identifies the occurrence of a schedule that has added the job; empty for other jobs. */
+  readonly run: string;
+  /** The last failures, oldest first. */
+  readonly errors: readonly FailedAttemptView[];
+}
+
+export const NO_NOTES: JobNotes = Object.freeze({ trace: '', run: '', errors: Object.freeze([]) });
+
+export const MAX_TRACE_BYTES = 1_024;
+const MAX_ERRORS = 10;
+const MAX_ERROR_BYTES = 500;
+
+/** Returns an empty text if there is nothing to store. */
+export function notesText({ trace, run, errors }: JobNotes): string {
+  if (trace === '' && run === '' && errors.length === 0) return '';
+  const failures = errors.flatMap(({ attempt, time, reason }) => [attempt, time, reason]);
+  return packedText(trace, run, errors.length, ...failures);
+}
+
+export function notesIn(text: string | null | undefined): JobNotes {
+  if (!text) return NO_NOTES;
+  const reader = new PackedReader(text);
+  return {
+    trace: reader.text(),
+    run: reader.text(),
+    errors: Array.from({ length: reader.number() }, () => ({
+      attempt: reader.number(),
+      time: reader.number(),
+      reason: reader.text(),
+    })),
+  };
+}
+
+export function withError(notes: JobNotes, { attempt, time, reason }: FailedAttemptView): JobNotes {
+  let end = Math.min(reason.length, MAX_ERROR_BYTES);
+  // The reason is UTF-8, and must not end within a character.
+  while (end > 0 && (reason.charCodeAt(end) & 0xc0) === 0x80) end--;
+  // A slice would keep the whole reason in memory, so copy the characters.
+  const error = { attempt, time, reason: [...reason.slice(0, end)].join('') };
+  return { ...notes, errors: [...notes.errors, error].slice(-MAX_ERRORS) };
+}
