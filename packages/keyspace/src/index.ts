@@ -2,6 +2,7 @@ export { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts
 export { kvCommands, kvQueries } from './machine/codecs.ts';
 export { isDatabase } from './machine/databases.ts';
 export { type Demands, demandsOf, isBatchable, priorityOf, sizeOf, touchesOf } from './machine/demands.ts';
+export { completedJobs, mayFree } from './machine/freeing.ts';
 export { guardConditions, type KeyWatch } from './machine/key-watch.ts';
 export { type KvContext, KvMachine } from './machine/machine.ts';
 export { MemberScan, MemberScans } from './machine/member-scans.ts';

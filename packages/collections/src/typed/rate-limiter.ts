@@ -89,7 +89,7 @@ export class RateLimiter {
    * Decides on one request, in one log entry. A denied request uses no units. A number counts as its text, and calls without a key
    * share one counter.
    *
-   * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory is full.
+   * @throws SmaltiError if the group cannot decide, for example without a quorum or when its memory reserve is used up.
    */
   async consume(key?: Name | number, options: ConsumeOptions = {}): Promise<RateLimitDecision> {
     const at = this.#at;

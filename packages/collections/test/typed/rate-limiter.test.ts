@@ -1,4 +1,4 @@
-import { needsMemory } from '@smalti/keyspace';
+import { demandsOf } from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
 import type { KvCommand } from '../../src/index.ts';
 import { three, warningsOf } from '../locks/lock-bench.ts';
@@ -46,7 +46,12 @@ describe('a rate limiter', () => {
     });
     await limiter.reset('ada');
     expect(await limiter.refund('ada')).toEqual({ used: 0, remaining: 3, resetAfterMs: 0 });
-    expect((log as KvCommand[]).map(needsMemory)).toEqual([true, false, false, false]);
+    expect((log as KvCommand[]).map((each) => demandsOf(each).reserve !== undefined)).toEqual([
+      true,
+      false,
+      false,
+      false,
+    ]);
     await limiter.consume();
     pass(2_500);
     tick();

@@ -17,6 +17,7 @@ import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/ch
 import type { ScanPage } from '../storage/scan-order.ts';
 import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
+import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
@@ -26,6 +27,7 @@ import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
 import { Databases, earlier } from './databases.ts';
+import { type HeldJob, mayFree } from './freeing.ts';
 import { KeyWatch } from './key-watch.ts';
 import { LiveDatabases } from './live-database.ts';
 import { type NotificationSink, Notifier } from './notifier.ts';
@@ -105,6 +107,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   #repeatedThrough = 0;
   #writtenBytes = 0;
+  #gainedBytes = 0;
 
   /** Group time of the last entry that was applied here, in milliseconds. */
   get time(): number {
@@ -127,6 +130,16 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
    */
   get writtenBytes(): number {
     return this.#writtenBytes;
+  }
+
+  /** The bytes by which transactions that may free memory have grown the state instead. The count is local, like {@link writtenBytes}. */
+  get gainedBytes(): number {
+    return this.#gainedBytes;
+  }
+
+  /** Returns the size of a job's data; 0 if the lease is no longer the job's. */
+  jobBytes({ name, id, token }: HeldJob): number {
+    return new StoredQueue(this.#database.system, name).held(id, token)?.payload.length ?? 0;
   }
 
   /** The bytes that commands have used of their memory allowances so far: see {@link KvLimits}. */
@@ -212,7 +225,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
     const before = needsMemory(command) ? this.memory : null;
     const result = this.#apply(command, context, evaluate);
-    if (before !== null) this.#writtenBytes += this.memory - before;
+    if (before !== null && mayFree(command)) this.#gainedBytes += Math.max(0, this.memory - before);
+    else if (before !== null) this.#writtenBytes += this.memory - before;
     this.#flushEvents();
     return result;
   }

@@ -4,7 +4,7 @@ import type { KvCommand, KvCondition, KvStep } from './types.ts';
 
 /**
  * Returns true if the command is refused as soon as memory is full. As in Redis, that includes storing a shorter value, but not setting an
- * expiry.
+ * expiry. A gateway makes an exception for a transaction that frees memory: see `mayFree`.
  */
 export function needsMemory(command: KvCommand): boolean {
   const steps = command.op === 'transaction' ? command.steps : [command];

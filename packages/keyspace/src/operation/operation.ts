@@ -22,9 +22,10 @@ export type Priority = 'renewal' | 'completion' | 'normal';
 
 /**
  * How much of the memory reserve an operation may use. `draining` operations, by which workers and consumers empty a backlog, may use all of
- * it. `limited` operations may use only half, so that they cannot stop the draining.
+ * it. `limited` operations may use only half, so that they cannot stop the draining. `counting` operations, whose keys often come from
+ * requests, may use only a quarter, so that they cannot stop locks.
  */
-export type Reserve = 'limited' | 'draining';
+export type Reserve = 'counting' | 'limited' | 'draining';
 
 /**
  * The facts about an operation that a client needs. A client must not load the rows, so `machine/client-facts.ts` repeats these facts, and
@@ -64,6 +65,8 @@ export interface Operation<Op extends string, F extends Fields> {
    * bounded reserve. An operation with neither may add only a small amount for each item that it changes, and not again and again.
    */
   reserve?(operation: ValuesOf<F>): Reserve | null;
+  /** Returns true if the operation removes the job whose lease its fields `name`, `id` and `token` name. */
+  completesJob?(operation: ValuesOf<F>): boolean;
   /** Returns the bytes of the further copies that the operation can store of its arguments, such as one name for each listed item. */
   copiedBytes?(operation: ValuesOf<F>): number;
   /** Returns an operation that is sent instead if this one is refused for lack of memory. It leaves out what needs the memory. */

@@ -6,14 +6,22 @@ import {
   type KvLimits,
   type KvMachine,
   lighten,
+  mayFree,
   RANDOM_JOB_IDS_SINCE,
   TOO_MUCH_WORK,
   withRandomJobIds,
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
 import { GroupError } from '@smalti/raft';
-import { isKeyspace, memoryAdvice, memoryTrouble, type NodeService } from '../service/index.ts';
+import {
+  isKeyspace,
+  memoryAdvice,
+  memoryTrouble,
+  type NodeService,
+  UNSHARED_FRACTION,
+} from '../service/index.ts';
 import { type CommandRules, rulesOf } from './command-rules.ts';
+import { type Draw, Reserve } from './reserve.ts';
 
 /**
  * A write may exceed the free memory by this much. Small writes can then fill a voter's memory completely, so its status reports that it
@@ -41,18 +49,6 @@ const SPARE_SHARE = 1 / 16;
  * get the rest.
  */
 const ALLOWANCE_SHARE = 3 / 4;
-/**
- * While a voter is out of memory, operations that must keep working may still grow the state by this fraction of the limit, and by at least
- * `MIN_RESERVE_BYTES`.
- */
-const RESERVE_SHARE = 1 / 16;
-const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
-/** The share of the reserve that each kind of operation may use. */
-const RESERVE_SHARES = { limited: 1 / 2, draining: 1 } as const;
-/** Limited callers, the holders of tickets, must leave this fraction of the memory limit to the others. */
-const UNSHARED_FRACTION = 1 / 8;
-/** The share of the reserve that each kind of operation may use for the holder of a ticket. */
-const TICKET_RESERVE_SHARES = { limited: 0, draining: 1 / 2 } as const;
 /** The memory allowance while no voter has reported its memory. */
 const UNLIMITED_BYTES = 2 ** 48;
 /** The machine version that introduced limits in log entries. */
@@ -77,8 +73,8 @@ export interface Admitted<Command = KvCommand> {
   readonly command: Command;
   /** The memory that is reserved for the command. */
   readonly bytes: number;
-  /** The further memory that the command may draw from the reserve. */
-  readonly reserveBytes?: number;
+  /** The further memory that the command may take from the reserve. */
+  readonly draw?: Draw | undefined;
   readonly kind: Kind;
 }
 
@@ -95,8 +91,7 @@ export class Gateway<Command = KvCommand> {
   readonly #deps: GatewayDeps;
   #version = 1;
   #reservedBytes = 0;
-  /** The sum of `reserveBytes` over the commands in flight. */
-  #drawnBytes = 0;
+  readonly #reserve = new Reserve(() => this.#memory);
   readonly #inFlight: Record<Kind, number> = { fixed: 0, allowance: 0, answer: 0 };
 
   constructor(deps: GatewayDeps) {
@@ -128,23 +123,24 @@ export class Gateway<Command = KvCommand> {
     }
     if (version > this.#version && version > this.version)
       return { refused: 'version', op: this.rules.nameOf(command), version };
-    const { bytes, reserve, elements, dependsOnState, shortens, hasScript } = demands;
+    const { reserve, elements, dependsOnState, shortens, hasScript } = demands;
     const work = this.#maxWork - elements * ELEMENT_WORK;
     if (work < 0) return { refused: 'work' };
     const free = this.#freeBytes(isLimited);
-    if (bytes > 0) {
-      const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
-      const left = free * share - this.#reservedBytes;
-      if (left <= 0 || bytes > left + MAX_OVERSHOOT_BYTES) return { refused: 'memory', isLimited };
-    } else if (elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes) {
+    if (demands.bytes === 0 && elements > 0 && elements * DECODED_ELEMENT_BYTES > free + this.#spareBytes)
       return { refused: 'memory', isLimited };
-    }
-    const reserveBytes = reserve?.bytes ?? 0;
     const reserveLeft =
-      reserve === undefined ? Number.POSITIVE_INFINITY : free + this.#reserveLeft(reserve.kind, isLimited);
-    if (reserveBytes > reserveLeft) return { refused: 'memory', isLimited };
+      reserve === undefined
+        ? Number.POSITIVE_INFINITY
+        : this.#reserve.leftFor(reserve.kind, { isLimited, freeBytes: free });
+    const fits = this.#fits(demands, free) && (reserve?.bytes ?? 0) <= reserveLeft;
+    const draw = fits
+      ? reserve && ({ by: 'operation', bytes: reserve.bytes } as const)
+      : this.#drawToFree(command as KvCommand, demands, isLimited, free);
+    if (draw === null) return { refused: 'memory', isLimited };
+    const bytes = fits ? demands.bytes : 0;
     const { machine } = this.#deps;
-    if (!dependsOnState || !isKeyspace(machine)) return this.#reserve(command, bytes, 'fixed', reserveBytes);
+    if (!dependsOnState || !isKeyspace(machine)) return this.#hold(command, bytes, 'fixed', draw);
     // The results of all commands in flight are held in this node's memory. Each further result gets a smaller share of that memory, so
     // that the shares add up to less than twice the first share.
     const share = shortens ? 1 / (1 + this.#inFlight.answer) ** 2 : 1;
@@ -152,10 +148,10 @@ export class Gateway<Command = KvCommand> {
     const spare = Math.min(this.#spareBytes, shortens ? reserveLeft : Number.POSITIVE_INFINITY);
     const limits = this.#limits(machine, work, free - this.#reservedBytes - bytes, spare, share);
     const kind = shortens ? 'answer' : bytes > 0 || hasScript ? 'allowance' : 'fixed';
-    if (this.version >= LIMITS_SINCE) return this.#reserve({ ...command, limits }, bytes, kind, reserveBytes);
+    if (this.version >= LIMITS_SINCE) return this.#hold({ ...command, limits }, bytes, kind, draw);
     // Older members cannot enforce limits, so the best that can be done is to check them on this node's state.
     const growth = machine.estimate(command as KvCommand, limits);
-    if (typeof growth === 'number') return this.#reserve(command, bytes + growth, 'fixed', reserveBytes);
+    if (typeof growth === 'number') return this.#hold(command, bytes + growth, 'fixed', draw);
     return { refused: growth === TOO_MUCH_WORK ? 'work' : 'memory' };
   }
 
@@ -208,24 +204,33 @@ export class Gateway<Command = KvCommand> {
   }
 
   /** Ends the reservation of a command that has settled, or that was not sent after all. */
-  release({ bytes, reserveBytes = 0, kind }: Admitted<Command>): void {
-    this.#drawnBytes -= reserveBytes;
+  release({ bytes, draw, kind }: Admitted<Command>): void {
+    if (draw !== undefined) this.#reserve.release(draw);
     this.#reservedBytes -= bytes;
     this.#inFlight[kind] -= 1;
   }
 
-  #reserve(command: Command, bytes: number, kind: Kind, reserveBytes: number): Admitted<Command> {
-    this.#drawnBytes += reserveBytes;
+  #hold(command: Command, bytes: number, kind: Kind, draw: Draw | undefined): Admitted<Command> {
+    if (draw !== undefined) this.#reserve.hold(draw);
     this.#reservedBytes += bytes;
     this.#inFlight[kind] += 1;
-    return { refused: null, command, bytes, reserveBytes, kind };
+    return { refused: null, command, bytes, draw, kind };
   }
 
-  /** Returns the bytes of the reserve that are left for an operation of this kind. */
-  #reserveLeft(kind: keyof typeof RESERVE_SHARES, isLimited: boolean): number {
-    const reserve = Math.max((this.#memory?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
-    const share = (isLimited ? TICKET_RESERVE_SHARES : RESERVE_SHARES)[kind];
-    return reserve * share - (this.#deps.memory?.grownWhileFull ?? 0) - this.#drawnBytes;
+  /** Returns true if the free memory, less that of the commands in flight, is enough for a command's arguments. */
+  #fits({ bytes, dependsOnState }: Demands, freeBytes: number): boolean {
+    if (bytes === 0) return true;
+    const share = this.#inFlight.allowance > 0 && !dependsOnState ? 1 - ALLOWANCE_SHARE : 1;
+    const left = freeBytes * share - this.#reservedBytes;
+    return left > 0 && bytes <= left + MAX_OVERSHOOT_BYTES;
+  }
+
+  /** Lets a transaction that may free memory draw on the reserve. Returns null for any other command, and if the reserve refuses it. */
+  #drawToFree(command: KvCommand, demands: Demands, isLimited: boolean, free: number): Draw | null {
+    const { machine } = this.#deps;
+    if (!isKeyspace(machine) || demands.hasScript || /* mark: frees-memory */ !mayFree(command)) return null;
+    const caller = { isLimited, freeBytes: Math.max(0, free - this.#reservedBytes) };
+    return this.#reserve.drawFor(command, demands.bytes + (demands.reserve?.bytes ?? 0), machine, caller);
   }
 
   #limits(machine: KvMachine, work: number, freeBytes: number, spareBytes: number, share: number): KvLimits {

@@ -1,7 +1,7 @@
 import type { Clock, Logger, Timer } from '@smalti/core';
 import type { KvMachine } from '@smalti/keyspace';
 import type { FreeMemory, MemoryUse } from '@smalti/raft';
-import type { KvGroup, KvMemory } from '../service/index.ts';
+import { type KvGroup, type KvMemory, UNSHARED_FRACTION } from '../service/index.ts';
 import type { Backlog } from './backlog.ts';
 import type { Heap } from './heap.ts';
 import { HeapMeter } from './heap-meter.ts';
@@ -31,7 +31,7 @@ const MAX_SPARE_BYTES = 40 * MIB;
 export interface NodeMemoryDeps {
   readonly heap: Heap;
   /** The state machine. Its `memory` counts both heap and off-heap bytes. */
-  readonly state: Pick<KvMachine, 'memory' | 'writtenBytes' | 'allowHeap'>;
+  readonly state: Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'>;
   readonly clock: Pick<Clock, 'now' | 'setTimer'>;
   readonly logger: Logger;
   /** `maxMemoryBytes`, or null if it is not set. */
@@ -68,8 +68,9 @@ export class NodeMemory implements KvMemory {
   #reported: FreeMemory | null = null;
   #reportedState = 0;
   #stateAtLastTick = 0;
-  /** The smallest `#sizeWithoutWrites` since a voter became full; null while none is full, and until this node has caught up. */
-  #smallestWhileFull: number | null = null;
+  readonly #byOperations = new Growth();
+  readonly #whileFull = new Growth();
+  readonly #whileShort = new Growth();
   #scanned: { readonly at: number; readonly backlog: Backlog | null } | null = null;
 
   constructor(deps: NodeMemoryDeps) {
@@ -123,31 +124,27 @@ export class NodeMemory implements KvMemory {
     return { ...reported, bytes: reported.bytes - (memory - this.#reportedState) };
   }
 
-  /**
-   * The reserve is measured from the size at which the memory was full, and not from the limit. A limit that was lowered, or a heap that the
-   * program itself fills, would otherwise stop locks and workers.
-   */
   get grownWhileFull(): number {
-    this.#noteSmallestState();
-    return this.#smallestWhileFull === null ? 0 : this.#sizeWithoutWrites - this.#smallestWhileFull;
+    this.#noteGrowth();
+    return this.#byOperations.bytes;
   }
 
-  /**
-   * The size of the state without what ordinary writes have added. Writes that were admitted before the memory was full still arrive
-   * afterwards, above all on a follower, and must not use up the reserve.
-   */
-  get #sizeWithoutWrites(): number {
-    const { memory, writtenBytes } = this.#deps.state;
-    return memory - writtenBytes;
+  get grownInAll(): { readonly whileFull: number; readonly whileShort: number } {
+    this.#noteGrowth();
+    return { whileFull: this.#whileFull.bytes, whileShort: this.#whileShort.bytes };
   }
 
-  #noteSmallestState(): void {
-    const [group, size] = [this.#group, this.#sizeWithoutWrites];
-    if (group === null || group.memory.full.length === 0) this.#smallestWhileFull = null;
-    else if (this.#smallestWhileFull !== null)
-      this.#smallestWhileFull = Math.min(this.#smallestWhileFull, size);
-    // A node that replays its log or catches up grows, although the group's state does not.
-    else if (this.#deps.isOnline?.() ?? true) this.#smallestWhileFull = size;
+  #noteGrowth(): void {
+    const { memory, writtenBytes, gainedBytes } = this.#deps.state;
+    // Writes that were admitted before the memory was full still arrive afterwards, above all on a follower, and must not use up the reserve.
+    const size = memory - writtenBytes;
+    const isFull = (this.#group?.memory.full.length ?? 0) > 0;
+    const tightest = this.tightest;
+    const isShort = isFull || (tightest !== null && tightest.bytes <= tightest.limit * UNSHARED_FRACTION);
+    const isOnline = isShort && (this.#deps.isOnline?.() ?? true);
+    this.#byOperations.note(size - gainedBytes, isFull, isOnline);
+    this.#whileFull.note(size, isFull, isOnline);
+    this.#whileShort.note(size, isShort, isOnline);
   }
 
   setLimit(bytes: number | null): void {
@@ -204,7 +201,7 @@ export class NodeMemory implements KvMemory {
       this.#stateAtLastTick = this.#deps.state.memory;
       this.#heapMeter.look();
       this.#report();
-      this.#noteSmallestState();
+      this.#noteGrowth();
       this.#collectIfFull();
       this.#timer = this.#scheduleTick();
     });
@@ -262,6 +259,23 @@ export class NodeMemory implements KvMemory {
         `${this.#deps.limitName ?? '--max-memory'})`,
       { usedMiB: Math.round(used / MIB), limitMiB: Math.round(limit / MIB) },
     );
+  }
+}
+
+/**
+ * Measures how far a size has grown beyond its smallest value during a shortage. The reserve is measured in this way, and not from the limit.
+ * A limit that was lowered, or a heap that the program itself fills, would otherwise stop locks and workers.
+ */
+class Growth {
+  bytes = 0;
+  #smallest: number | null = null;
+
+  note(size: number, isShortage: boolean, isOnline: boolean): void {
+    if (!isShortage) this.#smallest = null;
+    else if (this.#smallest !== null) this.#smallest = Math.min(this.#smallest, size);
+    // A node that replays its log or catches up grows, although the group's state does not.
+    else if (isOnline) this.#smallest = size;
+    this.bytes = size - (this.#smallest ?? size);
   }
 }
 

@@ -5,7 +5,7 @@ import type { GroupEvent, JoinOptions, LeaveOptions, Order, Platform } from '@sm
 import type { NodeArchive } from '../archive/node-archive.ts';
 import { AuditLog, type AuditOrder } from '../audit/index.ts';
 import { type CallsTo, gatewayOf, TypedCalls } from '../gateway/index.ts';
-import { backlogOf, NodeMemory, processHeap } from '../memory/index.ts';
+import { backlogOf, type Heap, NodeMemory, processHeap } from '../memory/index.ts';
 import type { NodeMetrics } from '../metrics/index.ts';
 import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
@@ -372,7 +372,8 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#closers.push(async () => await saving?.saver.close());
     this.#closers.push(() => node.close());
     this.failed = node.failed;
-    if (this.#parts.ports === undefined) this.memory = this.#watchMemory(settings, platform);
+    const heap = this.#parts.ports === undefined ? processHeap : this.#parts.heap;
+    if (heap !== undefined) this.memory = this.#watchMemory(settings, platform, heap);
     if (settings.data !== '' && !this.#parts.withoutMetrics) this.#watchDisk(settings.data, platform);
     const loadEngine = () => loadScriptEngine(this.#parts.loadProtocols, logger);
     const preparer = isKeyspace(this.machine)
@@ -514,11 +515,11 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     void meter.start();
   }
 
-  #watchMemory(settings: MemberSettings, { clock, logger }: Platform): NodeMemory {
+  #watchMemory(settings: MemberSettings, { clock, logger }: Platform, heap: Heap): NodeMemory {
     const [limit, limitName] = [settings.maxMemoryBytes ?? null, settingName(settings, 'maxMemoryBytes')];
     const { machine } = this;
     const memory = new NodeMemory({
-      heap: processHeap,
+      heap,
       state: measured(machine),
       scanBacklog: isKeyspace(machine) ? () => backlogOf(machine) : undefined,
       clock,
@@ -572,13 +573,16 @@ type AnyJoinOptions = JoinOptions<unknown, unknown, unknown>;
 type DirectoryClaim = Pick<AnyJoinOptions, 'leadAloneAtOnce' | 'leasesAreOrphaned' | 'restored'>;
 
 /** Returns the view of a machine that `NodeMemory` measures. A custom machine need not estimate its memory. */
-function measured(machine: AnyStateMachine): Pick<KvMachine, 'memory' | 'writtenBytes' | 'allowHeap'> {
+function measured(
+  machine: AnyStateMachine,
+): Pick<KvMachine, 'memory' | 'writtenBytes' | 'gainedBytes' | 'allowHeap'> {
   if (isKeyspace(machine)) return machine;
   return {
     get memory() {
       return 'memory' in machine && typeof machine.memory === 'number' ? machine.memory : 0;
     },
     writtenBytes: 0,
+    gainedBytes: 0,
     allowHeap() {},
   };
 }

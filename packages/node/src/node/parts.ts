@@ -1,5 +1,6 @@
 import type { LogStore, SnapshotStore } from '@smalti/core';
 import type { Platform } from '@smalti/raft';
+import type { Heap } from '../memory/index.ts';
 import type { Plugins } from '../plugins/index.ts';
 import type { LoadProtocols } from './protocols.ts';
 
@@ -16,6 +17,8 @@ export interface NodeParts {
    * memory.
    */
   readonly ports?: Pick<Platform, 'clock' | 'scheduler' | 'random'>;
+  /** The memory that a node with `ports` watches instead. */
+  readonly heap?: Heap;
   /** Creates the stores of a node without a data directory. By default they are new and empty. */
   readonly memoryStores?: (platform: Platform) => {
     readonly log: LogStore;

@@ -14,7 +14,7 @@ export {
 export { CALL_ERROR_CODES } from './call-error-codes.ts';
 export { FOLLOWED, followedMembers, membersAsLed } from './followed-members.ts';
 export type { KvCheckpoints, KvLease } from './kv-checkpoints.ts';
-export { type KvMemory, memoryAdvice, memoryTrouble, nodeTrouble } from './kv-memory.ts';
+export { type KvMemory, memoryAdvice, memoryTrouble, nodeTrouble, UNSHARED_FRACTION } from './kv-memory.ts';
 export {
   calendarTimeOf,
   type KvAudit,

@@ -1,5 +1,8 @@
 import type { GroupStatus, MemoryUse } from '@smalti/raft';
 
+/** Limited callers, the holders of tickets, must leave this fraction of the memory limit to the others. */
+export const UNSHARED_FRACTION = 1 / 8;
+
 /** The memory of a node and of its group's voters. */
 export interface KvMemory {
   /** The use and limit of this node. */
@@ -8,8 +11,10 @@ export interface KvMemory {
   readonly full: readonly string[];
   /** The voter with the least free memory, its free bytes and its limit; null or absent if that is unknown. */
   readonly tightest?: { readonly voter: string; readonly bytes: number; readonly limit: number } | null;
-  /** The bytes of the reserve that are used since a voter became full; 0 or absent otherwise. */
+  /** The bytes of the reserve that single operations have used since a voter became full; 0 or absent otherwise. */
   readonly grownWhileFull?: number;
+  /** The same including transactions: since a voter became full, and since the writes of ticket holders have been refused. */
+  readonly grownInAll?: { readonly whileFull: number; readonly whileShort: number };
   /** Replaces `maxMemoryBytes` until the node restarts. With null, only the heap limit and the host's memory apply. */
   setLimit?(bytes: number | null): void;
   /** Advice for the operator if job queues hold much of the state; otherwise null or absent. */

@@ -1,4 +1,4 @@
-import { type KvCommand, KvMachine, streamId } from '@smalti/keyspace';
+import { completedJobs, jobsKey, type KvCommand, KvMachine, type KvStep, streamId } from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
 import { Gateway, type GatewayDeps } from '../../src/gateway/gateway.ts';
 
@@ -13,30 +13,34 @@ function fullAfter(...commands: KvCommand[]) {
   const machine = new KvMachine();
   let time = 1;
   for (const command of commands) machine.apply(command, { time });
-  const size = machine.memory;
+  const [size, gained] = [machine.memory, machine.gainedBytes];
   const memory = {
     full: ['n1'],
     tightest: { voter: 'n1', bytes: 0, limit: MIB },
     get grownWhileFull() {
-      return Math.max(0, machine.memory - size);
+      return Math.max(0, machine.memory - size - (machine.gainedBytes - gained));
+    },
+    get grownInAll() {
+      const grown = Math.max(0, machine.memory - size);
+      return { whileFull: grown, whileShort: grown };
     },
   };
   const group = { status: () => ({ machineVersion: { inForce: machine.version } }) };
   const gateway = new Gateway({ machine, memory, group } as unknown as GatewayDeps);
   /** Returns the command's result; null if the command was refused. */
-  const send = (command: KvCommand) => {
-    const verdict = gateway.admitOrDowngrade(command);
+  const send = (command: KvCommand, isLimited = false) => {
+    const verdict = gateway.admitOrDowngrade(command, isLimited);
     if (verdict.refused !== null) return null;
     gateway.release(verdict);
     return machine.apply(verdict.command, { time: ++time });
   };
   /** Sends commands until one is refused, and returns the growth of the state. */
-  const exhaust = (command: (at: number) => KvCommand) => {
+  const exhaust = (command: (at: number) => KvCommand, isLimited = false) => {
     let at = 0;
-    while (at < 50_000 && send(command(at)) !== null) at++;
+    while (at < 50_000 && send(command(at), isLimited) !== null) at++;
     expect(at).toBeGreaterThan(0);
     expect(at).toBeLessThan(50_000);
-    return memory.grownWhileFull;
+    return memory.grownInAll.whileFull;
   };
   const take = () => {
     const result = send({ op: 'takejobs', name: 'q', terms: TERMS, count: 1, suspect: false });
@@ -121,6 +125,19 @@ describe('while memory is full', () => {
     expect(fullAfter(...before).exhaust(command)).toBeLessThanOrEqual(RESERVE / 2 + 1_000);
   });
 
+  it('rate limits take at most a quarter of the reserve', () => {
+    const consume = {
+      op: 'limit',
+      name: 'r',
+      how: 'consume',
+      cost: 1,
+      limit: 9,
+      windowMs: 1e9,
+      window: null,
+    } as const;
+    expect(fullAfter().exhaust((at) => ({ ...consume, key: long(at) }))).toBeLessThanOrEqual(RESERVE / 4);
+  });
+
   it('settings of queues and consumers of streams take at most the reserve', () => {
     expect(fullAfter().exhaust((at) => configure(long(at)))).toBeLessThanOrEqual(RESERVE);
     const { exhaust } = fullAfter(groupOf('s', 'g'));
@@ -180,13 +197,130 @@ describe('while memory is full', () => {
   });
 });
 
+type Lease = { readonly name: string; readonly id: string; readonly token: number };
+
+const backlog = (count: number, bytes: number): KvCommand => ({
+  ...jobs,
+  payloads: times(count).map((at) => long(at, bytes)),
+});
+const store = (field: number | string, bytes: number): KvStep => ({
+  ...fields,
+  items: [[String(field), long(0, bytes)]],
+});
+const whole = (...steps: KvStep[]) => ({ op: 'transaction', whole: true, conditions: [], steps }) as const;
+const done = (lease: Lease): KvStep => ({ op: 'settle', ...lease, how: 'done', delay: 0, reason: '' });
+
+function completing(lease: Lease | undefined, ...steps: KvStep[]) {
+  if (lease === undefined) throw new Error('a take was refused');
+  const conditions = [{ key: jobsKey(lease.name), member: lease.id, token: lease.token }];
+  return { ...whole(done(lease), ...steps), conditions };
+}
+
+describe.each([false, true])('a transaction while memory is full (with a ticket: %s)', (isLimited) => {
+  const share = RESERVE / (isLimited ? 4 : 2);
+
+  it.each([
+    [20, 100_000, 10],
+    [3_000, 500, 500],
+    [3, 3 * MIB, 3 * MIB - 1_000],
+  ])('drains %i jobs of %i bytes, and writes %i bytes for each', (count, jobBytes, writtenBytes) => {
+    const { send, take } = fullAfter(backlog(count, jobBytes));
+    const results = times(count).map(
+      (at) => send(completing(take(), store(at, writtenBytes)), isLimited)?.kind,
+    );
+    expect(new Set(results)).toEqual(new Set(['results']));
+  });
+
+  it('adds at most its share, after which jobs that pay for their writes still complete', () => {
+    const { send, exhaust, take } = fullAfter(backlog(1, 100_000), backlog(1_000, 1));
+    const large = take();
+    const grown = exhaust((at) => completing(take(), store(at, 10_000)), isLimited);
+    expect(grown).toBeGreaterThan(share * 0.9);
+    expect(grown).toBeLessThanOrEqual(share);
+    expect(send(completing(large, store('large', 40_000)), isLimited)).not.toBeNull();
+  });
+
+  it('may delete more than it adds, but not less', () => {
+    const list: KvCommand = { op: 'push', key: 'l', side: 'left', when: 'always', values: [long(0, 9_000)] };
+    const { send } = fullAfter(list, fields);
+    const pop: KvStep = { op: 'pop', keys: ['l'], side: 'left', count: null };
+    expect(send(whole(pop, store('a', 10_000)), isLimited)).toBeNull();
+    expect(send({ op: 'transaction', conditions: [], steps: [pop, store('a', 1)] }, isLimited)).toBeNull();
+    expect(send(whole(pop, store('a', 8_000)), isLimited)).not.toBeNull();
+    expect(send(whole(pop, store('b', 8_000)), isLimited)).toBeNull();
+  });
+
+  it('is bounded although those in flight count on the same deletion', () => {
+    const { machine, gateway, memory } = fullAfter(
+      store('0 0', 101_000) as KvCommand,
+      store('', 1) as KvCommand,
+    );
+    for (const round of times(10)) {
+      const drop: KvStep = { op: 'hdel', key: 'h', fields: [`${round} 0`] };
+      const size = 100_000 - 1_000 * round;
+      const verdicts = times(50).map((at) =>
+        gateway.admit(whole(drop, store(`${round + 1} ${at}`, size)), isLimited),
+      );
+      for (const verdict of verdicts) {
+        if (verdict.refused !== null) continue;
+        machine.apply(verdict.command, { time: 2 });
+        gateway.release(verdict);
+      }
+    }
+    expect(memory.grownInAll.whileFull).toBeGreaterThan(share);
+    expect(memory.grownInAll.whileFull).toBeLessThanOrEqual(1.5 * share + 100_000);
+  });
+});
+
+describe('a transaction that completes a job', () => {
+  it('counts a job only once, and only if it is certain to complete it', () => {
+    const lease = { name: 'q', id: 'a', token: 1 };
+    const back = { ...done(lease), how: 'back' } as KvStep;
+    const transactions = [
+      completing(lease, done(lease)),
+      whole(done(lease)),
+      { ...completing(lease), steps: [back, done(lease)] },
+      { ...completing(lease), steps: [done({ ...lease, token: 2 })] },
+    ];
+    expect(transactions.map((each) => completedJobs(each).length)).toEqual([1, 0, 0, 0]);
+  });
+
+  it('must pay for its writes on a node that does not measure its growth', () => {
+    const { memory, send, take } = fullAfter(backlog(2, 10_000));
+    Object.defineProperty(memory, 'grownInAll', { value: undefined });
+    expect(send(completing(take(), store('a', 20_000)))).toBeNull();
+    expect(send(completing(take(), store('a', 10)))).not.toBeNull();
+  });
+
+  it('leaves takes and locks their reserve, even if other nodes have overdrawn it', () => {
+    const { machine, send, take } = fullAfter(backlog(20, 1_000));
+    for (const at of times(10)) machine.apply(completing(take(), store(at, MIB)), { time: 100 });
+    expect(send(completing(take(), store('small', 1_000)))).toBeNull();
+    expect(send(lock('a'))).not.toBeNull();
+    expect(take()).toBeDefined();
+  });
+
+  it('drops its result instead of drawing on the reserve for it', () => {
+    const { gateway, take } = fullAfter(jobs);
+    const lease = take() as Lease;
+    const steps = [{ op: 'finish', ...lease, result: 'a result' } as const, store('a', 1)];
+    expect(gateway.admitOrDowngrade({ ...completing(lease), steps })).toMatchObject({
+      command: { steps: [done(lease), store('a', 1)] },
+    });
+  });
+});
+
 describe('a limited caller', () => {
+  it('takes at most a quarter of the reserve for locks', () => {
+    expect(fullAfter().exhaust((at) => lock(String(at)), true)).toBeLessThanOrEqual(RESERVE / 4);
+  });
+
   const write: KvCommand = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
   const takeJob: KvCommand = { op: 'takejobs', name: 'q', terms: TERMS, count: 1, suspect: false };
 
   it.each([
     [16, [null, null, null]],
-    [8, ['memory', 'memory', null]],
+    [8, ['memory', null, null]],
   ])('may write, lock and take jobs while %i of 64 MiB are free: %j', (freeMiB, refusals) => {
     const { gateway, memory } = fullAfter();
     Object.assign(memory, { full: [], tightest: { voter: 'n1', bytes: freeMiB * MIB, limit: 64 * MIB } });

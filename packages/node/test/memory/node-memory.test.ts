@@ -17,7 +17,7 @@ const heap = {
   collected: (look: () => void) => collect(look),
   collect: () => void asked.push(now),
 };
-const state = { memory: 0, writtenBytes: 0, allowHeap: vi.fn() };
+const state = { memory: 0, writtenBytes: 0, gainedBytes: 0, allowHeap: vi.fn() };
 let now = 0;
 let timer: (() => void) | null;
 let looks: () => void;
@@ -25,7 +25,7 @@ const asked: number[] = [];
 let reported: MemoryUse[];
 let warned: string[];
 let memory: NodeMemory;
-let tightest: { voter: string; bytes: number } | null;
+let tightest: { voter: string; bytes: number; limit?: number } | null;
 let applied: () => void;
 let isOnline: boolean;
 
@@ -76,7 +76,7 @@ beforeEach(() => {
   Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, resident: 0, allocated: 0 });
   tightest = null;
   isOnline = true;
-  Object.assign(state, { memory: 0, writtenBytes: 0 });
+  Object.assign(state, { memory: 0, writtenBytes: 0, gainedBytes: 0 });
   memory = make(LIMIT);
   memory.serve(group());
 });
@@ -117,6 +117,27 @@ describe('the memory of a node', () => {
     expect(memory.grownWhileFull).toBe(0);
     Object.assign(state, { memory: 530, writtenBytes: 500 });
     expect(memory.grownWhileFull).toBe(30);
+  });
+
+  it('charges what transactions have gained to transactions only', () => {
+    memory.setLimit(1);
+    expect(memory.grownWhileFull).toBe(0);
+    Object.assign(state, { memory: 530, gainedBytes: 500 });
+    expect([memory.grownWhileFull, memory.grownInAll]).toEqual([30, { whileFull: 530, whileShort: 530 }]);
+  });
+
+  it('measures the growth for ticket holders from seven eighths of the limit', () => {
+    const grownAt = (size: number) => {
+      state.memory = size;
+      tightest = { voter: 'n2', bytes: 800 - size, limit: 800 };
+      timer?.();
+      return Object.values(memory.grownInAll);
+    };
+    expect([600, 710, 750].map(grownAt)).toEqual([
+      [0, 0],
+      [0, 0],
+      [0, 40],
+    ]);
   });
 
   it('grows and shrinks with the state, ignoring uncollected garbage', () => {

@@ -28,6 +28,8 @@ export interface TestNodeConfig {
   readonly settings?: Partial<MemberSettings>;
   /** Further servers and the script interpreter. */
   readonly protocols?: Partial<Protocols>;
+  /** A simulated heap. Without it, the node has no memory limit. */
+  readonly heap?: NodeParts['heap'];
 }
 
 /** One lifetime of a node. */
@@ -65,7 +67,7 @@ export class TestNode {
   /** Starts a process, and resolves once its log is open. The caller must drive the clock. */
   async start(): Promise<void> {
     const { time, hub, sockets } = this.#hosts;
-    const { options, protocols, settings } = this.config;
+    const { options, protocols, settings, heap } = this.config;
     this.host.restart();
     const ports = time.portsOf(this.host);
     const logger = toLogger(options.logger ?? { error: console.error }).with({ node: this.id });
@@ -83,6 +85,7 @@ export class TestNode {
     };
     const member = (await KvNode.start(this.#settings(), keysOf({}).keys, logger, events, undefined, {
       ports,
+      ...(heap && { heap }),
       plugins: { transport: hub, ...settings?.plugins },
       withoutMetrics: true,
       loadProtocols: async () => ({ ...protocols, http }) as Protocols,

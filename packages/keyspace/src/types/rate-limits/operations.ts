@@ -51,7 +51,7 @@ const limit = defineCommand({
   number: 210,
   since: 4,
   touches: needs('limit'),
-  grows: ({ how }) => how === 'consume',
+  reserve: ({ how }) => (how === 'consume' ? 'counting' : null),
   step: false,
   batches: false,
   client: { hashFields: 'key' },

@@ -1,0 +1,138 @@
+import {
+  completedJobs,
+  type Demands,
+  type KvCommand,
+  type KvMachine,
+  type KvTransaction,
+  lighten,
+} from '@smalti/keyspace';
+import type { KvMemory } from '../service/index.ts';
+
+/**
+ * While a voter is out of memory, operations that must keep working may still grow the state by this fraction of the limit, and by at least
+ * `MIN_RESERVE_BYTES`.
+ */
+const RESERVE_SHARE = 1 / 16;
+const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
+
+/**
+ * A row of the operation table names the first three kinds. The others are transactions: a `completing` one completes a job, and a
+ * `shrinking` one has not grown the state in a dry run.
+ */
+type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking';
+
+/** The share of the reserve that each kind of command may use. */
+const SHARES: Readonly<Record<Kind, number>> = {
+  counting: 1 / 4,
+  limited: 1 / 2,
+  draining: 1,
+  completing: 1 / 2,
+  shrinking: 3 / 4,
+};
+/** The holder of a ticket gets this fraction of each share. */
+const TICKET_FRACTION = 1 / 2;
+/** A dry run gives up after this much work, which takes about 20 ms. */
+const MAX_DRY_RUN_WORK = 20_000;
+const DRY_RUN_SPARE_BYTES = 16 * 1024 * 1024;
+
+/** What a command in flight may take from the reserve. */
+export interface Draw {
+  readonly bytes: number;
+  readonly by: 'operation' | 'transaction';
+}
+
+/** The caller of a command, and the memory that it has without the reserve. */
+export interface Caller {
+  /** True for the holder of a ticket. */
+  readonly isLimited: boolean;
+  readonly freeBytes: number;
+}
+
+type Memory = Pick<KvMemory, 'tightest' | 'grownWhileFull' | 'grownInAll'>;
+
+/**
+ * The bounded memory on which a backlog is drained. What transactions add is not charged to single operations, so that no handler can stop
+ * takes, locks or schedules, even if several nodes admit its transactions at once.
+ */
+export class Reserve {
+  readonly #memory: () => Memory | undefined;
+  readonly #inFlight: Record<Draw['by'], number> = { operation: 0, transaction: 0 };
+
+  constructor(memory: () => Memory | undefined) {
+    this.#memory = memory;
+  }
+
+  /** Returns the bytes that a command of this kind may add. They are negative if its share is overdrawn. */
+  leftFor(kind: Kind, { isLimited, freeBytes }: Caller): number {
+    const memory = this.#memory();
+    const size = Math.max((memory?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
+    const share = size * SHARES[kind] * (isLimited ? TICKET_FRACTION : 1);
+    const isTransaction = kind === 'completing' || kind === 'shrinking';
+    const inFlight = this.#inFlight.operation + (isTransaction ? this.#inFlight.transaction : 0);
+    // A program that does not measure its growth could not bound transactions or ticket holders, so they get no share.
+    const used = usedOf(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
+    return freeBytes + share - inFlight - used;
+  }
+
+  /**
+   * Decides on a transaction that may free memory, and for which the free memory is too small. Returns null to refuse it.
+   *
+   * @param bytes an upper estimate of what its steps add.
+   */
+  drawFor(
+    transaction: KvCommand & KvTransaction,
+    bytes: number,
+    machine: KvMachine,
+    caller: Caller,
+  ): Draw | null {
+    const jobs = completedJobs(transaction);
+    const needed = jobs.reduce((left, job) => left - machine.jobBytes(job), bytes);
+    if (needed <= 0) return { bytes: 0, by: 'transaction' };
+    // The result of a job is not worth the reserve.
+    if (lighten(transaction) !== null) return null;
+    if (jobs.length > 0 && needed <= this.leftFor('completing', caller))
+      return { bytes: needed, by: 'transaction' };
+    // A dry run does not see the commands in flight, which may delete the same data. So this way needs a bound too.
+    if (this.leftFor('shrinking', caller) <= 0 || !shrinksInDryRun(transaction, machine)) return null;
+    return { bytes: needed, by: 'transaction' };
+  }
+
+  /** Counts a draw while its command is in flight. Once the command is applied, its real growth is measured. */
+  hold({ by, bytes }: Draw): void {
+    this.#inFlight[by] += bytes;
+  }
+
+  release({ by, bytes }: Draw): void {
+    this.#inFlight[by] -= bytes;
+  }
+}
+
+/** @param startsEarly is true if the reserve is in use as soon as the memory of ticket holders is full. */
+function usedOf(
+  memory: Memory | undefined,
+  isTransaction: boolean,
+  startsEarly: boolean,
+): number | undefined {
+  if (startsEarly) return memory?.grownInAll?.whileShort;
+  if (/* mark: counts-transactions */ isTransaction) return memory?.grownInAll?.whileFull;
+  return memory?.grownWhileFull ?? 0;
+}
+
+/** Returns true if the steps succeed on a copy of this node's state, and do not make it larger. */
+function shrinksInDryRun({ steps }: KvTransaction, machine: KvMachine): boolean {
+  const fork = machine.fork();
+  try {
+    const before = fork.memory;
+    const limits = {
+      work: MAX_DRY_RUN_WORK,
+      allowance: 0,
+      spent: fork.spentBytes,
+      spare: DRY_RUN_SPARE_BYTES,
+    };
+    const command = { op: 'transaction', whole: true, conditions: [], steps, limits } as const;
+    const result = fork.apply(command, { time: fork.time });
+    return result.kind === 'results' && result.results.at(-1)?.kind !== 'error' && fork.memory <= before;
+  } finally {
+    fork.release();
+  }
+}
