@@ -79,7 +79,8 @@ export class App {
       return await call;
     } catch (error) {
       const code = error instanceof SmaltiError ? error.code : '';
-      if (OUTAGE_CODES.has(code)) world.count(`error ${code}`);
+      if (OUTAGE_CODES.has(code) || (code === 'OUT_OF_MEMORY' && world.plan.shape.hasMemoryLimit))
+        world.count(`error ${code}`);
       // A client's probe judges whether it was right to give up.
       else if (this.isAlive && !(code === 'DENIED' && this.state === 'failed'))
         world.fail('no-unexpected-error', `a call of ${this.id} has thrown ${describe(error)}`);

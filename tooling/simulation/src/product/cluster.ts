@@ -23,6 +23,17 @@ const MAX_CLOSE_MS = 90_000;
 /** A process of a crashed node sends no more requests to the archive. */
 const FOREVER_MS = 1e12;
 const POLL_MS = 50;
+/** A heap that holds nothing but the state, and never sets the limit. */
+const HEAP = {
+  used: 0,
+  lasting: 0,
+  resident: 0,
+  allocated: 0,
+  limit: 2 ** 32,
+  machine: 2 ** 32,
+  collected: () => () => {},
+  collect() {},
+};
 
 /** The nodes, clients and applications of one cluster, and what a process supervisor does with them. */
 export class Cluster {
@@ -100,7 +111,8 @@ export class Cluster {
       ...(shape.hasGreedyHolder && { servers: { maxHttpConnections: 16, ticketSharePercent: 10 } }),
     };
     const protocols = redisProtocols(world.hosts, id);
-    const node = new TestNode(id, world.hosts, { options, peers, settings, protocols });
+    const heap = shape.hasMemoryLimit ? HEAP : undefined;
+    const node = new TestNode(id, world.hosts, { options, peers, settings, protocols, heap });
     this.nodes.push(node);
     return node;
   }
@@ -161,6 +173,16 @@ export class Cluster {
     host.host.resume();
     await this.#closing.get(host.id);
     if (!host.host.running && !isEphemeral(host)) await this.start(host);
+  }
+
+  /** Makes the memory of the nodes full, until they restart or the returned function is called. */
+  fillMemory(nodes: readonly TestNode[]): () => void {
+    const set = (limit: number | null): void => {
+      this.world.note('memory', `of ${nodes.map(({ id }) => id).join(', ')} is ${limit ? 'full' : 'free'}`);
+      for (const node of nodes) node.process?.member.memory?.setLimit?.(limit);
+    };
+    set(1);
+    return () => set(null);
   }
 
   /** Waits in a fault. The promise never resolves once the faults are frozen. */

@@ -24,6 +24,8 @@ export interface Shape {
   readonly credential?: 'password' | 'ticket' | undefined;
   /** True if a ticket holder uses all that it may, on nodes with few connections. It needs a `credential`. */
   readonly hasGreedyHolder?: boolean;
+  /** True if the nodes measure their memory, so that it can become full. */
+  readonly hasMemoryLimit?: boolean;
   /** Further options of every node. */
   readonly options?: TestNodeConfig['options'];
 }
@@ -32,6 +34,8 @@ export interface Shape {
 export interface Workload {
   /** The workloads that cannot share a cluster with this one. */
   readonly excludes?: readonly string[];
+  /** If set, the workload is never drawn, and runs in each shape for which this returns true. */
+  isDemandedBy?(shape: Shape): boolean;
   /** Returns the workload's state for one cluster. */
   create(cluster: Cluster): {
     /** Runs in each application process, from its start. */
@@ -88,6 +92,7 @@ export function drawPlan(seed: number): Plan {
   const access = new SimRandom(`access ${seed}`);
   const hasBalancer = clients > 0 && access.chance(0.35);
   const credential = clients > 0 ? access.pick([undefined, 'password', 'ticket'] as const) : undefined;
+  const hasGreedyHolder = credential !== undefined && access.chance(0.3);
   const shape: Shape = {
     durable,
     ephemeral,
@@ -100,12 +105,16 @@ export function drawPlan(seed: number): Plan {
     maxDelayMs: random.pick([1, 1, 10, 40]),
     hasBalancer,
     credential,
-    hasGreedyHolder: credential !== undefined && access.chance(0.3),
+    hasGreedyHolder,
+    // A greedy holder's nodes report a memory of their own.
+    hasMemoryLimit: seed % 8 === 7 && durable > 0 && !hasGreedyHolder,
   };
   const workloads: string[] = [];
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;
-  for (const name of random.shuffle([...WORKLOADS.keys()]).slice(0, 1 + random.below(4)))
+  const drawable = [...WORKLOADS].flatMap(([name, { isDemandedBy }]) => (isDemandedBy ? [] : [name]));
+  for (const name of random.shuffle(drawable).slice(0, 1 + random.below(4)))
     if (!workloads.some((other) => excludes(name, other) || excludes(other, name))) workloads.push(name);
+  for (const [name, { isDemandedBy }] of WORKLOADS) if (isDemandedBy?.(shape)) workloads.push(name);
   const suitable = [...FAULTS].flatMap(([name, { suits }]) => (suits?.(shape) === false ? [] : [name]));
   const drawn = random.shuffle(suitable).slice(0, 1 + random.below(4));
   const threats = [...FAULTS.keys()].filter((name) => FAULTS.get(name)?.threatens?.(shape));

@@ -13,6 +13,9 @@ export const PROMISES = {
   'jobs-keep-limits': 'The keys of a queue keep their order and take turns, and no rate is exceeded.',
   'jobs-keep-options':
     'Priorities, deduplication and time limits hold, and results and events match the jobs.',
+  'refusals-cost-no-attempt': 'A refusal for lack of memory or of a quorum costs a job no attempt.',
+  'full-memory-drains': 'While memory is full, jobs whose transactions free memory still complete.',
+  'reserve-is-bounded': 'While memory is full, the state grows by no more than the reserve.',
   'one-job-per-occurrence': 'Each occurrence of a schedule within its `graceMs` becomes exactly one job.',
   'schedules-follow-clocks': 'A schedule runs on time once the clocks of the voters are right.',
   'watches-miss-nothing':

@@ -14,6 +14,9 @@ function unwrap<T extends Reply>(reply: Reply | undefined): T {
   if (kind === 'UNKNOWN') throw new SmaltiError('TIMEOUT', reply.message, { outcome: 'unknown' });
   if (kind === 'TRYAGAIN' || kind === 'LOADING')
     throw new SmaltiError('OFFLINE', reply.message, { outcome: 'not-applied' });
+  // The only error that can make a `MULTI` of this workload abort is the lack of memory.
+  if (kind === 'OOM' || kind === 'EXECABORT')
+    throw new SmaltiError('OUT_OF_MEMORY', reply.message, { outcome: 'not-applied' });
   throw reply;
 }
 
