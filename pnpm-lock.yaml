@@ -790,6 +790,9 @@ importers:
       '@smalti/backup':
         specifier: workspace:^
         version: link:../backup
+      '@smalti/collections':
+        specifier: workspace:^
+        version: link:../collections
       '@smalti/keyspace':
         specifier: workspace:^
         version: link:../keyspace

@@ -69,7 +69,18 @@ export {
   WorkQueue,
   type WorkQueueOptions,
 } from './queue/index.ts';
-export type { ScheduledRun, ScheduleInfo, ScheduleOptions } from './schedule/schedule.ts';
+export { StoredSchedules } from './schedule/stored-schedules.ts';
+export type {
+  RecentRun,
+  RunningSchedule,
+  ScheduledRun,
+  ScheduleInfo,
+  ScheduleOptions,
+  SetScheduleOptions,
+  StoredScheduleEntry,
+  StoredScheduleInfo,
+  StoredScheduleOptions,
+} from './schedule/types.ts';
 export type {
   InTransaction,
   Transacted,

@@ -39,6 +39,7 @@ export {
   deadIn,
   type ExpiredLease,
   idOf,
+  RANDOM_ID_BYTES,
   shownId,
   type TakenJob,
   takenIn,
@@ -62,12 +63,26 @@ export {
   waiterRefreshMs,
   waitersKey,
 } from './types/locks/lock-keys.ts';
+export { runNoteIn } from './types/schedules/run-note.ts';
 export {
   alreadyRunUntil,
   type Correction,
+  corrected,
   correctionOf,
   DECLARATION_MS,
+  type DueSchedule,
+  type Fired,
+  MAX_COUNTED_OCCURRENCES,
+  MAX_SCHEDULE_VALUE_BYTES,
   type Occurrence,
+  OVERLAPS,
+  type Overlap,
+  type RunView,
+  type ScheduleRecord,
   type ScheduleView,
+  type StoredSchedulePage,
+  type StoredScheduleRecord,
+  type Stretch,
+  type WithRuns,
 } from './types/schedules/views.ts';
 export { kept, scored } from './types/sorted-sets/member.ts';

@@ -1,5 +1,5 @@
 import type { OptionNames } from '@smalti/core';
-import { jobsKey, type KvPlainCommand } from '@smalti/keyspace/wire';
+import { jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
 import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed/keyspace-client.ts';
 import { toNumber } from '../typed/options.ts';
 import { toText } from '../typed/texts.ts';
@@ -45,6 +45,8 @@ export class Job<V> {
   readonly lostLeases: number;
   /** The `key` with which the job was put. */
   readonly key: string | undefined;
+  /** The stored schedule that has put the job, and the time of the occurrence or of `runNow`. */
+  readonly schedule: { readonly id: string; readonly scheduledAt: Date } | undefined;
   /**
    * A condition for a transaction: the transaction is applied only if no other worker has the job. `tx.done` adds this condition
    * automatically.
@@ -62,6 +64,8 @@ export class Job<V> {
     this.failures = lease.failures;
     this.lostLeases = job.lostLeases;
     this.key = job.key === '' ? undefined : toText(job.key);
+    const run = runNoteIn(notesIn(job.notes).run);
+    this.schedule = run.id === '' ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
     this.#lease = lease;
     this.#values = values;

@@ -94,7 +94,7 @@ function optionsSetBy(setBy: 'producer' | 'anyone'): object {
 }
 
 export const JOB_OPTIONS = optionsSetBy('anyone') as OptionNames<JobOptions>;
-const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<ProducerOptions>;
+export const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<ProducerOptions>;
 
 /** The options of a job queue. */
 export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {}

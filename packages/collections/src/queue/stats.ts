@@ -24,11 +24,13 @@ export interface QueueStats {
   readonly paused: boolean;
   readonly rateLimit: RateLimit | null;
   readonly keyConcurrency: number;
+  /** The number of stored schedules that feed the queue. It is absent if there is none. */
+  readonly schedules?: number;
 }
 
 export function statsOf(
   client: Backend,
-  { name, waiting, delayed, running, dead, oldestWaitingAt, counters, settings }: QueueView,
+  { name, waiting, delayed, running, dead, oldestWaitingAt, counters, settings, schedules }: QueueView,
 ): QueueStats {
   const { isPaused, rateLimit, rateWindowMs, keyConcurrency } = settings;
   return {
@@ -42,6 +44,7 @@ export function statsOf(
     paused: isPaused,
     rateLimit: rateLimit === 0 ? null : { limit: rateLimit, windowMs: rateWindowMs },
     keyConcurrency,
+    ...(schedules === undefined ? {} : { schedules }),
   };
 }
 

@@ -1,4 +1,5 @@
 import { JOB_STATES } from '@smalti/keyspace/wire';
+import { StoredSchedules } from '../schedule/stored-schedules.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -44,6 +45,8 @@ const JOBS_PER_PAGE = 100;
 export class WorkQueue<V, R = unknown> {
   /** The dead-letter queue. */
   readonly dead: DeadJobs<V>;
+  /** The cron schedules that put jobs into this queue. */
+  readonly schedules: StoredSchedules<V>;
   readonly #at: StoredKey;
   readonly #values: Values<V>;
   readonly #taker: Taker;
@@ -58,6 +61,7 @@ export class WorkQueue<V, R = unknown> {
     const terms = jobTermsOf(this.#at.where, options);
     this.#taker = new Taker(this.#at, terms, workers.shutdown, options.codec !== undefined);
     this.#defaults = { terms, extras: jobExtrasOf(this.#at.where, options), backoff: options.backoff };
+    this.schedules = new StoredSchedules({ at: this.#at, values: this.#values, defaults: this.#defaults });
     this.dead = new DeadJobs(this.#at, this.#values);
   }
 

@@ -1,9 +1,20 @@
 import type { Occurrence } from '@smalti/keyspace/wire';
 import { Cron } from 'croner';
 
-/* This module is loaded on first use. It imports nothing else at run time, so that a bundler splits off only this module and croner. */
-
 const DAY_MS = 86_400_000;
+/** Names of time zones ignore case, so their number is not bounded otherwise. */
+const MAX_CACHED_FORMATS = 1_000;
+
+/** A format is expensive to create and to keep, so all calendars of a time zone share one. */
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+function formatOf(timeZone: string): Intl.DateTimeFormat {
+  if (formats.size === MAX_CACHED_FORMATS) formats.clear();
+  const format =
+    formats.get(timeZone) ?? new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
+  formats.set(timeZone, format);
+  return format;
+}
 
 /**
  * Computes the occurrences of a cron expression in a time zone. Croner only matches dates and times, in UTC; the daylight-saving rules are
@@ -16,6 +27,9 @@ export class Calendar {
   readonly #cron: Cron;
   readonly #format: Intl.DateTimeFormat;
   readonly #hasFixedHours: boolean;
+  /** The last call of `next`. Stored schedules with the same expression repeat it. */
+  #last: { readonly after: number; readonly lastLocal: number; readonly next: Occurrence | null } | null =
+    null;
 
   /** @throws if the expression or the time zone is invalid. */
   constructor(expression: string, timeZone: string) {
@@ -26,7 +40,7 @@ export class Calendar {
       throw new TypeError(`it has ${fields.length} fields, but must have five, or six with seconds first`);
     this.#cron = new Cron(expression, { utcOffset: 0 });
     if (this.#cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
-    this.#format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
+    this.#format = formatOf(timeZone);
     const hour = fields.length === 1 ? fields[0] : fields[fields.length === 5 ? 1 : 2];
     this.#hasFixedHours = !/^(\*|\?|@hourly)/i.test(hour ?? '');
   }
@@ -38,6 +52,26 @@ export class Calendar {
    * previous occurrence was computed with other time zone rules.
    */
   next(after: number, lastLocal = Number.NEGATIVE_INFINITY): Occurrence | null {
+    if (this.#last?.after !== after || this.#last.lastLocal !== lastLocal)
+      this.#last = { after, lastLocal, next: this.#search(after, lastLocal) };
+    return this.#last.next;
+  }
+
+  /** Returns the last occurrence in (`after`, `until`]; null if there is none. */
+  last(after: number, until: number): Occurrence | null {
+    let found = this.next(after);
+    if (found === null || found[0] > until) return null;
+    // No occurrence lies in (`high`, `until`], and occurrences are whole seconds apart.
+    for (let high = until; high - found[0] >= 1_000; ) {
+      const middle = Math.floor((found[0] + high) / 2);
+      const later = this.next(middle);
+      if (later !== null && later[0] <= until) found = later;
+      else high = middle;
+    }
+    return found;
+  }
+
+  #search(after: number, lastLocal: number): Occurrence | null {
     let [since, offset] = [after, this.#offsetAt(after)];
     let afterLocal = this.#hasFixedHours ? Math.max(this.#latestLocal(after), lastLocal) : after + offset;
     for (;;) {

@@ -1,6 +1,4 @@
 import {
-  alreadyRunUntil,
-  type Correction,
   correctionOf,
   DECLARATION_MS,
   type KvPlainCommand,
@@ -12,17 +10,10 @@ import { sendUntilApplied } from '../queue/settings.ts';
 import { viewOf } from '../typed/local-view.ts';
 import { jsonIn, throwIfFailed } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
-import { toStored } from '../typed/texts.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
-import type { Calendar } from './calendar.ts';
-
-/** A declaration of a schedule. Processes that make identical declarations share a single stored declaration. */
-export interface Spec {
-  readonly expression: string;
-  readonly timeZone: string;
-  readonly missed: 'once' | 'skip';
-  readonly graceMs: number;
-}
+import { planChange, planFiring } from './plans.ts';
+import { ScheduleWarnings } from './schedule-warnings.ts';
+import { hasCronVersion, type Timing } from './spec.ts';
 
 /** The pause after a command, because the local estimate of group time may be ahead of the real group time. */
 const MIN_PAUSE_MS = 20;
@@ -37,9 +28,8 @@ const UNKNOWN_TIME_PAUSE_MS = 200;
  */
 export class Scheduler {
   readonly #at: StoredKey;
-  readonly #spec: Spec;
-  readonly #storedSpec: string;
-  readonly #calendar: Calendar;
+  readonly #timing: Timing;
+  readonly #warnings: ScheduleWarnings;
   /**
    * The declaration is refreshed when it has this long left. The value is random for each process, so that one process refreshes first
    * and the others need not.
@@ -52,19 +42,20 @@ export class Scheduler {
   #lookaheadMs = 0;
   /** The token of the declaration, with which it keeps its age if it lapses. */
   #since: number | null = null;
-  /** The lead whose correction was logged last. */
-  #warnedLeadMs = 0;
 
-  constructor(at: StoredKey, spec: Spec, calendar: Calendar) {
+  constructor(at: StoredKey, timing: Timing) {
     this.#at = at;
-    this.#spec = spec;
-    this.#storedSpec = toStored(JSON.stringify(spec), 'the schedule');
-    this.#calendar = calendar;
+    this.#timing = timing;
+    this.#warnings = new ScheduleWarnings(at, timing.spec);
     this.#refreshMs = DECLARATION_MS * (0.5 + 0.1 * at.client.random.next());
   }
 
-  /** Runs until the signal aborts or this process leaves the group. */
-  async run(signal: AbortSignal): Promise<void> {
+  /**
+   * Runs until the signal aborts or this process leaves the group.
+   *
+   * @param onStored is called, repeatedly, once the group holds this declaration's record, or that of a newer declaration.
+   */
+  async run(signal: AbortSignal, onStored: () => void): Promise<void> {
     const { client, key: name } = this.#at;
     const isOver = (): boolean => signal.aborted || client.ended.aborted;
     const ending = aborting(signal, client.ended);
@@ -74,6 +65,7 @@ export class Scheduler {
       // the current view.
       for (let view = await this.#send(() => this.#declaration([0, 0]), signal); !isOver(); ) {
         view = newer(view, observation.current());
+        this.#note(view, onStored);
         const now = client.time();
         const step = now === null ? UNKNOWN_TIME_PAUSE_MS : this.#nextStep(view, now);
         if (typeof step === 'number') {
@@ -81,6 +73,7 @@ export class Scheduler {
           continue;
         }
         view = await this.#send(step, signal);
+        this.#note(view, onStored);
         this.#lookaheadMs = this.#mustStart(view, view.time) ? 2 * this.#lookaheadMs + MIN_PAUSE_MS : 0;
         await firstOf(client.clock, MIN_PAUSE_MS, ending);
       }
@@ -93,77 +86,77 @@ export class Scheduler {
   }
 
   async #send(build: () => KvPlainCommand, signal: AbortSignal): Promise<ScheduleView> {
-    return jsonIn(await sendUntilApplied(this.#at, build, 'store the schedule', signal));
+    const view = jsonIn<ScheduleView>(await sendUntilApplied(this.#at, build, 'store the schedule', signal));
+    this.#warnings.answered(view);
+    return view;
+  }
+
+  #note({ record, declarations, time }: ScheduleView, onStored: () => void): void {
+    const { text } = this.#timing;
+    this.#since = declarations.find(({ spec }) => spec === text)?.since ?? this.#since;
+    const newest = declarations[0]?.spec;
+    if (record !== null && (record.spec === text || record.spec === newest)) onStored();
+    this.#warnings.superseded(newest === text ? undefined : newest, time);
   }
 
   #declaration(next: Occurrence | null) {
-    const { missed, graceMs } = this.#spec;
-    const skipAfterMs = missed === 'skip' ? graceMs : null;
-    return {
-      op: 'declare',
-      name: this.#at.key,
-      spec: this.#storedSpec,
-      since: this.#since,
-      skipAfterMs,
-      next,
-    } as const;
+    const { text: spec, skipAfterMs } = this.#timing;
+    return { op: 'declare', name: this.#at.key, spec, since: this.#since, skipAfterMs, next } as const;
   }
 
   /**
    * Returns a function that builds the next command, or the milliseconds until a command is due. On a retry, the function builds the
    * command again with the current time. `now` is group time.
    *
-   * While the view has no lead, group time is calendar time, and the operations of machine version 4 do the same as the calendar's.
+   * Before machine version 5, group time is calendar time, and the commands are those of release 0.3.0.
    */
   #nextStep(view: ScheduleView, now: number): (() => KvPlainCommand) | number {
     const { client, key: name } = this.#at;
-    const { record, leadMs } = view;
+    const { text, spec, calendar } = this.#timing;
+    const { record } = view;
+    const leadMs = view.leadMs ?? (hasCronVersion(client) ? 0 : undefined);
     const date = (): number => Math.floor(client.time() ?? now) - (leadMs ?? 0);
-    const declared = view.declarations.find((each) => each.spec === this.#storedSpec);
-    this.#since = declared?.since ?? this.#since;
+    const declared = view.declarations.find((each) => each.spec === text);
     const refreshInMs = (declared?.until ?? 0) - this.#refreshMs - now;
     const mustStart = this.#mustStart(view, now);
     if (refreshInMs <= 0 || mustStart) {
       const correction = correctionOf(record, leadMs ?? 0, now);
-      if (mustStart) this.#warnOf(correction, leadMs ?? 0, date());
+      if (mustStart) this.#warnings.corrected(correction, leadMs ?? 0, date());
       return () => {
-        const declaration = this.#declaration(
-          this.#calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
+        const first = this.#declaration(
+          calendar.next(Math.max(date() + this.#lookaheadMs, correction.after)),
         );
-        return leadMs === undefined ? declaration : { ...declaration, op: 'calendardeclare', leadMs };
+        if (leadMs === undefined) return first;
+        const declaration = { ...first, op: 'calendardeclare', leadMs, replaces: null } as const;
+        if (record === null || record.spec === text) return declaration;
+        const since = this.#since ?? record.revision;
+        const next = planChange(calendar, record, correction, {
+          now: date(),
+          // A token is a group time in microseconds.
+          createdAt: Math.floor(Math.min(since, record.revision) / 1_000) - leadMs,
+          // In a rollback, no process has fired since the newer declaration was last refreshed.
+          lookbackMs: since < record.revision ? DECLARATION_MS : 0,
+        });
+        return { ...declaration, next, replaces: [record.revision, record.next?.[0] ?? null] };
       };
     }
-    if (record?.spec !== this.#storedSpec || record.next === null) return refreshInMs;
-    const [at, local] = record.next;
-    const dueInMs = at + (leadMs ?? 0) - now;
+    if (record?.spec !== text || record.next === null) return refreshInMs;
+    const pending = record.next;
+    const dueInMs = pending[0] + (leadMs ?? 0) - now;
     if (dueInMs > 0) return Math.min(dueInMs, refreshInMs);
     return () => {
-      // Each occurrence within the grace period gets its own job. Older occurrences count as missed, and the occurrence `at` represents
-      // all of them. If `at` has run before, the group skips it, so it represents only the others that have run.
-      const after =
-        alreadyRunUntil(record, at, date()) ??
-        Math.max(at, date() - /* mark: schedule-grace */ this.#spec.graceMs);
-      const firing = { name, revision: record.revision, at, next: this.#calendar.next(after, local) };
-      return leadMs === undefined ? { op: 'fire', ...firing } : { op: 'calendarfire', ...firing, leadMs };
+      const plan = planFiring(this.#timing, record, pending, date());
+      this.#warnings.firing(plan, leadMs !== undefined);
+      const firing = { name, revision: record.revision, at: plan.at, next: plan.next };
+      if (leadMs === undefined) return { op: 'fire', ...firing };
+      return { op: 'calendarfire', ...firing, leadMs, missed: plan.missed, overlap: spec.overlap };
     };
   }
 
   /** True if this declaration is the active one, and the stored record has another, or predates a correction of the calendar. */
   #mustStart({ record, declarations, leadMs = 0 }: ScheduleView, now: number): boolean {
-    if (declarations[0]?.spec !== this.#storedSpec) return false;
-    return record?.spec !== this.#storedSpec || correctionOf(record, leadMs, now).isDue;
-  }
-
-  #warnOf({ ms, isLarge, after }: Correction, leadMs: number, date: number): void {
-    if (ms === 0 || leadMs === this.#warnedLeadMs || (!isLarge && after <= date)) return;
-    this.#warnedLeadMs = leadMs;
-    const effect = isLarge
-      ? 'starts again from the present, and occurrences may repeat'
-      : `continues after ${new Date(after).toISOString()}, which has already run`;
-    const { client, where } = this.#at;
-    client.logger.warn(
-      `${where}: the clocks were set back by ${Math.round(ms / 1_000)} s, so the schedule ${effect}`,
-    );
+    if (declarations[0]?.spec !== this.#timing.text) return false;
+    return record?.spec !== this.#timing.text || correctionOf(record, leadMs, now).isDue;
   }
 }
 

@@ -11,6 +11,7 @@ import {
 } from '../locks/index.ts';
 import {
   ProcessWorkers,
+  type PutResult,
   type QueueStats,
   queueViews,
   statsOf,
@@ -19,14 +20,8 @@ import {
   WorkQueue,
   type WorkQueueOptions,
 } from '../queue/index.ts';
-import {
-  type ScheduledRun,
-  type ScheduleInfo,
-  type ScheduleOptions,
-  schedule,
-  schedules,
-  unschedule,
-} from '../schedule/schedule.ts';
+import { runSchedule, schedule, schedules, unschedule } from '../schedule/schedule.ts';
+import type { RunningSchedule, ScheduledRun, ScheduleInfo, ScheduleOptions } from '../schedule/types.ts';
 import {
   made,
   type Transacted,
@@ -243,7 +238,8 @@ export class Collections {
 
   /**
    * Runs `handler` on a cron schedule. Each occurrence becomes exactly one job of the queue `schedule:<name>`, however many processes make this
-   * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called.
+   * call, and the runs do not overlap. Like `work`, it resolves only when the signal aborts or `close()` is called. The promise's
+   * property `stored` resolves as soon as the group holds the schedule.
    *
    * @example
    * ```ts
@@ -260,30 +256,39 @@ export class Collections {
     expression: string,
     options: ScheduleOptions,
     handler: Work<ScheduledRun>,
-  ): Promise<void>;
+  ): RunningSchedule;
   schedule(
     name: string,
     expression: string,
     handler: Work<ScheduledRun>,
     options?: ScheduleOptions,
-  ): Promise<void>;
+  ): RunningSchedule;
   schedule(
     name: string,
     expression: string,
     third: ScheduleOptions | Work<ScheduledRun>,
     fourth?: ScheduleOptions | Work<ScheduledRun>,
-  ): Promise<void> {
+  ): RunningSchedule {
     const [options = {}, handler] = typeof third === 'function' ? [fourth, third] : [third, fourth];
     const declared = { name, expression, options: options as ScheduleOptions };
     return schedule(this.#client, this.#workers, declared, handler as Work<ScheduledRun>);
   }
 
-  /** Removes a stored schedule, but not its jobs. A process that still runs the schedule will store it again. */
+  /**
+   * Adds a run of a declared schedule now, whatever its `overlap` is. The run waits for earlier ones, and the occurrences stay as they are.
+   *
+   * @throws SmaltiError `REJECTED` if the schedule does not exist, or before state machine version 5.
+   */
+  runSchedule(name: string, options: CallOptions = {}): Promise<PutResult> {
+    return runSchedule(this.#client, name, options);
+  }
+
+  /** Removes a declared schedule, but not its jobs. A process that still runs the schedule will store it again. */
   unschedule(name: string, options: CallOptions = {}): Promise<Changed> {
     return unschedule(this.#client, name, options);
   }
 
-  /** Yields the stored schedules, in the order of their names. */
+  /** Yields the declared schedules with their recent runs, in the order of their names. */
   schedules(options: ReadOptions = {}): AsyncIterableIterator<ScheduleInfo> {
     return new StoredKey(this.#client, 'list of', 'schedules').iterate(options, (read) =>
       this.#schedules(read),

@@ -5,6 +5,7 @@ import { queueKey } from '../types/jobs/queue-keys.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { leaseKey, waitersKey } from '../types/locks/lock-keys.ts';
 import { declarationsOf, scheduleRecordOf } from '../types/schedules/declared.ts';
+import { dueSchedules } from '../types/schedules/due-index.ts';
 import type { Databases } from './databases.ts';
 
 /** What a state is waiting for. A test cluster reads it to decide how much idle time it may skip. All times are group time. */
@@ -48,6 +49,8 @@ export function agendaOf(databases: Databases, system: Database, now: number, le
     // An overdue schedule that no process declares stays overdue.
     if (declared > 0 || at > now) note(declared > 1 ? now : at);
   }
+  const stored = dueSchedules(system, now - leadMs, 0);
+  note(stored.isSweeping ? now : stored.nextAt + leadMs);
   const [waiters] = keysWithPrefix(system, waitersKey(''));
   return { nextAt, leaseEnds, hasLockWaiters: waiters !== undefined };
 }

@@ -22,6 +22,7 @@ import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
+import { type DueSchedules, dueSchedules } from '../types/schedules/due-index.ts';
 import { type Agenda, agendaOf } from './agenda.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
@@ -88,6 +89,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   readonly queries = kvQueries;
   readonly results = kvResults;
   readonly freshResults = true;
+  /** Called after stored schedules were set, while the entry is being applied. It must not use the machine. */
+  onSchedulesSet: (() => void) | null = null;
   readonly #turn = new Turn();
   readonly #databases = new Databases();
   readonly #state = this.#databases.main;
@@ -228,6 +231,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     if (before !== null && mayFree(command)) this.#gainedBytes += Math.max(0, this.memory - before);
     else if (before !== null) this.#writtenBytes += this.memory - before;
     this.#flushEvents();
+    if (command.op === 'setschedules') this.onSchedulesSet?.();
     return result;
   }
 
@@ -392,6 +396,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule. */
   agenda(now: number): Agenda {
     return agendaOf(this.#databases, this.#database.system, now, this.leadMs);
+  }
+
+  /** Returns up to `most` stored schedules that are due at the calendar time `now`. */
+  dueSchedules(now: number, most: number): DueSchedules {
+    return dueSchedules(this.#database.system, now, most);
   }
 
   tick({ time, at, version = KV_VERSION }: KvContext): void {

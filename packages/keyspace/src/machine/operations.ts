@@ -19,6 +19,7 @@ import { lockListingQueries } from '../types/locks/lock-listing.ts';
 import { waiterCommands, waiterQueries } from '../types/locks/waiters.ts';
 import { rateLimitCommands, rateLimitQueries } from '../types/rate-limits/operations.ts';
 import { scheduleCommands, scheduleQueries } from '../types/schedules/declared.ts';
+import { storedScheduleCommands, storedScheduleQueries } from '../types/schedules/stored.ts';
 import { setCommands, setQueries } from '../types/sets/operations.ts';
 import { sortedSetCommands, sortedSetQueries } from '../types/sorted-sets/operations.ts';
 import { deliveryCommands } from '../types/streams/delivery.ts';
@@ -70,6 +71,7 @@ const commands = [
   ...settleCommands,
   ...controlCommands,
   ...scheduleCommands,
+  ...storedScheduleCommands,
   ...rateLimitCommands,
   ...guardCommands,
   ...notificationCommands,
@@ -92,6 +94,7 @@ const queries = [
   ...lockListingQueries,
   ...jobQueries,
   ...scheduleQueries,
+  ...storedScheduleQueries,
   ...rateLimitQueries,
   ...scriptQueries,
 ] as const;

@@ -23,9 +23,10 @@ export type Priority = 'renewal' | 'completion' | 'normal';
 /**
  * How much of the memory reserve an operation may use. `draining` operations, by which workers and consumers empty a backlog, may use all of
  * it. `limited` operations may use only half, so that they cannot stop the draining. `counting` operations, whose keys often come from
- * requests, may use only a quarter, so that they cannot stop locks.
+ * requests, may use only a quarter, so that they cannot stop locks. The same holds for `bulk` operations, which the
+ * leader sends on its own for any number of stored schedules.
  */
-export type Reserve = 'counting' | 'limited' | 'draining';
+export type Reserve = 'bulk' | 'counting' | 'limited' | 'draining';
 
 /**
  * The facts about an operation that a client needs. A client must not load the rows, so `machine/client-facts.ts` repeats these facts, and

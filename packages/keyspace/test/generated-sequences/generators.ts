@@ -24,6 +24,7 @@ import {
   otherKey,
   rarely,
   record,
+  type Source,
   text,
   tuple,
   type Value,
@@ -278,6 +279,12 @@ const leasedQueue: Value<string> = ({ lease }) => lease.name;
 const id: Value<string> = ({ lease }) => lease.id;
 const token: Value<number> = ({ lease }) => lease.token;
 const lease = { name: leasedQueue, id, token };
+const extras = record({
+  priority: between(0, 2),
+  keepResultMs: delay,
+  timeLimitMs: delay,
+  backoff: optional(record({ delayMs: delay, maxDelayMs: delay, jitterPercent: count })),
+});
 const terms = record({ attempts: between(0, 2), leaseMs: delay, maxLostLeases: between(0, 2) });
 const jobKey = oneOf('', 'a', 'b');
 const jobKeys = list(jobKey, between(0, 3));
@@ -286,12 +293,7 @@ const addition = {
   name,
   delay,
   terms,
-  extras: record({
-    priority: between(0, 2),
-    keepResultMs: delay,
-    timeLimitMs: delay,
-    backoff: optional(record({ delayMs: delay, maxDelayMs: delay, jitterPercent: count })),
-  }),
+  extras,
   dedupUntil: oneOf('finished', 'started'),
   dedupMs: optional(duration),
   keys: jobKeys,
@@ -361,11 +363,52 @@ const declaration = {
 };
 const firing = { name, revision, at, next: occurrence };
 
+const missed = optional(tuple(groupTime, groupTime, oneOf(1, 100)));
+const overlap = oneOf('queue', 'skip', 'latest');
+const scheduleId = rarely(text, oneOf('a', 'a', 'b'));
+const randomId = rarely(text, oneOf('rand'));
+/** The stored schedule that the operation's batch is about. */
+const due = {
+  name: ({ due }: Source) => due.name,
+  id: ({ due }: Source) => due.id,
+  revision: ({ due }: Source) => due.record?.revision ?? 0,
+};
+const dueAt: Value<number> = ({ due }) => due.record?.next?.[0] ?? 0;
+
+const STORED_SCHEDULES = {
+  setschedules: {
+    name,
+    schedules: list(
+      record({
+        id: scheduleId,
+        spec: rarely(text, oneOf('s', 't')),
+        skipAfterMs: optional(delay),
+        terms,
+        extras,
+        payload: text,
+      }),
+    ),
+  },
+  deleteschedules: { name, ids: list(scheduleId) },
+  fireschedules: {
+    leadMs,
+    moves: list(record({ ...due, next: occurrence }), oneOf(0, 1, 1)),
+    firings: list(
+      record({ ...due, at: dueAt, next: occurrence, missed, overlap, random: randomId }),
+      between(0, 2),
+    ),
+    delays: list(record({ ...due, ms: count }), oneOf(0, 0, 1)),
+    bytes: oneOf(0, 100, 5_000),
+  },
+  runschedule: { name, id: either(oneOf(''), scheduleId), random: randomId },
+  storedschedules: { name, from: text, count },
+} satisfies Partial<Generators>;
+
 const SCHEDULES = {
   declare: declaration,
-  calendardeclare: { ...declaration, leadMs },
+  calendardeclare: { ...declaration, leadMs, replaces: optional(tuple(revision, optional(at))) },
   fire: firing,
-  calendarfire: { ...firing, leadMs },
+  calendarfire: { ...firing, leadMs, missed, overlap },
   unschedule: { name },
   schedule: { name },
 } satisfies Partial<Generators>;
@@ -401,6 +444,7 @@ export const GENERATORS: Generators = {
   ...RATE_LIMITS,
   ...JOBS,
   ...SCHEDULES,
+  ...STORED_SCHEDULES,
   ...SCRIPTS,
 };
 
@@ -420,5 +464,6 @@ export const FAMILIES: readonly (readonly [operations: Partial<Generators>, crea
   [RATE_LIMITS, ['limit']],
   [JOBS, ['addjobs', 'takejobs']],
   [SCHEDULES, ['declare']],
+  [STORED_SCHEDULES, ['setschedules', 'fireschedules']],
   [SCRIPTS, ['effects']],
 ];

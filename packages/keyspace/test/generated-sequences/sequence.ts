@@ -91,6 +91,7 @@ export class Sequence {
       source.leadMs = random.pick([0, 200, 86_400_000]);
       return { context, command: null, jumpMs, leadMs: source.leadMs };
     }
+    source.due = this.#machine.dueSchedules(Number.POSITIVE_INFINITY, 1).due[0] ?? source.due;
     const command = random.chance(0.15) ? this.#transaction() : this.#operation(random.pick(this.#commands));
     return {
       context,

@@ -2,6 +2,7 @@ import type { SimRandom } from '@smalti/simulator';
 import { type KvPlainCommand, type KvResult, streamId, Tag } from '../../src/index.ts';
 import { ID_BYTES } from '../../src/storage/entries/stream-format.ts';
 import { idIn } from '../../src/types/streams/id.ts';
+import type { DueSchedule } from '../../src/wire.ts';
 
 /** A job's lease, as a take operation returned it. */
 interface Lease {
@@ -27,6 +28,8 @@ export class Source {
   lease: Lease = { name: 'a', id: 'none', token: 1 };
   /** The revision and the next occurrence of the schedule that an earlier result showed. */
   schedule = { revision: 0, at: 0 };
+  /** The stored schedule that is due first. */
+  due: DueSchedule = { name: 'a', id: 'a', record: null, bytes: 0 };
   /** The ids of the stream entries that were delivered. */
   readonly entryIds = [0n];
   /** Generates a write that a script may issue. */

@@ -55,9 +55,9 @@ describe('the lead of group time over calendar time', () => {
 describe('the operations of a schedule', () => {
   const name = 'schedule:a';
   const declaration = { name, spec: 's', since: null, skipAfterMs: 10, next: [NOW + 1, 0] } as const;
-  const DECLARE = { op: 'calendardeclare', ...declaration, leadMs: LEAD_MS } as const;
+  const DECLARE = { op: 'calendardeclare', ...declaration, leadMs: LEAD_MS, replaces: null } as const;
   const firing = { name, revision: CONTEXT.time * 1_000, at: NOW + 1, next: [NOW + 2, 0] } as const;
-  const FIRE = { op: 'calendarfire', ...firing, leadMs: LEAD_MS } as const;
+  const FIRE = { op: 'calendarfire', ...firing, leadMs: LEAD_MS, missed: null, overlap: 'queue' } as const;
 
   function recordAfter(machine: KvMachine, command: KvCommand, context = CONTEXT): ScheduleView['record'] {
     const result = machine.apply(command, context);
@@ -67,11 +67,11 @@ describe('the operations of a schedule', () => {
   it.each([
     [
       DECLARE,
-      'e70a7363686564756c653a61017300010a000000000000000101505c18a3010000000000000000000000dd6d0000000000',
+      'e70a7363686564756c653a61017300010a000000000000000101505c18a3010000000000000000000000dd6d000000000000',
     ],
     [
       FIRE,
-      'e80a7363686564756c653a6100c8bfd51865060001505c18a30100000102505c18a3010000000000000000000000dd6d0000000000',
+      'e80a7363686564756c653a6100c8bfd51865060001505c18a30100000102505c18a3010000000000000000000000dd6d00000000000000',
     ],
   ])('keep their encoding: $op', (command, hex) => {
     expect(hexOf(kvCommands.encode(command))).toBe(hex);

@@ -16,13 +16,14 @@ const RESERVE_SHARE = 1 / 16;
 const MIN_RESERVE_BYTES = 4 * 1024 * 1024;
 
 /**
- * A row of the operation table names the first three kinds. The others are transactions: a `completing` one completes a job, and a
+ * A row of the operation table names the first four kinds. The others are transactions: a `completing` one completes a job, and a
  * `shrinking` one has not grown the state in a dry run.
  */
 type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking';
 
 /** The share of the reserve that each kind of command may use. */
 const SHARES: Readonly<Record<Kind, number>> = {
+  bulk: 1 / 4,
   counting: 1 / 4,
   limited: 1 / 2,
   draining: 1,

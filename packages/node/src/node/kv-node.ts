@@ -11,6 +11,7 @@ import { ClusterOverview } from '../overview/cluster-overview.ts';
 import { CommandTimes } from '../overview/command-times.ts';
 import type { DiskUse } from '../overview/view.ts';
 import { NodePlugins } from '../plugins/index.ts';
+import { serveSchedules } from '../schedules/schedule-service.ts';
 import {
   type AnyGroup,
   createMachine,
@@ -553,11 +554,14 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.checkpoints = store === null ? null : servedCheckpoints(group, store, platform);
     const archiver = this.checkpoints && this.archive?.serve(group, this.checkpoints);
     if (archiver) this.#closers.push(() => archiver.finish());
+    const schedules = serveSchedules(this as NodeService, platform);
+    if (schedules) this.#closers.push(async () => schedules.close());
     void broadcastEvents(group.events(), [
       this.overview,
       this.metrics,
       lastOpen,
       ...(archiver ? [archiver] : []),
+      ...(schedules ? [schedules] : []),
     ]);
     for (const done of this.#early) done();
     this.#online = new OnlineTracker(group, (online) => {

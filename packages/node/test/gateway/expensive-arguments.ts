@@ -56,6 +56,15 @@ export function expensiveArguments(
   const when = { nx: false, xx: false, gt: false, lt: false };
   const lock = { name, holder: 'holder', ttl: 1_000, permits: MAX };
   const job = { name, id: 'id', token: 1 };
+  const schedules = (payload: string) =>
+    times(1_000, (index) => ({
+      id: memberName(index),
+      spec: '\0'.repeat(1_024),
+      skipAfterMs: null,
+      terms: TERMS,
+      extras: { priority: 1, keepResultMs: 1, timeLimitMs: 1, backoff: null },
+      payload,
+    }));
   const ids = () => times(length, (index) => BigInt(index + 1) << 64n);
   const all = { key, from: 0n, to: 2n ** 128n - 1n };
   const consumer = { key, group: 'group', consumer: 'consumer' };
@@ -290,11 +299,40 @@ export function expensiveArguments(
     queuestats: () => [{ name }],
     queues: () => [{ after: null, scheduled: false }],
     declare: () => [{ name, spec: long(), since: null, skipAfterMs: null, next: null }],
-    calendardeclare: () => [{ name, spec: long(), since: null, skipAfterMs: null, next: null, leadMs: 0 }],
-    calendarfire: () => [{ name, revision: 1, at: 1, next: null, leadMs: 0 }],
+    calendardeclare: () => [
+      { name, spec: long(), since: null, skipAfterMs: null, next: null, leadMs: 0, replaces: null },
+    ],
+    calendarfire: () => [
+      { name, revision: 1, at: 1, next: null, leadMs: 0, missed: [1, 2, MAX], overlap: 'latest' },
+    ],
     fire: () => [{ name, revision: 1, at: 1, next: null }],
     unschedule: () => [{ name }],
     schedule: () => [{ name }],
+    setschedules: () => [
+      { name, schedules: schedules('') },
+      { name, schedules: schedules(long()).slice(0, 1) },
+    ],
+    deleteschedules: () => [{ name, ids: times(1_000, memberName) }],
+    fireschedules: () => [
+      {
+        leadMs: 0,
+        moves: [],
+        firings: times(1_000, (index) => ({
+          name,
+          id: memberName(index),
+          revision: 1,
+          at: 1,
+          next: null,
+          missed: null,
+          overlap: 'latest',
+          random: 'rand',
+        })),
+        delays: [],
+        bytes: MAX,
+      },
+    ],
+    runschedule: () => [{ name, id: memberName(0), random: 'rand' }],
+    storedschedules: () => [{ name, from: '', count: MAX }],
     limit: () => [
       { name, key: long(), how: 'consume', cost: MAX, limit: MAX, windowMs: 2 ** 50, window: null },
     ],

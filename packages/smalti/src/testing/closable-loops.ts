@@ -42,7 +42,7 @@ export class ClosableLoops {
   }
 
   #trackMethods(owner: object): object {
-    mapResults(owner, LOOPS, (loop) => this.#untilClosed(loop));
+    mapResults(owner, LOOPS, (loop) => Object.assign(this.#untilClosed(loop), storedOf(loop)));
     mapResults(owner, STREAMS, (stream) =>
       stream instanceof Promise ? stream.then((each) => this.#trackStream(each)) : this.#trackStream(stream),
     );
@@ -78,4 +78,10 @@ function mapResults(owner: object, names: readonly string[], map: (result: unkno
     const value: Method = (...args) => map(method.apply(owner, args));
     Object.defineProperty(owner, name, { value, writable: true, configurable: true });
   }
+}
+
+/** Returns the property of the promise of `schedule`, which its replacement must have too. */
+function storedOf(loop: unknown): { readonly stored?: unknown } {
+  const { stored } = loop as { readonly stored?: unknown };
+  return stored === undefined ? {} : { stored };
 }

@@ -1,7 +1,6 @@
 import type { Bug } from '@smalti/simulation/plant';
 import { foundBy } from '../found-by.ts';
 
-const SCHEDULES = 'packages/keyspace/src/types/schedules/declared.ts';
 const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 
 /** The models report a difference with a failed assertion. No other error counts. */
@@ -13,10 +12,8 @@ const errorOf = (test: Promise<unknown>) =>
   );
 const queue = (seed: number) =>
   errorOf(import('./queue-run.ts').then(({ QueueRun }) => new QueueRun(seed).run()));
-const schedules = (seed: number) =>
-  errorOf(import('./schedule-run.ts').then(({ runSchedules }) => runSchedules(seed)));
 
-/** Bugs in the state machine of queues and schedules, which the model tests must find. */
+/** Bugs in the state machine of queues, which the model tests must find. */
 export const BUGS: readonly Bug[] = [
   ...foundBy(queue, ASSERTION, {
     'index-at-version-3': { what: 'Every lease is indexed', marks: { 'indexes-lease': 'true' } },
@@ -118,27 +115,6 @@ export const BUGS: readonly Bug[] = [
       file: 'packages/keyspace/src/types/jobs/rate-log.ts',
       find: 'this.#time - this.#windowMs + 1',
       replace: 'this.#time - (this.#time % this.#windowMs)',
-    },
-  }),
-  ...foundBy(schedules, ASSERTION, {
-    'fire-without-revision': {
-      what: "A late fire installs an old declaration's occurrence",
-      file: SCHEDULES,
-      find: 'record?.revision === revision && record.next',
-      replace: 'record?.next',
-    },
-    'redeclaration-resets-next': {
-      what: 'A restart loses an overdue occurrence',
-      file: SCHEDULES,
-      find: 'if (!isChange && ',
-      replace:
-        'if (record?.spec === spec && next !== null && next[0] > now) store(queue, { ...record, next });\n  if (!isChange && ',
-    },
-    'declares-the-past': {
-      what: 'A late declaration repeats an occurrence',
-      file: SCHEDULES,
-      find: 'next !== null && next[0] <= Math.max(now, correction?.after ?? 0)',
-      replace: 'false',
     },
   }),
 ];

@@ -215,9 +215,7 @@ export const BUGS: readonly Bug[] = [
     },
     'fires-without-comparing': {
       what: 'Each process enqueues the occurrence',
-      file: 'packages/keyspace/src/types/schedules/declared.ts',
-      find: ' && record.next?.[0] === at',
-      replace: '',
+      marks: { 'fires-pending-occurrence': 'at' },
       symptom: /has two jobs/,
     },
     'limiter-allows-one-more': {

@@ -1,7 +1,8 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { QueueRun } from '../../src/job-model/queue-run.ts';
-import { runSchedules } from '../../src/job-model/schedule-run.ts';
+import { CronRun } from '../../src/schedule-model/cron-run.ts';
+import { runSchedules } from '../../src/schedule-model/schedule-run.ts';
 
 const SEEDS = Array.from({ length: THOROUGH ? 300 : 10 }, (_, i) => i + 1);
 
@@ -19,5 +20,13 @@ describe('the state machine', () => {
     timeout: 300_000,
   }, () => {
     for (const seed of SEEDS) expect(runSchedules(seed)).toBeGreaterThan(5);
+  });
+
+  it('runs declared and stored schedules by their policies, through changes, failovers and wrong clocks', {
+    timeout: 300_000,
+  }, () => {
+    const seeds = THOROUGH ? SEEDS : SEEDS.slice(0, 4);
+    const reached = new Set(seeds.flatMap((seed) => [...new CronRun(seed).run()]));
+    expect([...reached].sort().join()).toBe('blocked,changed,corrected,declared,missed,replaced,stored');
   });
 });

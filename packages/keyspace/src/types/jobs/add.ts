@@ -6,12 +6,13 @@ import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { newToken } from '../../operation/system/token.ts';
 import { needs } from '../../operation/touches.ts';
 import { FALLBACKS } from '../fallbacks.ts';
+import { DECLARED, DECLARED_KEY } from '../schedules/run-note.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG } from './fields.ts';
 import { MAX_TRACE_BYTES, NO_NOTES } from './job-notes.ts';
 import { type JobTerms, MAX_JOB_KEY_BYTES, MAX_PRIORITY, NO_TERMS } from './job-options.ts';
 import { jobId, jobText, NO_HEADER, RANDOM_ID_BYTES, randomJobId } from './job-record.ts';
-import { MAX_QUEUE_NAME_BYTES } from './queue-keys.ts';
+import { MAX_QUEUE_NAME_BYTES, SCHEDULE_QUEUE_PREFIX } from './queue-keys.ts';
 import { StoredQueue } from './stored-queue.ts';
 
 const KEY_TOO_LONG = error(
@@ -24,6 +25,12 @@ const TRACE_TOO_LONG = error(`ERR the trace context of a job has at most ${MAX_T
 /** The memory of a job's notes, apart from their texts. */
 const NOTES_BYTES = 64;
 
+/** Returns true if the queue's jobs must get the key of its declared schedule, so that a job which is put by hand overlaps no run. */
+function isScheduled(system: Database, queue: StoredQueue): boolean {
+  const mayBe = system.version >= 5 && queue.name.startsWith(SCHEDULE_QUEUE_PREFIX);
+  return mayBe && queue.part('schedule').text(DECLARED) !== undefined;
+}
+
 /** Adds jobs that are stored only in the `jobs` collection, without a secondary index. Returns the token from which their ids are made. */
 function putPlain(
   system: Database,
@@ -35,6 +42,12 @@ function putPlain(
   const token = newToken(system);
   const header = { ...NO_HEADER, terms };
   const queue = new StoredQueue(system, name);
+  if (isScheduled(system, queue)) {
+    const job = { token: 0, attempt: 0, header: { ...header, isTracked: true, key: DECLARED_KEY } };
+    for (const [place, payload] of payloads.entries())
+      queue.enqueue({ ...job, id: jobId(token, place), payload }, system.time + delay);
+    return token;
+  }
   if (delay > 0) queue.wakeAt(system.time + delay);
   queue.jobs.change((jobs) => {
     for (const [place, payload] of payloads.entries()) {
@@ -124,6 +137,7 @@ export function addJobs(system: Database, command: Addition, run = ''): KvResult
     at === null ? 0 : Number(/* mark: job-date */ groupTimeOf(system, at)),
   );
   const shared = { ...NO_HEADER, isTracked: true, dedupEndsAtStart: dedupUntil === 'started', terms, extras };
+  const sharedKey = isScheduled(system, queue) ? DECLARED_KEY : undefined;
   const members = payloads.map((payload, place): KvScored => {
     const newId = random === '' ? jobId(token, place) : randomJobId(token + place, random, place);
     const dedupKey = dedupKeys[place] ?? '';
@@ -133,7 +147,11 @@ export function addJobs(system: Database, command: Addition, run = ''): KvResult
     const holder = id !== newId && replaces && dedupMs === null ? queue.find(id) : null;
     const replaced = holder?.header.dedupEndsAtStart ? holder : null;
     if (id !== newId && replaced?.header.dedupKey !== dedupKey) return { member: id, score: 0, value: null };
-    const header = { ...shared, key: keys[place] ?? '', dedupKey: dedupMs === null ? dedupKey : '' };
+    const header = {
+      ...shared,
+      key: sharedKey ?? keys[place] ?? '',
+      dedupKey: dedupMs === null ? dedupKey : '',
+    };
     const job = { id, token: 0, attempt: 0, header, payload };
     if (replaced === null) queue.enqueue(job, due);
     else queue.replace(replaced, job, due);

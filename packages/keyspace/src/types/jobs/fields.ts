@@ -10,7 +10,7 @@ export const TOO_MANY_IDS = error(`ERR a request can name at most ${MAX_JOBS_PER
 export const milliseconds = position;
 
 /** An object whose properties are encoded in the order of `fields`. */
-function record<Fields extends Readonly<Record<string, Field<unknown>>>>(
+export function record<Fields extends Readonly<Record<string, Field<unknown>>>>(
   fields: Fields,
 ): Field<{ readonly [Name in keyof Fields]: ValueOf<Fields[Name]> }> {
   const named = Object.entries(fields);

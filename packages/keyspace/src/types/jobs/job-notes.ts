@@ -48,10 +48,14 @@ export function notesIn(text: string | null | undefined): JobNotes {
 }
 
 export function withError(notes: JobNotes, { attempt, time, reason }: FailedAttemptView): JobNotes {
-  let end = Math.min(reason.length, MAX_ERROR_BYTES);
+  const error = { attempt, time, reason: shortReason(reason, MAX_ERROR_BYTES) };
+  return { ...notes, errors: [...notes.errors, error].slice(-MAX_ERRORS) };
+}
+
+export function shortReason(reason: string, maxBytes: number): string {
+  let end = Math.min(reason.length, maxBytes);
   // The reason is UTF-8, and must not end within a character.
   while (end > 0 && (reason.charCodeAt(end) & 0xc0) === 0x80) end--;
   // A slice would keep the whole reason in memory, so copy the characters.
-  const error = { attempt, time, reason: [...reason.slice(0, end)].join('') };
-  return { ...notes, errors: [...notes.errors, error].slice(-MAX_ERRORS) };
+  return [...reason.slice(0, end)].join('');
 }

@@ -5,7 +5,7 @@ import type { KvResult, KvScored } from '../../operation/result.ts';
 import { keysWithPrefix } from '../../operation/system/keys-with-prefix.ts';
 import { needs, type OwnNames, touchesAll } from '../../operation/touches.ts';
 import { memberAt, scoreOrder } from '../../storage/entries/number-text.ts';
-import { scheduleRecordOf } from '../schedules/declared.ts';
+import { scheduleWithRuns } from '../schedules/declared.ts';
 import { scored } from '../sorted-sets/member.ts';
 import { TOO_MANY_IDS } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
@@ -252,7 +252,8 @@ function viewOfQueue(system: Database, name: string): QueueView {
     bytes: ALL_PARTS.reduce((sum, part) => sum + (system.memoryOf(queueKey(part, name)) ?? 0), 0),
     counters: queue.history.counters,
     settings: { ...settings, isPaused: settings.isPaused || settings.pausedUntil > 0 },
-    schedule: scheduleRecordOf(queue),
+    schedule: scheduleWithRuns(queue),
+    schedules: queue.part('timetable').size || undefined,
   };
 }
 
@@ -291,7 +292,15 @@ const queuestats = defineQuery({
 });
 
 /** A queue is listed while one of these collections exists. */
-const LISTED_PARTS: readonly QueuePart[] = ['jobs', 'suspects', 'dead', 'settings', 'counters', 'schedule'];
+const LISTED_PARTS: readonly QueuePart[] = [
+  'jobs',
+  'suspects',
+  'dead',
+  'settings',
+  'counters',
+  'schedule',
+  'timetable',
+];
 
 /**
  * Returns the `QueueView`s of the next queues after the name `after`, optionally only for queues that have a schedule. The last page is

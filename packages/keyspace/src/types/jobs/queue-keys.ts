@@ -39,8 +39,14 @@ export const QUEUE_PARTS = {
   outcomes: ['o', 'hash'],
   events: ['e', 'hash'],
   counters: ['n', 'hash'],
-  /** The cron schedule that feeds the queue. */
+  /** The declared schedule that feeds the queue. */
   schedule: ['c', 'hash'],
+  /** The record of each stored schedule, and the job that its occurrences copy. */
+  timetable: ['T', 'hash'],
+  templates: ['P', 'hash'],
+  /** `RunLog` describes this collection and the next. */
+  runs: ['R', 'hash'],
+  unfinished: ['W', 'hash'],
 } as const;
 
 /** The name of a schedule's queue is this prefix followed by the name of the schedule. */

@@ -1,6 +1,7 @@
 import type { Database } from '../../operation/database.ts';
 import type { KvScored } from '../../operation/result.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
+import { RunLog } from '../schedules/run-log.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, setAlarm } from './alarms.ts';
 import { DedupKeys } from './dedup-keys.ts';
@@ -72,6 +73,10 @@ export class StoredQueue {
 
   get rate(): RateLog {
     return new RateLog(this.part('rate'), this.time, this.settings);
+  }
+
+  get runs(): RunLog {
+    return new RunLog((part) => this.part(part), this.time);
   }
 
   get dedup(): DedupKeys {
@@ -441,6 +446,9 @@ export class StoredQueue {
 
   #record(type: 'completed' | 'failed' | 'dead' | 'cancelled', job: JobRecord, reason: string): void {
     const { history } = this;
+    // Every job of a schedule has a key.
+    const run = job.header.key === '' ? '' : this.notesOf(job.id).run;
+    if (type !== 'failed' && run !== '') this.runs.ended(run, job.id, type, reason);
     if (this.settings.recordsEvents) history.addEvent(type, job, reason);
     if (/* mark: skips-counters */ !job.header.isTracked || type === 'cancelled') return;
     // If a job moves to the dead-letter queue while it is not leased, its last failure has already been counted.

@@ -1,28 +1,32 @@
 import type { Database } from '../../operation/database.ts';
-import { float, optional, position, text, tuple } from '../../operation/fields.ts';
+import { oneOf, optional, position, text, tuple } from '../../operation/fields.ts';
 import { defineCommand, defineQuery } from '../../operation/operation.ts';
 import { error, type KvResult, NO, YES } from '../../operation/result.ts';
 import { loggedLead } from '../../operation/system/calendar.ts';
 import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { newToken, tokenIn, tokenText } from '../../operation/system/token.ts';
-import { needs, type OwnNames } from '../../operation/touches.ts';
+import { needs } from '../../operation/touches.ts';
 import { expiryOf, textOf } from '../../storage/values/item.ts';
 import { milliseconds, NAME_TOO_LONG } from '../jobs/fields.ts';
-import { jobId, NO_HEADER } from '../jobs/job-record.ts';
 import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
 import { StoredQueue } from '../jobs/stored-queue.ts';
+import { feedsQueue, INVALID_SPEC, isValidSpec, occurrence, stretch } from './fields.ts';
+import { type Firing, isOutdated, runOccurrence } from './firing.ts';
+import { DECLARED } from './run-note.ts';
 import {
-  alreadyRunUntil,
+  corrected,
   correctionOf,
   DECLARATION_MS,
-  lastRunOf,
+  type Fired,
   type Occurrence,
+  OVERLAPS,
   type ScheduleRecord,
   type ScheduleView,
+  type WithRuns,
 } from './views.ts';
 
 /*
- * A schedule feeds the queue of the same name. The machine knows no time zones: processes compute the occurrences, and the machine accepts each
+ * A declared schedule feeds the queue of the same name. The machine knows no time zones: processes compute the occurrences, and the machine accepts each
  * one once, by a compare-and-set on the record.
  *
  * The hash holds the record as JSON, and one expiring field for each declaration that a process keeps refreshing. That field holds a token
@@ -30,26 +34,21 @@ import {
  * effect when the newer declaration has lapsed. Processes remember the token, so a declaration that lapses in an outage keeps its age.
  */
 
-const RECORD_FIELD = '';
-const MAX_SPEC_BYTES = 1_024;
+const RECORD_FIELD = DECLARED;
 const MAX_DECLARATIONS = 64;
-/** All jobs of a schedule have the same concurrency key, so its runs do not overlap. */
-const RUN_HEADER = { ...NO_HEADER, isTracked: true, key: 'schedule' };
 
-const INVALID_SPEC = error(`ERR the declaration of a schedule has 1 to ${MAX_SPEC_BYTES} bytes`);
 const TOO_MANY_DECLARATIONS = error(
   `ERR a schedule has at most ${MAX_DECLARATIONS} different declarations at a time`,
 );
 
-const occurrence = optional(tuple(milliseconds, float));
-
-const feedsQueue = ({ name }: { readonly name: string }): OwnNames => [
-  ['put', name],
-  ['work', name],
-];
-
 export function scheduleRecordOf(queue: StoredQueue): ScheduleRecord | null {
   return JSON.parse(queue.part('schedule').text(RECORD_FIELD) ?? 'null');
+}
+
+export function scheduleWithRuns(queue: StoredQueue): WithRuns<ScheduleRecord> | null {
+  const record = scheduleRecordOf(queue);
+  const runs = record === null ? [] : queue.runs.recent(DECLARED);
+  return record && { ...record, runs: runs.length === 0 ? undefined : runs };
 }
 
 /** Fields that are undefined are left out, so a record of machine version 4 has only the first five. */
@@ -76,38 +75,15 @@ export function declarationsOf(queue: StoredQueue): ScheduleView['declarations']
     .map(([spec, item]) => ({ spec, since: tokenIn(textOf(item)), until: Number(expiryOf(item)) }));
 }
 
-function answer(system: Database, queue: StoredQueue): KvResult {
+function answer(system: Database, queue: StoredQueue, fired?: Fired): KvResult {
   const view: ScheduleView = {
     time: queue.time,
     leadMs: loggedLead(system) ?? undefined,
     record: scheduleRecordOf(queue),
     declarations: declarationsOf(queue),
+    fired,
   };
   return { kind: 'value', value: JSON.stringify(view) };
-}
-
-/**
- * Enqueues the job of the occurrence `at`, and returns the record with that occurrence as its last.
- *
- * The occurrence is skipped if it is more than `skipAfterMs` late, or if it is late and ran before the clocks were set back.
- */
-function runOccurrence(
-  system: Database,
-  queue: StoredQueue,
-  record: ScheduleRecord,
-  at: number,
-  now: number,
-): ScheduleRecord {
-  const { skipAfterMs } = record;
-  const ranUntil = alreadyRunUntil(record, at, now);
-  if (ranUntil !== null || (skipAfterMs !== null && now - at > skipAfterMs))
-    return { ...record, last: at, lastRun: system.version < 5 ? undefined : (ranUntil ?? lastRunOf(record)) };
-  const id = jobId(newToken(system), 0);
-  queue.enqueue(
-    { id, token: 0, attempt: 0, header: RUN_HEADER, payload: `{"scheduledAt":${at}}` },
-    queue.time,
-  );
-  return { ...record, last: at, lastRun: undefined };
 }
 
 /** Returns the fields that record whether an operation at `time` computed in calendar time or in group time. */
@@ -118,11 +94,6 @@ function timeBasis(
 ): Pick<ScheduleRecord, 'leadMs' | 'sharedAt'> {
   const isShared = leadMs === undefined && (record?.leadMs ?? record?.sharedAt) !== undefined;
   return { leadMs, sharedAt: isShared ? time : undefined };
-}
-
-/** Returns true if the process computed its occurrences by a lead that no longer applies. Its command then changes no record. */
-function isOutdated(system: Database, leadMs: number | undefined): boolean {
-  return leadMs !== undefined && leadMs !== (loggedLead(system) ?? 0);
 }
 
 function keepDeclared(queue: StoredQueue, spec: string, since: number): void {
@@ -139,6 +110,8 @@ interface Declaration {
   readonly next: Occurrence | null;
   /** Absent if the process computes in group time. */
   readonly leadMs?: number;
+  /** The revision and the next occurrence of the other declaration's record, from which `next` was computed. */
+  readonly replaces?: readonly [revision: number, nextAt: number | null] | null;
 }
 
 /** Refreshes a declaration, and returns its token. */
@@ -163,32 +136,37 @@ function refresh(system: Database, queue: StoredQueue, { spec, since }: Declarat
 
 /** Starts the newest declaration at `next`, if the record has another declaration or the calendar was corrected. */
 function start(system: Database, queue: StoredQueue, token: number, declaration: Declaration): void {
-  const { spec, skipAfterMs, next, leadMs } = declaration;
+  const { spec, skipAfterMs, next, leadMs, replaces } = declaration;
   const now = queue.time - (leadMs ?? 0);
   let record = scheduleRecordOf(queue);
   const correction = leadMs === undefined ? null : correctionOf(record, leadMs, queue.time);
   const isChange = record?.spec !== spec;
   if (!isChange && !correction?.isDue) return;
-  if (next !== null && next[0] <= Math.max(now, correction?.after ?? 0)) return;
-  if (record !== null && correction?.isLarge) {
-    const ranUntil = Math.max(record.ranUntil ?? 0, lastRunOf(record) ?? 0);
-    record = { ...record, last: null, lastRun: undefined, ranUntil };
-  }
+  const isReplacement = record !== null && isChange && replaces !== undefined;
+  if (isReplacement && /* mark: replaces-other-record */ !isAsSeen(record, replaces)) return;
+  // Only a command that names the record which it replaces can start in the past. Any other may be a late duplicate.
+  const earliest = Math.max(isReplacement ? 0 : now, correction?.after ?? 0);
+  if (next !== null && /* mark: starts-too-early */ next[0] <= earliest) return;
+  if (record !== null && correction !== null) record = corrected(record, correction);
   const basis = timeBasis(record, leadMs, queue.time);
   if (record !== null && !isChange) {
     const isEarlier = next !== null && (record.next === null || next[0] < record.next[0]);
     store(queue, { ...record, next: isEarlier ? next : record.next, ...basis });
     return;
   }
-  if (record?.next != null && record.next[0] <= now)
-    record = runOccurrence(system, queue, record, record.next[0], now);
+  if (!isReplacement && record?.next != null && record.next[0] <= now)
+    ({ record } = runOccurrence(system, queue, DECLARED, record, { at: record.next[0] }, now));
   store(queue, { last: null, ...record, revision: token, spec, skipAfterMs, next, ...basis });
+}
+
+function isAsSeen(record: ScheduleRecord | null, seen: Declaration['replaces']): boolean {
+  return seen != null && record?.revision === seen[0] && (record.next?.[0] ?? null) === seen[1];
 }
 
 function runDeclare({ system }: Database, declaration: Declaration): KvResult {
   const { name, spec, leadMs } = declaration;
   if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
-  if (spec === RECORD_FIELD || spec.length > MAX_SPEC_BYTES) return INVALID_SPEC;
+  if (!isValidSpec(spec)) return INVALID_SPEC;
   const queue = new StoredQueue(system, name);
   const fields = queue.part('schedule');
   if (fields.text(spec) === undefined && fields.size > MAX_DECLARATIONS) return TOO_MANY_DECLARATIONS;
@@ -198,27 +176,28 @@ function runDeclare({ system }: Database, declaration: Declaration): KvResult {
   return answer(system, queue);
 }
 
-interface Firing {
+interface DeclaredFiring extends Firing {
   readonly name: string;
   readonly revision: number;
-  readonly at: number;
   readonly next: Occurrence | null;
   /** Absent if the process computes in group time. */
   readonly leadMs?: number;
 }
 
-function runFire({ system, time }: Database, { name, revision, at, next, leadMs }: Firing): KvResult {
+function runFire({ system, time }: Database, firing: DeclaredFiring): KvResult {
+  const { name, revision, at, next, leadMs } = firing;
   const queue = new StoredQueue(system, name);
-  const record = scheduleRecordOf(queue);
+  const found = scheduleRecordOf(queue);
   const now = time - (leadMs ?? 0);
-  const isCurrent = record?.revision === revision && record.next?.[0] === at && !isOutdated(system, leadMs);
-  if (isCurrent && at <= now && (next === null || next[0] > at))
-    store(queue, {
-      ...runOccurrence(system, queue, record, at, now),
-      next,
-      ...timeBasis(record, leadMs, time),
-    });
-  return answer(system, queue);
+  const isCurrent =
+    found !== null &&
+    /* mark: fires-same-revision */ found.revision === revision &&
+    /* mark: fires-pending-occurrence */ found.next?.[0] === at &&
+    !isOutdated(system, leadMs);
+  if (!isCurrent || at > now || (next !== null && next[0] <= at)) return answer(system, queue);
+  const { record, fired } = runOccurrence(system, queue, DECLARED, found, firing, now);
+  store(queue, { ...record, next, ...timeBasis(found, leadMs, time) });
+  return answer(system, queue, leadMs === undefined ? undefined : fired);
 }
 
 const declarationFields = {
@@ -240,7 +219,7 @@ const declare = defineCommand({
   number: 217,
   since: 4,
   touches: feedsQueue,
-  grows: true,
+  reserve: () => 'limited',
   step: false,
   batches: false,
   fields: declarationFields,
@@ -251,16 +230,23 @@ const declare = defineCommand({
 /**
  * Like `declare`, in the calendar time that `leadMs` gives. If the calendar has moved back, it also moves the next occurrence back to
  * `next`, as far as `correctionOf` allows.
+ *
+ * It replaces another declaration only if that record is still as `replaces` states. `next` may then be in the past, and is fired like any
+ * overdue occurrence. An overdue occurrence of the old declaration is not enqueued: the process passes it as `next`.
  */
 const calendardeclare = defineCommand({
   op: 'calendardeclare',
   number: 231,
   since: 5,
   touches: feedsQueue,
-  grows: true,
+  reserve: () => 'limited',
   step: false,
   batches: false,
-  fields: { ...declarationFields, leadMs: milliseconds },
+  fields: {
+    ...declarationFields,
+    leadMs: milliseconds,
+    replaces: optional(tuple(position, optional(milliseconds))),
+  },
   events: null,
   run: runDeclare,
 });
@@ -274,7 +260,7 @@ const fire = defineCommand({
   number: 218,
   since: 4,
   touches: feedsQueue,
-  grows: true,
+  reserve: () => 'limited',
   step: false,
   batches: false,
   fields: firingFields,
@@ -282,16 +268,16 @@ const fire = defineCommand({
   run: runFire,
 });
 
-/** Like `fire`, in the calendar time that `leadMs` gives. */
+/** Like `fire`, in the calendar time that `leadMs` gives. `Firing` describes the further fields. */
 const calendarfire = defineCommand({
   op: 'calendarfire',
   number: 232,
   since: 5,
   touches: feedsQueue,
-  grows: true,
+  reserve: () => 'limited',
   step: false,
   batches: false,
-  fields: { ...firingFields, leadMs: milliseconds },
+  fields: { ...firingFields, leadMs: milliseconds, missed: stretch, overlap: oneOf(OVERLAPS) },
   events: null,
   run: runFire,
 });
@@ -307,9 +293,11 @@ const unschedule = defineCommand({
   fields: { name: text },
   events: null,
   run({ system }, { name }) {
-    const fields = new StoredQueue(system, name).part('schedule');
+    const queue = new StoredQueue(system, name);
+    const fields = queue.part('schedule');
     if (fields.size === 0) return NO;
     fields.clear();
+    queue.runs.forget(DECLARED);
     return YES;
   },
 });

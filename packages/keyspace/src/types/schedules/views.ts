@@ -27,6 +27,78 @@ export interface ScheduleRecord {
   readonly ranUntil?: number | undefined;
 }
 
+/** The record of a stored schedule. Its `revision` changes with its `spec`. */
+export interface StoredScheduleRecord extends ScheduleRecord {
+  /** The group time at which the schedule was first set. */
+  readonly createdAt: number;
+  /** The group time at which `spec` was set, until the leader has computed `next` from it. */
+  readonly changedAt?: number | undefined;
+}
+
+/** What happens to an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
+export const OVERLAPS = ['queue', 'skip', 'latest'] as const;
+
+export type Overlap = (typeof OVERLAPS)[number];
+
+/** Consecutive occurrences. Counting stops at {@link MAX_COUNTED_OCCURRENCES}. */
+export type Stretch = readonly [first: number, last: number, count: number];
+
+export const MAX_COUNTED_OCCURRENCES = 100;
+
+/** The effects of a firing that deserve a warning. */
+export interface Fired {
+  /** The number of occurrences that got no job of their own, because they were missed. */
+  readonly missed: number;
+  /** The number of occurrences that were skipped or replaced because of `overlap`. */
+  readonly overlapped: number;
+  /** The number of the schedule's runs that have not ended. */
+  readonly unfinished: number;
+}
+
+export const RUN_OUTCOMES = ['completed', 'dead', 'cancelled', 'skipped'] as const;
+
+/** A run that has ended, or consecutive occurrences that were skipped for the same reason. */
+export interface RunView {
+  readonly outcome: (typeof RUN_OUTCOMES)[number];
+  /** The first and the last occurrence. They differ only for skipped occurrences. */
+  readonly first: number;
+  readonly last: number;
+  readonly count: number;
+  /** True if there were more occurrences than `count`. */
+  readonly isCapped: boolean;
+  /** The group time at which the run ended, or at which the last occurrence was skipped. */
+  readonly time: number;
+  /** Empty for skipped occurrences. */
+  readonly jobId: string;
+  /** Why the job died, or `missed` or `overlap` for skipped occurrences. */
+  readonly reason: string;
+}
+
+/** A schedule's record with its recent runs, newest first. A schedule has no `runs` before machine version 5. */
+export type WithRuns<Record> = Record & { readonly runs?: readonly RunView[] | undefined };
+
+export interface StoredSchedulePage {
+  readonly time: number;
+  readonly leadMs: number;
+  readonly schedules: readonly WithRuns<StoredScheduleRecord & { readonly id: string }>[];
+  /** The id at which the next page starts; null after the last. */
+  readonly next: string | null;
+}
+
+/** A stored schedule that needs the leader's attention. */
+export interface DueSchedule {
+  /** The name of its queue. */
+  readonly name: string;
+  readonly id: string;
+  /** Null if the queue was deleted. */
+  readonly record: StoredScheduleRecord | null;
+  /** The bytes that a firing copies. */
+  readonly bytes: number;
+}
+
+export const MAX_SCHEDULES_PER_ENTRY = 1_000;
+export const MAX_SCHEDULE_VALUE_BYTES = 1024 * 1024;
+
 export interface ScheduleView {
   readonly time: number;
   /** How far `time` is ahead of calendar time. It is absent until the leader has logged a lead, which needs machine version 5. */
@@ -34,6 +106,8 @@ export interface ScheduleView {
   readonly record: ScheduleRecord | null;
   /** The declarations that processes have refreshed recently, newest first. `since` is the token that orders them. */
   readonly declarations: readonly { readonly spec: string; readonly since: number; readonly until: number }[];
+  /** Set in the result of the `calendarfire` that the group accepted. */
+  readonly fired?: Fired | undefined;
 }
 
 /** A declaration of a schedule lapses after this long without a refresh. */
@@ -83,4 +157,11 @@ export function correctionOf(record: ScheduleRecord | null, leadMs: number, time
     time < Math.max(record.next[0], record.sharedAt) + ABANDONED_MS;
   const after = record === null || isLarge ? 0 : (lastRunOf(record) ?? 0);
   return { ms, isLarge, isDue: ms > 0 && !isContested, after };
+}
+
+/** Returns the record from which a schedule continues after a correction. After a large one, it no longer knows a last occurrence. */
+export function corrected<Record extends ScheduleRecord>(record: Record, { isLarge }: Correction): Record {
+  if (!isLarge) return record;
+  const ranUntil = Math.max(record.ranUntil ?? 0, lastRunOf(record) ?? 0);
+  return { ...record, last: null, lastRun: undefined, ranUntil };
 }

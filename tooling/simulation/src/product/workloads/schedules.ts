@@ -1,42 +1,102 @@
+import { SmaltiError } from '@smalti/core';
+import type { App } from '../app.ts';
 import { statusOf } from '../cluster.ts';
 import type { Workload } from '../plan.ts';
 
 const PERIOD_MS = 5_000;
 const EXPRESSION = '*/5 * * * * *';
+/** The expressions between which a schedule changes. They share some occurrences. */
+const CHANGING = ['*/4 * * * * *', '*/6 * * * * *', '10 * * * * *'];
+const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 const GRACE_MS = 600_000;
+const PATIENT = { leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
 /** After the clocks were set back by more than this, the manual allows occurrences to repeat. */
 const MAX_CORRECTION_MS = 3 * 3_600_000;
 
-/** Declares one schedule in every process. */
+/**
+ * Runs a declared and a stored schedule that never change, and two more that do: each process declares its own version of one, so that every
+ * restart is a deploy or a rollback, and sets the other again and again. A fifth schedule is also run by hand.
+ */
 export const workload: Workload = {
   create(cluster) {
     const { world, prefix } = cluster;
-    /** The job of each occurrence. */
-    const jobs = new Map<number, string>();
-    const options = { graceMs: GRACE_MS, leaseMs: 5_000, attempts: 1_000, maxLostLeases: 1_000 };
+    /** The job of each occurrence, by schedule. */
+    const jobs = new Map<string, Map<number, string>>();
+    const [requested, ran] = [new Set<string>(), new Set<string>()];
+    let isStored = false;
+    const digestsOf = ({ smalti }: App) => smalti.queue<string>(`${prefix}digests`, PATIENT);
+
+    const run = async (app: App, schedule: string, id: string, scheduledAt: Date): Promise<void> => {
+      const known = jobs.get(schedule) ?? new Map<number, string>();
+      const earlier = known.get(scheduledAt.getTime()) ?? id;
+      if (earlier !== id && cluster.maxClockErrorMs <= MAX_CORRECTION_MS)
+        world.fail(
+          'one-job-per-occurrence',
+          `${scheduledAt.toISOString()} of ${schedule} has the jobs ${earlier} and ${id}`,
+        );
+      jobs.set(schedule, known.set(scheduledAt.getTime(), id));
+      world.count('call occurrence');
+      await app.sleep(app.random.between(0, 300));
+    };
+    const declare = (app: App, name: string, expression: string, options: object) =>
+      app.smalti.schedule(prefix + name, expression, { ...PATIENT, ...options }, ({ id, value }) =>
+        run(app, name, id, value.scheduledAt),
+      );
+    const work = (app: App) =>
+      digestsOf(app).work(
+        async ({ id, value, schedule }) => {
+          if (schedule?.id !== value)
+            world.fail('one-job-per-occurrence', `a job of ${schedule?.id} has the value ${value}`);
+          else if (value === 'by hand') ran.add(id);
+          else await run(app, value, id, schedule.scheduledAt);
+        },
+        { concurrency: 3 },
+      );
+    const store = async (app: App): Promise<void> => {
+      const { schedules } = digestsOf(app);
+      const entryOf = (id: string, expression: string, options: object) => ({
+        id,
+        value: id,
+        expression,
+        ...options,
+      });
+      try {
+        await schedules.setAll([
+          entryOf('stored', EXPRESSION, { graceMs: GRACE_MS }),
+          entryOf('stored and changing', app.random.pick(CHANGING), { overlap: app.random.pick(OVERLAPS) }),
+          entryOf('by hand', EXPRESSION, { overlap: 'latest' }),
+        ]);
+        isStored = true;
+        requested.add(`${(await schedules.runNow('by hand')).id}`);
+      } catch (error) {
+        if (!(error instanceof SmaltiError && error.message.includes('needs version 5'))) throw error;
+      }
+    };
+    const missingIn = (schedule: string, end: number): string | null => {
+      const known = jobs.get(schedule);
+      if (known === undefined) return `no occurrence of ${schedule} has run`;
+      for (let time = Math.min(...known.keys()); time < end; time += PERIOD_MS)
+        if (!known.has(time)) return `${new Date(time).toISOString()} of ${schedule} has not run`;
+      return null;
+    };
+
     return {
       run: (app) =>
-        app.smalti.schedule(`${prefix}tick`, EXPRESSION, options, async ({ id, value: { scheduledAt } }) => {
-          const earlier = jobs.get(scheduledAt.getTime()) ?? id;
-          if (earlier !== id && cluster.maxClockErrorMs <= MAX_CORRECTION_MS)
-            world.fail(
-              'one-job-per-occurrence',
-              `${scheduledAt.toISOString()} has the jobs ${earlier} and ${id}`,
-            );
-          jobs.set(scheduledAt.getTime(), id);
-          world.count('call occurrence');
-          await app.sleep(app.random.between(0, 300));
-        }),
+        Promise.all([
+          declare(app, 'tick', EXPRESSION, { graceMs: GRACE_MS }),
+          declare(app, 'changing', app.random.pick(CHANGING), { overlap: app.random.pick(OVERLAPS) }),
+          work(app),
+          app.loop(30_000, () => store(app)),
+        ]),
       async check(app) {
         const end = world.wallNow;
-        if (cluster.maxClockErrorMs < GRACE_MS / 2) {
-          await world.demand('one-job-per-occurrence', 60_000, () => {
-            if (jobs.size === 0) return 'no occurrence has run';
-            for (let time = Math.min(...jobs.keys()); time < end; time += PERIOD_MS)
-              if (!jobs.has(time)) return `${new Date(time).toISOString()} has not run`;
-            return null;
-          });
-        }
+        if (cluster.maxClockErrorMs < GRACE_MS / 2)
+          for (const schedule of isStored ? ['tick', 'stored'] : ['tick'])
+            await world.demand('one-job-per-occurrence', 60_000, () => missingIn(schedule, end));
+        await world.demand('one-job-per-occurrence', 60_000, () => {
+          const lost = [...requested].find((id) => !ran.has(id));
+          return lost === undefined ? null : `the run ${lost} was requested by hand, but has not run`;
+        });
         // Schedules follow clocks that were set back only from machine version 5.
         const version = statusOf(cluster.nodes[0] as never)?.machineVersion.inForce ?? 0;
         if (version < 5 && cluster.maxClockErrorMs > 0) return;
@@ -49,6 +109,15 @@ export const workload: Workload = {
         await world.demand('schedules-follow-clocks', 60_000, () =>
           errorMs !== null && Math.abs(errorMs) < 2_000 ? null : `a new schedule runs ${errorMs} ms early`,
         );
+        if (!isStored) return;
+        await world.demand('schedules-follow-clocks', 60_000, async () => {
+          const nextAt = (await app.attempt(digestsOf(app).schedules.get('stored')))?.nextAt;
+          // After a small correction, a schedule pauses until the clocks have passed its last run.
+          const aheadMs = Number(nextAt) - world.wallNow;
+          return aheadMs > -PERIOD_MS && aheadMs < MAX_CORRECTION_MS + 120_000
+            ? null
+            : `a stored schedule is due in ${aheadMs} ms`;
+        });
       },
     };
   },

@@ -1,0 +1,81 @@
+import { type OptionNames, SmaltiError } from '@smalti/core';
+import { OVERLAPS } from '@smalti/keyspace/wire';
+import { storedJson } from '../queue/job-info.ts';
+import { milliseconds } from '../queue/options.ts';
+import { badOption } from '../typed/options.ts';
+import type { Backend } from '../typed/state-view.ts';
+import { toStored } from '../typed/texts.ts';
+import { Calendar } from './calendar.ts';
+import type { Spec, TimingOptions } from './types.ts';
+
+/** The machine version that introduced overlap policies, recent runs and stored schedules. */
+export const CRON_SINCE = 5;
+const DEFAULT_GRACE_MS = 60_000;
+const MIN_GRACE_MS = 1_000;
+const MAX_CACHED_TIMINGS = 2_000;
+
+export const TIMING_OPTIONS: OptionNames<TimingOptions> = {
+  timeZone: true,
+  graceMs: true,
+  missed: true,
+  overlap: true,
+};
+
+/** A checked declaration. */
+export interface Timing {
+  readonly spec: Spec;
+  /** The stored form. Processes whose texts are equal share one declaration. */
+  readonly text: string;
+  /** An occurrence that is later than this gets no job; null if no occurrence is skipped for that. */
+  readonly skipAfterMs: number | null;
+  readonly calendar: Calendar;
+}
+
+/** The timings by their texts, because many stored schedules share one. */
+const timings = new Map<string, Timing>();
+
+/** @param where names the schedule in errors. @throws SmaltiError `BAD_OPTION` */
+export function timingOf(where: string, expression: string, options: TimingOptions): Timing {
+  const { timeZone = 'UTC', missed = 'once', overlap = 'queue' } = options;
+  if (typeof expression !== 'string')
+    throw badOption(where, 'the expression', expression, "a string, such as '0 3 * * *'");
+  if (missed !== 'once' && missed !== 'skip') throw badOption(where, 'missed', missed, "'once' or 'skip'");
+  if (!OVERLAPS.includes(overlap)) throw badOption(where, 'overlap', overlap, "'queue', 'skip' or 'latest'");
+  const graceMs = milliseconds(where, 'graceMs', options.graceMs ?? DEFAULT_GRACE_MS, MIN_GRACE_MS);
+  const spec = { expression, timeZone, missed, graceMs, overlap };
+  // Without `overlap`, the text must be that of release 0.3.0, whose processes then share the declaration.
+  const text = toStored(
+    JSON.stringify({ ...spec, overlap: overlap === 'queue' ? undefined : overlap }),
+    'the schedule',
+  );
+  const timing = timings.get(text) ?? {
+    spec,
+    text,
+    skipAfterMs: missed === 'skip' ? graceMs : null,
+    calendar: calendarOf(where, spec),
+  };
+  if (timings.size === MAX_CACHED_TIMINGS) timings.clear();
+  timings.set(text, timing);
+  return timing;
+}
+
+/** Reads a stored text, which any client may have written. @throws SmaltiError `BAD_OPTION` */
+export function timingIn(where: string, text: string): Timing {
+  const known = timings.get(text);
+  if (known !== undefined) return known;
+  const spec = { ...(storedJson(text) as Spec) };
+  return timingOf(where, spec.expression, spec);
+}
+
+function calendarOf(where: string, { expression, timeZone }: Spec): Calendar {
+  try {
+    return new Calendar(expression, timeZone);
+  } catch (cause) {
+    const text = `${where}: invalid expression "${expression}" or time zone "${timeZone}": ${(cause as Error).message}`;
+    throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', cause });
+  }
+}
+
+export function hasCronVersion(client: Backend): boolean {
+  return (client.machineVersion?.() ?? 0) >= CRON_SINCE;
+}

@@ -1,0 +1,113 @@
+import { contentAt, type Database } from '../../operation/database.ts';
+import { OK } from '../../operation/result.ts';
+import { loggedLead } from '../../operation/system/calendar.ts';
+import { memberAt, scoreOf } from '../../storage/entries/number-text.ts';
+import { textOf } from '../../storage/values/item.ts';
+import { PackedReader, packedText } from '../jobs/packed-text.ts';
+import { StoredPart } from '../jobs/stored-part.ts';
+import { kept } from '../sorted-sets/member.ts';
+import type { DueSchedule, StoredScheduleRecord } from './views.ts';
+
+/*
+ * One sorted set orders the stored schedules of all queues by the calendar time at which the leader must look at them. That is a schedule's next
+ * occurrence, unless the occurrence has yet to be computed, or its firing was put off.
+ *
+ * After the calendar has moved back, the next occurrences may lie far ahead. So whenever the lead has changed, a sweep passes over the whole
+ * set, a few members in each entry, and makes those due that may need a correction. It also removes the members of deleted queues.
+ */
+
+const INDEX_KEY = '#schedules';
+/** A hash with the lead of the last sweep, and the member at which it continues until it has ended. */
+const SWEEP_KEY = '#schedulesweep';
+const [LEAD_FIELD, CURSOR_FIELD] = ['lead', 'from'];
+const SWEPT_BY_ENTRY = 200;
+
+/** What the leader needs to know about the stored schedules. */
+export interface DueSchedules {
+  readonly due: readonly DueSchedule[];
+  /** The calendar time of the first schedule that is not among `due`; Infinity if there is none. */
+  readonly nextAt: number;
+  /** True if `fireschedules` must be sent although nothing is due. */
+  readonly isSweeping: boolean;
+}
+
+export function storedRecordOf(system: Database, name: string, id: string): StoredScheduleRecord | null {
+  return JSON.parse(new StoredPart(system, 'timetable', name).text(id) ?? 'null');
+}
+
+/** Sets the time at which a schedule is due. Null removes it from the index. */
+export function setDue(system: Database, name: string, id: string, at: number | null): void {
+  const member = packedText(name) + id;
+  system.change(INDEX_KEY, 'zset', (index) => {
+    index.changeWhole();
+    if (at === null) index.delete(member);
+    else index.set(member, kept(at, null));
+    return OK;
+  });
+}
+
+/** Returns up to `most` schedules that are due at the calendar time `now`, the earliest first. */
+export function dueSchedules(system: Database, now: number, most: number): DueSchedules {
+  const index = contentAt(system, INDEX_KEY, 'zset');
+  const isSweeping = index !== null && sweepCursor(system) !== null;
+  const due: DueSchedule[] = [];
+  for (const [place] of index?.order.walk() ?? []) {
+    const at = scoreOf(textOf(index?.get(memberAt(place)) ?? ''));
+    if (at > now || due.length === most) return { due, nextAt: at, isSweeping };
+    const [name, id] = namesIn(memberAt(place));
+    const bytes = new StoredPart(system, 'templates', name).text(id)?.length ?? 0;
+    due.push({ name, id, record: storedRecordOf(system, name, id), bytes });
+  }
+  return { due, nextAt: Number.POSITIVE_INFINITY, isSweeping };
+}
+
+/** Continues the sweep, if one is needed. */
+export function sweep(system: Database): void {
+  const from = sweepCursor(system);
+  if (from === null) return;
+  const leadMs = loggedLead(system) ?? 0;
+  const now = system.time - leadMs;
+  const index = contentAt(system, INDEX_KEY, 'zset');
+  const members: (readonly [member: string, dueAt: number])[] = [];
+  for (const [member, item] of index?.walk(index.rank(from)) ?? [])
+    if (members.push([member, scoreOf(textOf(item))]) > SWEPT_BY_ENTRY) break;
+  for (const [member, dueAt] of members.slice(0, SWEPT_BY_ENTRY)) {
+    const [name, id] = namesIn(member);
+    const record = storedRecordOf(system, name, id);
+    if (record === null) setDue(system, name, id, null);
+    else if (
+      dueAt > now &&
+      /* mark: sweeps-corrections */ ((record.leadMs ?? 0) < leadMs || dueAt !== record.next?.[0])
+    )
+      setDue(system, name, id, now);
+  }
+  storeSweep(system, members[SWEPT_BY_ENTRY]?.[0] ?? null);
+}
+
+/** Starts a sweep from the first member. */
+export function restartSweep(system: Database): void {
+  storeSweep(system, '');
+}
+
+/** Returns the member at which the sweep continues; null if none is needed. */
+function sweepCursor(system: Database): string | null {
+  const fields = contentAt(system, SWEEP_KEY, 'hash');
+  if (Number(textOf(fields?.get(LEAD_FIELD) ?? '0')) !== (loggedLead(system) ?? 0)) return '';
+  const cursor = fields?.get(CURSOR_FIELD);
+  return cursor === undefined ? null : textOf(cursor);
+}
+
+function storeSweep(system: Database, cursor: string | null): void {
+  const leadMs = loggedLead(system) ?? 0;
+  system.change(SWEEP_KEY, 'hash', (fields) => {
+    fields.set(LEAD_FIELD, String(leadMs));
+    if (cursor === null) fields.delete(CURSOR_FIELD);
+    else fields.set(CURSOR_FIELD, cursor);
+    return OK;
+  });
+}
+
+function namesIn(member: string): readonly [name: string, id: string] {
+  const reader = new PackedReader(member);
+  return [reader.text(), reader.rest()];
+}

@@ -1,0 +1,125 @@
+import type { Database } from '../../operation/database.ts';
+import { loggedLead } from '../../operation/system/calendar.ts';
+import { addJobs } from '../jobs/add.ts';
+import { MAX_JOBS_PER_ENTRY } from '../jobs/job-options.ts';
+import { jobIn, NO_HEADER } from '../jobs/job-record.ts';
+import type { StoredQueue } from '../jobs/stored-queue.ts';
+import { DECLARED, DECLARED_KEY, runNoteText } from './run-note.ts';
+import {
+  alreadyRunUntil,
+  type Fired,
+  lastRunOf,
+  type Overlap,
+  type ScheduleRecord,
+  type Stretch,
+} from './views.ts';
+
+/* What an occurrence does to its queue. Declared and stored schedules share these rules. */
+
+export interface Firing {
+  /** The occurrence. */
+  readonly at: number;
+  /** The missed occurrences between `at` and the next one, which get no job. */
+  readonly missed?: Stretch | null;
+  /** Default `queue`. */
+  readonly overlap?: Overlap;
+  /** The random bytes of the job's id. */
+  readonly random?: string;
+}
+
+/** Returns true if the process computed its occurrences by a lead that no longer applies. Its command then changes no record. */
+export function isOutdated(system: Database, leadMs: number | undefined): boolean {
+  return leadMs !== undefined && leadMs !== (loggedLead(system) ?? 0);
+}
+
+/**
+ * Enqueues the job of an occurrence of the schedule `id`. Returns the record with its new last occurrence; the caller sets the next one.
+ *
+ * The occurrence gets no job if it is more than `skipAfterMs` late, if it is late and ran before the clocks were set back, or because of
+ * `overlap`.
+ *
+ * @param maxReplaced bounds the waiting runs that are cancelled for `latest`.
+ */
+export function runOccurrence<Record extends ScheduleRecord>(
+  system: Database,
+  queue: StoredQueue,
+  id: string,
+  record: Record,
+  { at, missed = null, overlap = 'queue', random = '' }: Firing,
+  now: number,
+  maxReplaced = MAX_JOBS_PER_ENTRY,
+): { readonly record: Record; readonly fired: Fired } {
+  const { runs } = queue;
+  const ranUntil = alreadyRunUntil(record, at, now);
+  const isLate = ranUntil === null && record.skipAfterMs !== null && now - at > record.skipAfterMs;
+  const isDue = ranUntil === null && !isLate;
+  const isBlocked = isDue && overlap === 'skip' && /* mark: run-is-unfinished */ runs.countUnfinished(id) > 0;
+  const hasJob = isDue && !isBlocked;
+  const replaced = hasJob && overlap === 'latest' ? cancelWaitingRuns(queue, id, maxReplaced) : 0;
+  if (hasJob) addRun(system, queue, id, at, random, false);
+  const last = missed?.[1] ?? at;
+  const lastRun = hasJob ? at : (ranUntil ?? lastRunOf(record));
+  if (system.version >= 5 && (isLate || isBlocked))
+    runs.skipped(id, [at, at, 1], isLate ? 'missed' : 'overlap');
+  if (missed !== null) runs.skipped(id, missed, 'missed');
+  return {
+    record: { ...record, last, lastRun: system.version < 5 || lastRun === last ? undefined : lastRun },
+    fired: {
+      missed: Number(isLate) + (missed?.[2] ?? 0),
+      overlapped: Number(isBlocked) + replaced,
+      unfinished: runs.countUnfinished(id),
+    },
+  };
+}
+
+/** Adds a job for the schedule `id`, which must exist, and returns the job's id. */
+export function addRun(
+  system: Database,
+  queue: StoredQueue,
+  id: string,
+  at: number,
+  random: string,
+  isManual: boolean,
+): string {
+  const { header, payload } =
+    id === DECLARED
+      ? { header: NO_HEADER, payload: `{"scheduledAt":${at}}` }
+      : jobIn('', queue.part('templates').text(id) ?? '');
+  const isLogged = system.version >= 5;
+  const result = addJobs(
+    system,
+    {
+      name: queue.name,
+      delay: 0,
+      terms: header.terms,
+      extras: header.extras,
+      dedupUntil: 'finished',
+      dedupMs: null,
+      keys: [id === DECLARED ? DECLARED_KEY : id],
+      dedupKeys: [],
+      payloads: [payload],
+      at: null,
+      replaces: false,
+      trace: '',
+      random,
+    },
+    isLogged ? runNoteText({ id, at }) : '',
+  );
+  const jobId = (result.kind === 'scored' && result.members[0]?.member) || '';
+  if (isLogged) queue.runs.added(id, jobId, isManual);
+  return jobId;
+}
+
+/** Cancels the jobs of earlier occurrences that have had no attempt, and returns their number. */
+function cancelWaitingRuns(queue: StoredQueue, id: string, most: number): number {
+  let count = 0;
+  // A started run may come first, and must not use up a limit of 1.
+  for (const jobId of queue.runs.unfinishedOccurrences(id, most + 1)) {
+    const job = queue.find(jobId);
+    if (job === null || /* mark: run-has-started */ job.attempt > 0) continue;
+    queue.runs.markReplaced(id, jobId);
+    queue.cancel(job);
+    count++;
+  }
+  return count;
+}

@@ -1,0 +1,305 @@
+import { BYTES_PER_WORK } from '../../operation/cost.ts';
+import type { Database } from '../../operation/database.ts';
+import { list, natural, oneOf, optional, position, text, type ValueOf } from '../../operation/fields.ts';
+import { defineCommand, defineQuery } from '../../operation/operation.ts';
+import { error, type KvError, NONE } from '../../operation/result.ts';
+import { calendarTime, loggedLead } from '../../operation/system/calendar.ts';
+import { newToken } from '../../operation/system/token.ts';
+import { needs, touchesAll } from '../../operation/touches.ts';
+import { textOf } from '../../storage/values/item.ts';
+import { jobExtras, jobTerms, milliseconds, NAME_TOO_LONG, record } from '../jobs/fields.ts';
+import { MAX_JOB_KEY_BYTES, MAX_JOBS_PER_ENTRY, MAX_PRIORITY } from '../jobs/job-options.ts';
+import { jobIn, jobText, NO_HEADER, RANDOM_ID_BYTES } from '../jobs/job-record.ts';
+import { MAX_QUEUE_NAME_BYTES } from '../jobs/queue-keys.ts';
+import { StoredQueue } from '../jobs/stored-queue.ts';
+import { setDue, storedRecordOf, sweep } from './due-index.ts';
+import { feedsQueue, INVALID_SPEC, isValidSpec, occurrence, stretch } from './fields.ts';
+import { addRun, isOutdated, runOccurrence } from './firing.ts';
+import { DECLARED } from './run-note.ts';
+import {
+  corrected,
+  correctionOf,
+  type Fired,
+  MAX_SCHEDULE_VALUE_BYTES,
+  MAX_SCHEDULES_PER_ENTRY,
+  OVERLAPS,
+  type StoredSchedulePage,
+  type StoredScheduleRecord,
+} from './views.ts';
+
+/*
+ * A stored schedule belongs to a queue, and no process declares it. `timetable` holds its record as JSON, and `templates` the job that each
+ * occurrence copies. The machine knows no time zones, so the leader computes the occurrences and logs them with `fireschedules`.
+ */
+
+const INVALID_ID = error(`ERR the id of a schedule has 1 to ${MAX_JOB_KEY_BYTES} bytes`);
+const VALUE_TOO_LONG = error(`ERR the value of a schedule has at most ${MAX_SCHEDULE_VALUE_BYTES} bytes`);
+const PRIORITY_TOO_HIGH = error(`ERR the priority of a schedule is at most ${MAX_PRIORITY}`);
+const TOO_MANY = error(`ERR a request can name at most ${MAX_SCHEDULES_PER_ENTRY} schedules`);
+const INVALID_RANDOM = error(`ERR the job of a schedule needs ${RANDOM_ID_BYTES} random bytes`);
+
+/** The memory of a schedule's record and of its place in the index, apart from their texts. */
+const RECORD_BYTES = 256;
+/** The memory of a run's job, notes and outcome, apart from their texts. */
+const RUN_BYTES = 256;
+/** A run stores its schedule's id this often: in its header, its notes, its key's slot, and twice in the `RunLog`. */
+const ID_COPIES = 5;
+const MAX_PAGE_BYTES = 1024 * 1024;
+
+/** Stores a record, and makes it due at its next occurrence, or now if that has yet to be computed. */
+function store(system: Database, queue: StoredQueue, id: string, stored: StoredScheduleRecord): void {
+  // The order of the fields is fixed, so that equal records are equal bytes.
+  const { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt } = stored;
+  const fields = { revision, spec, skipAfterMs, next, last, lastRun, leadMs, ranUntil, createdAt, changedAt };
+  queue.part('timetable').set(id, JSON.stringify(fields));
+  setDue(system, queue.name, id, changedAt === undefined ? (next?.[0] ?? null) : calendarTime(system));
+}
+
+const setting = record({
+  id: text,
+  spec: text,
+  skipAfterMs: optional(milliseconds),
+  terms: jobTerms,
+  extras: jobExtras,
+  payload: text,
+});
+
+function faultOf({ id, spec, extras, payload }: ValueOf<typeof setting>): KvError | null {
+  if (id === DECLARED || id.length > MAX_JOB_KEY_BYTES) return INVALID_ID;
+  if (!isValidSpec(spec)) return INVALID_SPEC;
+  if (extras.priority > MAX_PRIORITY) return PRIORITY_TOO_HIGH;
+  return payload.length > MAX_SCHEDULE_VALUE_BYTES ? VALUE_TOO_LONG : null;
+}
+
+/** Returns false if the schedule is already stored like this. */
+function set(system: Database, queue: StoredQueue, given: ValueOf<typeof setting>): boolean {
+  const { id, spec, skipAfterMs, terms, extras, payload } = given;
+  const template = jobText({
+    id: '',
+    token: 0,
+    attempt: 0,
+    header: { ...NO_HEADER, terms, extras },
+    payload,
+  });
+  const isNewTemplate = queue.part('templates').text(id) !== template;
+  if (isNewTemplate) queue.part('templates').set(id, template);
+  const before = storedRecordOf(system, queue.name, id);
+  if (/* mark: same-stored-spec */ before?.spec === spec && before.skipAfterMs === skipAfterMs)
+    return isNewTemplate;
+  const { time } = system;
+  const first = { next: null, last: null, leadMs: loggedLead(system) ?? 0, createdAt: time };
+  store(system, queue, id, {
+    ...(before ?? first),
+    revision: newToken(system),
+    spec,
+    skipAfterMs,
+    changedAt: time,
+  });
+  return true;
+}
+
+/** Creates or replaces stored schedules. The result counts those that have changed. */
+const setschedules = defineCommand({
+  op: 'setschedules',
+  number: 234,
+  since: 5,
+  touches: feedsQueue,
+  grows: true,
+  copiedBytes: ({ name, schedules }) =>
+    schedules.reduce(
+      (sum, { id, spec }) => sum + RECORD_BYTES + name.length + 2 * id.length + JSON.stringify(spec).length,
+      0,
+    ),
+  step: false,
+  batches: false,
+  fields: { name: text, schedules: list(setting) },
+  events: null,
+  run({ system }, { name, schedules }) {
+    if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
+    if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    const fault = schedules.map(faultOf).find((each) => each !== null);
+    if (fault !== undefined) return fault;
+    const queue = new StoredQueue(system, name);
+    return { kind: 'integer', value: schedules.filter((each) => set(system, queue, each)).length };
+  },
+});
+
+/** Removes stored schedules, but not the jobs that they have added. The result counts those that existed. */
+const deleteschedules = defineCommand({
+  op: 'deleteschedules',
+  number: 235,
+  since: 5,
+  touches: feedsQueue,
+  step: false,
+  batches: false,
+  fields: { name: text, ids: list(text) },
+  events: null,
+  run({ system }, { name, ids }) {
+    if (ids.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    const queue = new StoredQueue(system, name);
+    let count = 0;
+    for (const id of ids) {
+      if (queue.part('timetable').text(id) === undefined) continue;
+      queue.part('timetable').delete(id);
+      queue.part('templates').delete(id);
+      queue.runs.forget(id);
+      setDue(system, name, id, null);
+      count++;
+    }
+    return { kind: 'integer', value: count };
+  },
+});
+
+const named = { name: text, id: text, revision: position };
+const move = record({ ...named, next: occurrence });
+const firing = record({
+  ...named,
+  at: milliseconds,
+  next: occurrence,
+  missed: stretch,
+  overlap: oneOf(OVERLAPS),
+  random: text,
+});
+const delay = record({ ...named, ms: natural });
+
+/** Gives a schedule that was changed, or whose calendar was corrected, its next occurrence. Any other keeps the one that it has. */
+function runMove(system: Database, leadMs: number, { name, id, revision, next }: ValueOf<typeof move>): void {
+  const found = storedRecordOf(system, name, id);
+  if (found === null) setDue(system, name, id, null);
+  if (found?.revision !== revision) return;
+  const correction = correctionOf(found, leadMs, system.time);
+  const isChange = found.changedAt !== undefined;
+  if (!isChange && !correction.isDue) {
+    setDue(system, name, id, found.next?.[0] ?? null);
+  } else if (next === null || next[0] > correction.after) {
+    const isTaken = isChange || (next !== null && (found.next === null || next[0] < found.next[0]));
+    const moved = { ...corrected(found, correction), next: isTaken ? next : found.next };
+    store(system, new StoredQueue(system, name), id, { ...moved, leadMs, changedAt: undefined });
+  }
+}
+
+/**
+ * Logs the leader's decisions about due schedules, and continues the sweep. Each decision is dropped if its schedule has changed since.
+ *
+ * - `moves` set the next occurrence after a change or a correction.
+ * - `firings` enqueue an occurrence, as `calendarfire` does. Together they copy at most `bytes` of templates.
+ * - `delays` put a schedule off, so that it does not block the others.
+ *
+ * The result is a JSON list with a `Fired` for each firing, or null for one that was dropped.
+ */
+const fireschedules = defineCommand({
+  op: 'fireschedules',
+  number: 236,
+  since: 5,
+  touches: touchesAll,
+  reserve: ({ firings }) => (firings.length === 0 ? null : 'bulk'),
+  copiedBytes: ({ firings, bytes }) =>
+    firings.reduce((sum, { id }) => sum + RUN_BYTES + ID_COPIES * id.length, bytes),
+  step: false,
+  batches: false,
+  fields: {
+    leadMs: milliseconds,
+    moves: list(move),
+    firings: list(firing),
+    delays: list(delay),
+    bytes: natural,
+  },
+  events: null,
+  run({ system, time }, { leadMs, moves, firings, delays, bytes }) {
+    if (moves.length + firings.length + delays.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    if (firings.some(({ random }) => random.length !== RANDOM_ID_BYTES)) return INVALID_RANDOM;
+    if (isOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
+    const now = time - leadMs;
+    sweep(system);
+    for (const each of moves) runMove(system, leadMs, each);
+    for (const { name, id, revision, ms } of delays)
+      if (storedRecordOf(system, name, id)?.revision === revision) setDue(system, name, id, now + ms);
+    let [bytesLeft, replacementsLeft] = [bytes, MAX_JOBS_PER_ENTRY];
+    const results = firings.map((each): Fired | null => {
+      const { name, id, revision, at, next } = each;
+      const found = storedRecordOf(system, name, id);
+      if (
+        found === null ||
+        /* mark: stored-is-changed */ found.revision !== revision ||
+        found.changedAt !== undefined
+      )
+        return null;
+      if (/* mark: stored-has-fired */ found.next?.[0] !== at || at > now || (next !== null && next[0] <= at))
+        return null;
+      const queue = new StoredQueue(system, name);
+      bytesLeft -= queue.part('templates').text(id)?.length ?? 0;
+      if (/* mark: copies-too-much */ bytesLeft < 0) return null;
+      const run = runOccurrence(system, queue, id, found, each, now, Math.max(1, replacementsLeft));
+      replacementsLeft -= run.fired.overlapped;
+      store(system, queue, id, { ...run.record, next, leadMs });
+      return run.fired;
+    });
+    return { kind: 'value', value: JSON.stringify(results) };
+  },
+});
+
+/**
+ * Adds a job for a stored schedule, or for the queue's declared schedule if `id` is empty, without changing its occurrences. The result is the
+ * job's id, or null if there is no such schedule.
+ */
+const runschedule = defineCommand({
+  op: 'runschedule',
+  number: 237,
+  since: 5,
+  touches: feedsQueue,
+  grows: ({ id }) => id !== DECLARED,
+  reserve: ({ id }) => (id === DECLARED ? 'limited' : null),
+  copiedBytes: ({ id }) => RUN_BYTES + ID_COPIES * id.length,
+  step: false,
+  batches: false,
+  fields: { name: text, id: text, random: text },
+  events: null,
+  cost({ system }, { name, id }) {
+    const retainedBytes = new StoredQueue(system, name).part('templates').text(id)?.length ?? 0;
+    return { work: retainedBytes / BYTES_PER_WORK, retainedBytes };
+  },
+  run({ system }, { name, id, random }) {
+    if (random.length !== RANDOM_ID_BYTES) return INVALID_RANDOM;
+    const queue = new StoredQueue(system, name);
+    if (queue.part(id === DECLARED ? 'schedule' : 'timetable').text(id) === undefined) return NONE;
+    return { kind: 'value', value: addRun(system, queue, id, calendarTime(system), random, true) };
+  },
+});
+
+/** Returns a `StoredSchedulePage` with up to `count` schedules from the id `from` on, and the list of their payloads. */
+const storedschedules = defineQuery({
+  op: 'storedschedules',
+  number: 238,
+  since: 5,
+  touches: needs('work'),
+  step: false,
+  fields: { name: text, from: text, count: natural },
+  run({ system, time }, { name, from, count }) {
+    const queue = new StoredQueue(system, name);
+    const { content } = queue.part('timetable');
+    const schedules: StoredSchedulePage['schedules'][number][] = [];
+    const payloads: string[] = [];
+    let [next, bytes] = [null as string | null, 0];
+    for (const [id, item] of content?.walk(content.rank(from)) ?? []) {
+      if (schedules.length >= Math.min(count, MAX_SCHEDULES_PER_ENTRY) || bytes >= MAX_PAGE_BYTES) {
+        next = id;
+        break;
+      }
+      const { payload } = jobIn('', queue.part('templates').text(id) ?? '');
+      schedules.push({ id, ...JSON.parse(textOf(item)), runs: queue.runs.recent(id) });
+      payloads.push(payload);
+      bytes += payload.length + textOf(item).length + (queue.part('runs').text(id)?.length ?? 0);
+    }
+    const page: StoredSchedulePage = { time, leadMs: loggedLead(system) ?? 0, schedules, next };
+    return {
+      kind: 'results',
+      results: [
+        { kind: 'value', value: JSON.stringify(page) },
+        { kind: 'values', values: payloads },
+      ],
+    };
+  },
+});
+
+export const storedScheduleCommands = [setschedules, deleteschedules, fireschedules, runschedule] as const;
+export const storedScheduleQueries = [storedschedules] as const;

@@ -1,0 +1,107 @@
+import { describe, expect, it } from 'vitest';
+import {
+  demandsOf,
+  type KvCommand,
+  KvMachine,
+  kvCommands,
+  NO_TERMS,
+  needsMemory,
+  takenIn,
+} from '../../src/index.ts';
+import { NO_EXTRAS, type StoredSchedulePage } from '../../src/wire.ts';
+import { STORED_SCHEDULE_COMMANDS, STORED_SCHEDULE_ITEMS } from './schedules.sample.ts';
+
+const NOW = 1_800_000_000_000;
+const name = 'q';
+const named = { name, id: 'a', revision: NOW * 1_000 };
+const BATCH = { op: 'fireschedules', leadMs: 0, moves: [], firings: [], delays: [], bytes: 5 } as const;
+const FIRING = {
+  ...named,
+  at: NOW,
+  next: [NOW + 9, 0],
+  missed: [NOW + 1, NOW + 2, 2],
+  overlap: 'skip',
+  random: 'rand',
+} as const;
+const setting = {
+  spec: 's',
+  skipAfterMs: 10,
+  terms: { ...NO_TERMS, attempts: 2 },
+  extras: NO_EXTRAS,
+  payload: '1',
+};
+const COMMANDS: readonly KvCommand[] = [
+  { op: 'setschedules', name, schedules: ['a', 'b', 'c'].map((id) => ({ id, ...setting })) },
+  { op: 'deleteschedules', name, ids: ['c'] },
+  {
+    ...BATCH,
+    moves: [{ ...named, next: [NOW, 0] }],
+    delays: [{ name, id: 'b', revision: NOW * 1_000 + 1, ms: 7 }],
+  },
+  { ...BATCH, firings: [FIRING], bytes: 100 },
+  { op: 'runschedule', name, id: 'a', random: 'rand' },
+];
+
+const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
+const bytesOf = (hex: string): Uint8Array => Uint8Array.from(Buffer.from(hex, 'hex'));
+
+describe('stored schedules', () => {
+  it('keep the encoding of their commands, and of their checkpoint items', () => {
+    const machine = new KvMachine();
+    machine.setCalendarLead(1, { time: NOW, version: 5 });
+    machine.apply({ ...BATCH, leadMs: 1 }, { time: NOW });
+    machine.setCalendarLead(0, { time: NOW, version: 5 });
+    for (const command of COMMANDS) machine.apply(command, { time: NOW });
+    const snapshot = machine.createSnapshot();
+    const items = snapshot.items(0, snapshot.length).map(({ key, value }) => [hexOf(key), hexOf(value)]);
+    expect(COMMANDS.map((command) => hexOf(kvCommands.encode(command)))).toEqual(STORED_SCHEDULE_COMMANDS);
+    expect(items).toEqual(STORED_SCHEDULE_ITEMS);
+  });
+
+  it('continue from a checkpoint of version 5', () => {
+    const machine = new KvMachine();
+    const snapshot = machine.emptySnapshot(5);
+    snapshot.append(
+      STORED_SCHEDULE_ITEMS.map(([key, value]) => ({ key: bytesOf(key), value: bytesOf(value) })),
+    );
+    machine.installSnapshot(snapshot);
+    expect(machine.dueSchedules(NOW + 9, 5).due.map(({ id }) => id)).toEqual(['b', 'a']);
+    const context = { time: NOW + 9 };
+    const [job] = takenIn(
+      machine.apply({ op: 'takejobs', name, terms: NO_TERMS, count: 5, suspect: false }, context),
+    ).jobs;
+    machine.apply({ op: 'finish', name, id: job?.id ?? '', token: job?.token ?? 0, result: '' }, context);
+    machine.apply(
+      { ...BATCH, firings: [{ ...FIRING, at: NOW + 9, next: null, missed: null }], bytes: 100 },
+      context,
+    );
+    const result = machine.query({ op: 'storedschedules', name, from: 'a', count: 1 });
+    const [page] = result.kind === 'results' ? result.results : [];
+    const { schedules, next }: StoredSchedulePage = JSON.parse(page?.kind === 'value' ? `${page.value}` : '');
+    expect([
+      job?.value,
+      next,
+      schedules[0]?.runs?.map(({ outcome, count, reason }) => `${outcome} ${count} ${reason}`),
+    ]).toEqual(['1', 'b', ['skipped 1 overlap', 'completed 1 ', 'skipped 2 missed']]);
+  });
+});
+
+const declaration = { name, spec: 's', since: null, skipAfterMs: null, next: null };
+const firing = { name, revision: 1, at: 1, next: null };
+
+it.each<KvCommand>([
+  { op: 'declare', ...declaration },
+  { op: 'calendardeclare', ...declaration, leadMs: 0, replaces: null },
+  { op: 'fire', ...firing },
+  { op: 'calendarfire', ...firing, leadMs: 0, missed: null, overlap: 'queue' },
+  { op: 'runschedule', name, id: '', random: 'rand' },
+  { ...BATCH, firings: [FIRING] },
+])('$op draws on a limited part of the memory reserve, instead of being refused', (command) => {
+  const { bytes, reserve } = demandsOf(command);
+  expect([needsMemory(command), bytes, reserve?.kind]).toEqual([
+    false,
+    0,
+    expect.not.stringMatching('draining'),
+  ]);
+  expect(reserve?.bytes).toBeGreaterThan(0);
+});

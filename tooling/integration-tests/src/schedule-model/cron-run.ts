@@ -1,0 +1,351 @@
+import { deepEqual, equal, ok } from 'node:assert';
+import { planChange, planFiring, planStored, timingIn } from '@smalti/collections/cron';
+import { demandsOf, type KvCommand, KvMachine, type KvResult, NO_TERMS, takenIn } from '@smalti/keyspace';
+import {
+  correctionOf,
+  type Fired,
+  type JobPage,
+  NO_EXTRAS,
+  notesIn,
+  OVERLAPS,
+  type Overlap,
+  type QueueView,
+  runNoteIn,
+  type ScheduleRecord,
+  type ScheduleView,
+  type StoredSchedulePage,
+  type StoredScheduleRecord,
+  type WithRuns,
+} from '@smalti/keyspace/wire';
+import { type SimRandom, Simulation } from '@smalti/simulator';
+
+const STEPS = 500;
+const [MINUTE_MS, HOUR_MS] = [60_000, 3_600_000];
+const EXPRESSIONS = { '*/20 * * * * *': 20_000, '0 * * * * *': MINUTE_MS, '0 */3 * * * *': 3 * MINUTE_MS };
+const GRACE_MS = 30_000;
+/** The schedules by id, with their queues. The one with the empty id is declared. */
+const QUEUES: Readonly<Record<string, string>> = { '': 'schedule:d', a: 'q', b: 'q' };
+const IDS = Object.keys(QUEUES);
+const RANDOM = 'rand';
+
+type AnyRecord = WithRuns<ScheduleRecord & Partial<StoredScheduleRecord>>;
+
+/** A job that has not ended. */
+interface Run {
+  readonly schedule: string;
+  /** Null for a job that was requested by hand. */
+  readonly at: number | null;
+  hasStarted: boolean;
+  token: number;
+}
+
+/** A firing that the machine has accepted. */
+interface Accepted {
+  readonly id: string;
+  readonly at: number;
+  readonly overlap: Overlap;
+}
+
+/**
+ * Runs declared and stored schedules on machine version 5, with the product's own planning. The commands of processes and leaders arrive late,
+ * twice and out of order, as after failovers. Meanwhile schedules change, clocks go wrong, and a worker takes its time.
+ */
+export class CronRun {
+  readonly #random: SimRandom;
+  #machine = new KvMachine();
+  #time = Date.UTC(2027, 0, 11);
+  readonly #sent: KvCommand[] = [];
+  readonly #runs = new Map<string, Run>();
+  /** For each schedule, the last occurrence that got a job. It is forgotten after a large correction. */
+  readonly #lastRuns = new Map<string, number>();
+  readonly #mayRepeat = new Set<string>();
+  readonly #reached = new Set<string>();
+
+  constructor(seed: number) {
+    this.#random = new Simulation({ seed }).random;
+  }
+
+  /** Returns the situations that the run has reached. @throws AssertionError */
+  run(): ReadonlySet<string> {
+    const random = this.#random;
+    for (let step = 0; step < STEPS; step++) {
+      this.#time += random.below(6_000);
+      if (random.chance(0.15)) this.#operate(random.pick(IDS));
+      if (random.chance(0.03)) this.#disturb();
+      if (random.chance(0.25)) this.#work(random.pick(IDS));
+      this.#sent.push(random.chance(0.5) ? this.#batch() : this.#declaredCommand());
+      if (random.chance(0.8)) this.#apply(random.pick(this.#sent.slice(random.chance(0.7) ? -2 : -30)));
+    }
+    this.#checkProgress();
+    return this.#reached;
+  }
+
+  get #now(): number {
+    return this.#time - this.#machine.leadMs;
+  }
+
+  #drawSpec(): { spec: string; skipAfterMs: number | null } {
+    const random = this.#random;
+    const [overlap, missed] = [random.pick(OVERLAPS), random.pick(['once', 'skip'])];
+    const spec = JSON.stringify({
+      expression: random.pick(Object.keys(EXPRESSIONS)),
+      missed,
+      graceMs: GRACE_MS,
+      overlap,
+    });
+    return { spec, skipAfterMs: missed === 'skip' ? GRACE_MS : null };
+  }
+
+  #operate(id: string): void {
+    const random = this.#random;
+    const name = QUEUES[id] as string;
+    const before = this.#recordOf(id);
+    if (random.chance(0.2)) {
+      const result = this.#execute({ op: 'runschedule', name, id, random: RANDOM });
+      const jobId = result.kind === 'value' ? result.value : null;
+      equal(jobId === null, before === null, 'a run by hand needs a schedule');
+      if (jobId !== null) this.#runs.set(jobId, { schedule: id, at: null, hasStarted: false, token: 0 });
+    } else if (random.chance(0.1)) {
+      this.#execute(id === '' ? { op: 'unschedule', name } : { op: 'deleteschedules', name, ids: [id] });
+      this.#mayRepeat.add(id);
+    } else if (id === '') {
+      this.#sent.push(this.#declaration(this.#drawSpec()));
+    } else {
+      const isSame = before !== null && random.chance(0.6);
+      const timing = isSame ? { spec: before.spec, skipAfterMs: before.skipAfterMs } : this.#drawSpec();
+      const payload = 'x'.repeat(random.pick([1, 20_000]));
+      this.#execute({
+        op: 'setschedules',
+        name,
+        schedules: [{ id, ...timing, terms: NO_TERMS, extras: NO_EXTRAS, payload }],
+      });
+      if (isSame) deepEqual(this.#recordOf(id), before, 'setting the same times has changed the record');
+    }
+  }
+
+  #disturb(): void {
+    const random = this.#random;
+    const kind = random.pick(['ahead', 'back', 'far back', 'checkpoint']);
+    if (kind === 'checkpoint') this.#machine = this.#machine.fork();
+    else if (kind === 'ahead') this.#time += random.below(10 * MINUTE_MS);
+    else {
+      const ms = kind === 'back' ? random.below(2 * MINUTE_MS) : 5 * HOUR_MS;
+      this.#machine.setCalendarLead(this.#machine.leadMs + ms, { time: this.#time, version: 5 });
+      if (kind === 'far back') for (const id of IDS) this.#mayRepeat.add(id);
+    }
+  }
+
+  /** Ends the schedule's running job, or takes a job. Leases outlast the run. */
+  #work(id: string): void {
+    const name = QUEUES[id] as string;
+    const runningOf = (schedule: string) =>
+      [...this.#runs].find(([, run]) => run.schedule === schedule && run.token > 0);
+    const [jobId, running] = runningOf(id) ?? [];
+    if (jobId !== undefined && running !== undefined) {
+      const how = this.#random.pick(['done', 'done', 'dead', 'again'] as const);
+      this.#execute({ op: 'settle', name, id: jobId, token: running.token, how, delay: 0, reason: 'why' });
+      running.token = 0;
+      if (how === 'again') return;
+      this.#runs.delete(jobId);
+      const newest = this.#recordOf(id)?.runs?.[0];
+      if (this.#recordOf(id) !== null)
+        deepEqual(
+          [newest?.jobId, newest?.outcome],
+          [jobId, how === 'done' ? 'completed' : 'dead'],
+          'an outcome is not shown',
+        );
+      return;
+    }
+    const terms = { ...NO_TERMS, attempts: 1_000, leaseMs: 1_000 * HOUR_MS };
+    for (const job of takenIn(this.#execute({ op: 'takejobs', name, terms, count: 2, suspect: false }))
+      .jobs) {
+      const [run, note] = [this.#runs.get(job.id) as Run, runNoteIn(notesIn(job.notes).run)];
+      deepEqual(note, { id: run.schedule, at: run.at ?? note.at }, 'a job names another occurrence');
+      equal(runningOf(run.schedule), undefined, 'two runs overlap');
+      Object.assign(run, { hasStarted: true, token: job.token });
+    }
+  }
+
+  #declaration(timing: { spec: string; skipAfterMs: number | null }): KvCommand {
+    const [record, { leadMs }, now] = [this.#recordOf(''), this.#machine, this.#now];
+    const { calendar } = timingIn('', timing.spec);
+    const correction = correctionOf(record, leadMs, this.#time);
+    const first = {
+      op: 'calendardeclare',
+      name: QUEUES[''] as string,
+      ...timing,
+      since: null,
+      leadMs,
+    } as const;
+    if (record === null || record.spec === timing.spec)
+      return { ...first, next: calendar.next(Math.max(now, correction.after)), replaces: null };
+    const next = planChange(calendar, record, correction, { now, createdAt: now, lookbackMs: 0 });
+    return { ...first, next, replaces: [record.revision, record.next?.[0] ?? null] };
+  }
+
+  #declaredCommand(): KvCommand {
+    const [record, { leadMs }] = [this.#recordOf(''), this.#machine];
+    if (record?.next == null) return this.#declaration(this.#drawSpec());
+    if (correctionOf(record, leadMs, this.#time).isDue)
+      return this.#declaration({ spec: record.spec, skipAfterMs: record.skipAfterMs });
+    const timing = timingIn('', record.spec);
+    const plan = planFiring(timing, record, record.next, this.#now);
+    const name = QUEUES[''] as string;
+    return {
+      op: 'calendarfire',
+      name,
+      revision: record.revision,
+      ...plan,
+      leadMs,
+      overlap: timing.spec.overlap,
+    };
+  }
+
+  #batch(): KvCommand {
+    const { leadMs } = this.#machine;
+    const batch = { op: 'fireschedules', leadMs, moves: [], firings: [], delays: [], bytes: 0 } as const;
+    let command: Extract<KvCommand, { op: 'fireschedules' }> = batch;
+    for (const { name, id, record, bytes } of this.#machine.dueSchedules(this.#now, 10).due) {
+      const named = { name, id, revision: record?.revision ?? 0 };
+      const plan = record && planStored('', record, leadMs, this.#time);
+      // While memory is full, the leader puts a firing off.
+      if (plan?.kind === 'fire' && this.#random.chance(0.1))
+        command = { ...command, delays: [...command.delays, { ...named, ms: 10_000 }] };
+      else if (plan?.kind !== 'fire')
+        command = { ...command, moves: [...command.moves, { ...named, next: plan?.next ?? null }] };
+      else {
+        const firing = {
+          ...named,
+          at: plan.at,
+          next: plan.next,
+          missed: plan.missed,
+          overlap: plan.overlap,
+          random: RANDOM,
+        };
+        command = { ...command, firings: [...command.firings, firing], bytes: command.bytes + bytes };
+      }
+    }
+    return command;
+  }
+
+  #apply(command: KvCommand): void {
+    const before = new Map(IDS.map((id) => [id, this.#recordOf(id)]));
+    const memory = this.#machine.memory;
+    const result = jsonIn<ScheduleView | (Fired | null)[]>(this.#execute(command));
+    // The estimate of the state's memory jumps when a small collection outgrows its packed form.
+    ok(
+      this.#machine.memory - memory <= (demandsOf(command).reserve?.bytes ?? 0) + 10_000,
+      'more memory was used than reserved',
+    );
+    let accepted: Accepted[] = [];
+    if (command.op === 'fireschedules')
+      accepted = command.firings.filter((_, place) => (result as (Fired | null)[])[place]);
+    if (command.op === 'calendarfire' && (result as ScheduleView).fired) accepted = [{ id: '', ...command }];
+    for (const id of IDS) {
+      const firing = accepted.find((each) => each.id === id);
+      const expected = firing === undefined ? null : this.#expectFiring(firing, before.get(id) as AnyRecord);
+      this.#checkJobs(id, expected);
+      if (firing === undefined) this.#checkMove(before.get(id) ?? null, this.#recordOf(id));
+    }
+  }
+
+  /** Applies the rules of the manual to the model. Returns the occurrence if it must have got a job. */
+  #expectFiring({ id, at, overlap }: Accepted, record: AnyRecord): number | null {
+    const now = this.#now;
+    ok(at <= now && at === record.next?.[0], 'an occurrence has fired early, or twice');
+    const { expression, overlap: declared } = JSON.parse(record.spec);
+    const period = EXPRESSIONS[expression as keyof typeof EXPRESSIONS];
+    ok(
+      overlap === declared && (this.#recordOf(id)?.next?.[0] ?? 1) % period === 0,
+      'another declaration has fired',
+    );
+    const own = [...this.#runs].filter(([, run]) => run.schedule === id);
+    const { ranUntil = 0 } = record;
+    if (at <= ranUntil && ranUntil <= now && now - at > 10_000) return null;
+    const isLate = record.skipAfterMs !== null && now - at > GRACE_MS;
+    if (isLate || (overlap === 'skip' && own.length > 0)) {
+      this.#reached.add(isLate ? 'missed' : 'blocked');
+      const isShown = this.#recordOf(id)?.runs?.some(
+        ({ outcome, first, last }) => outcome === 'skipped' && first <= at && at <= last,
+      );
+      ok(isShown, 'a skipped occurrence has left no trace');
+      return null;
+    }
+    for (const [jobId, run] of own) {
+      if (overlap !== 'latest' || run.hasStarted || run.at === null) continue;
+      this.#runs.delete(jobId);
+      this.#reached.add('replaced');
+    }
+    if (at <= (this.#lastRuns.get(id) ?? 0)) ok(this.#mayRepeat.delete(id), 'an occurrence has run twice');
+    this.#lastRuns.set(id, at);
+    this.#reached.add(id === '' ? 'declared' : 'stored');
+    return at;
+  }
+
+  /** Compares the schedule's waiting jobs with the model, and adds the job of the occurrence `at` to it. */
+  #checkJobs(id: string, at: number | null): void {
+    const result = this.#machine.query({
+      op: 'listjobs',
+      name: QUEUES[id] as string,
+      state: 'waiting',
+      after: '',
+      count: 1_000,
+    });
+    const { jobs } = jsonIn<JobPage>(result.kind === 'results' ? (result.results[0] as KvResult) : result);
+    const waiting = jobs.filter(({ key }) => key === (id || 'schedule')).map((job) => job.id);
+    const added = waiting.find((jobId) => !this.#runs.has(jobId));
+    if (at !== null) this.#runs.set(added ?? 'lost', { schedule: id, at, hasStarted: false, token: 0 });
+    const expected = [...this.#runs]
+      .filter(([, run]) => run.schedule === id && run.token === 0)
+      .map(([jobId]) => jobId);
+    deepEqual(waiting.sort(), expected.sort(), 'the waiting jobs differ');
+  }
+
+  /** Checks a command that has fired nothing. */
+  #checkMove(before: AnyRecord | null, after: AnyRecord | null): void {
+    if (before?.next == null || after?.next == null || before.next[0] === after.next[0]) return;
+    const isChange = before.changedAt !== undefined || before.spec !== after.spec;
+    const isCorrection = (before.leadMs ?? 0) < this.#machine.leadMs;
+    this.#reached.add(isChange ? 'changed' : 'corrected');
+    ok(isChange || (isCorrection && after.next[0] < before.next[0]), 'an occurrence was lost');
+    // A change applies from the moment at which it was made, which may lie before its command arrives.
+    const changedAt = before.changedAt === undefined ? 0 : before.changedAt - this.#machine.leadMs;
+    ok(isCorrection || before.next[0] > changedAt, 'a change has lost an overdue occurrence');
+  }
+
+  /** With a leader whose commands arrive at once, no stored schedule may stay overdue, or wait for longer than its period. */
+  #checkProgress(): void {
+    for (let round = 0; round < 30; round++) {
+      this.#time += 2_000;
+      this.#apply(this.#batch());
+    }
+    for (const id of IDS.filter((each) => each !== '')) {
+      const record = this.#recordOf(id);
+      if (record === null) continue;
+      const nextAt = record.next?.[0] ?? 0;
+      ok(nextAt > this.#now - 2 * GRACE_MS, 'a schedule stays overdue');
+      // Small corrections can add up, and a schedule pauses until the clocks have passed its last run.
+      ok(nextAt < this.#now + HOUR_MS, 'a schedule stalls after a correction');
+    }
+  }
+
+  #execute(command: KvCommand): KvResult {
+    const { commands } = this.#machine;
+    return this.#machine.apply(commands.decode(commands.encode(command)), { time: this.#time });
+  }
+
+  #recordOf(id: string): AnyRecord | null {
+    const name = QUEUES[id] as string;
+    if (id === '') return jsonIn<QueueView>(this.#machine.query({ op: 'queuestats', name })).schedule;
+    const result = this.#machine.query({ op: 'storedschedules', name, from: id, count: 1 });
+    const [found] = jsonIn<StoredSchedulePage>(
+      result.kind === 'results' ? (result.results[0] as KvResult) : result,
+    ).schedules;
+    return found?.id === id ? found : null;
+  }
+}
+
+function jsonIn<T>(result: KvResult): T {
+  ok(result.kind === 'value', JSON.stringify(result));
+  return JSON.parse(result.value ?? 'null');
+}

@@ -1,0 +1,81 @@
+import type { Bug } from '@smalti/simulation/plant';
+import { foundBy } from '../found-by.ts';
+
+/** The models report a difference with a failed assertion. No other error counts. */
+const ASSERTION = /^AssertionError/;
+const errorOf = (test: Promise<unknown>) =>
+  test.then(
+    () => [],
+    (error: Error) => [String(error)],
+  );
+const released = (seed: number) =>
+  errorOf(import('./schedule-run.ts').then(({ runSchedules }) => runSchedules(seed)));
+const cron = (seed: number) =>
+  errorOf(import('./cron-run.ts').then(({ CronRun }) => new CronRun(seed).run()));
+
+/** Bugs in schedules, which their models must find. */
+export const BUGS: readonly Bug[] = [
+  ...foundBy(released, ASSERTION, {
+    'fire-without-revision': {
+      what: "A late fire installs an old declaration's occurrence",
+      marks: { 'fires-same-revision': 'revision' },
+    },
+    'redeclaration-resets-next': {
+      what: 'A restart loses an overdue occurrence',
+      file: 'packages/keyspace/src/types/schedules/declared.ts',
+      find: 'if (!isChange && ',
+      replace:
+        'if (record?.spec === spec && next !== null && next[0] > now) store(queue, { ...record, next });\n  if (!isChange && ',
+    },
+    'declares-the-past': {
+      what: 'A late declaration repeats an occurrence',
+      marks: { 'starts-too-early': 'Infinity' },
+    },
+  }),
+  ...foundBy(cron, ASSERTION, {
+    'change-drops-overdue': {
+      what: 'A change forgets an overdue occurrence',
+      marks: { 'pending-is-owed': 'null' },
+    },
+    'change-of-other-record': {
+      what: 'A late change replaces a record that has moved on',
+      marks: { 'replaces-other-record': 'false' },
+    },
+    'skip-overlaps': {
+      what: "overlap: 'skip' adds a job beside an unfinished run",
+      marks: { 'run-is-unfinished': '0' },
+    },
+    'run-never-ends': {
+      what: 'A run that has ended blocks later ones',
+      marks: { 'run-is-finished': 'undefined' },
+    },
+    'latest-cancels-started': {
+      what: "overlap: 'latest' cancels a run that has started",
+      marks: { 'run-has-started': '0' },
+    },
+    'latest-cancels-manual': {
+      what: "overlap: 'latest' cancels a run by hand",
+      marks: { 'run-is-occurrence': 'OCCURRENCE' },
+    },
+    'stored-fires-twice': {
+      what: 'A deposed leader fires an occurrence again',
+      marks: { 'stored-has-fired': 'at' },
+    },
+    'stored-fires-old-spec': {
+      what: 'A late batch fires a schedule that has changed',
+      marks: { 'stored-is-changed': 'revision' },
+    },
+    'stored-set-restarts': {
+      what: 'Setting the same times counts as a change',
+      marks: { 'same-stored-spec': 'null' },
+    },
+    'batch-exceeds-reserve': {
+      what: 'A batch copies more than it has reserved',
+      marks: { 'copies-too-much': '0' },
+    },
+    'stored-stay-ahead': {
+      what: 'Stored schedules stall after a correction',
+      marks: { 'sweeps-corrections': 'leadMs' },
+    },
+  }),
+];
