@@ -32,8 +32,11 @@ catalog:
   "@hono/node-server": 2.1.9
   "@noble/hashes": 2.4.0
   "@opentelemetry/api": 1.10.0
+  "@opentelemetry/context-async-hooks": 3.1.2
+  "@opentelemetry/core": 3.1.2
   "@opentelemetry/exporter-prometheus": 0.302.0
   "@opentelemetry/sdk-metrics": 3.1.2
+  "@opentelemetry/sdk-trace": 3.1.2
   "@socket.io/redis-adapter": 8.3.0
   "@types/express": 5.0.6
   "@types/express-session": 1.19.0

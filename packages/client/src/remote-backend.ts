@@ -28,15 +28,17 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     conditions: boolean,
     options?: CallOptions,
   ) =>
-    (await connection.read({ query: encode(query), conditions }, consistency, { operation: query }, options))
-      .answer;
+    (
+      await connection
+        .read({ query: encode(query), conditions }, consistency, { operation: query }, options)
+        .catch(explainOldNode)
+    ).answer;
   return {
     async execute(command, options) {
       const kind = /* mark: is-renewal */ isRenewal(command) ? 'renewal' : 'write';
-      const { answer } = await connection.call(
-        { kind, payload: encode(command), operation: command },
-        options,
-      );
+      const { answer } = await connection
+        .call({ kind, payload: encode(command), operation: command }, options)
+        .catch(explainOldNode);
       return placedOf(answer);
     },
     downgrades: true,
@@ -78,6 +80,14 @@ export function remoteBackend(connection: Connection): RemoteBackend {
     applied: () => link.seen,
     reaches: (index, options) => connection.reaches(index, options),
   };
+}
+
+/** Rethrows an error. A node of release 0.3.0 cannot decode the operations of later versions, so it cannot name the version that they need. */
+function explainOldNode(error: SmaltiError): never {
+  const [, op] = error?.code === 'ENCODING' ? (/unknown operation (\w+)$/.exec(error.message) ?? []) : [];
+  if (op === undefined) throw error;
+  const text = `${op} needs version 5 of the state machine: upgrade all members first; see machineVersion in the status`;
+  throw new SmaltiError('REJECTED', text, { outcome: error.outcome, cause: error });
 }
 
 function encode(value: unknown): Uint8Array {

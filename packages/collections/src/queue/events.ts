@@ -25,7 +25,7 @@ export interface JobEvent {
   readonly time: Date;
 }
 
-/** The reader has fallen behind by more events than the queue retains, or its `after` is beyond the queue's last event, as after a restore. */
+/** The reader has fallen behind by more events than the queue retains, or its `after` is beyond the queue's last event, as after a restore or `destroy`. */
 export interface JobEventsLagged {
   readonly type: 'lagged';
   /** The number of skipped events. If `after` was beyond the last event, the reader may have missed any of them, so all are counted. */
@@ -50,18 +50,16 @@ export function eventsOf(
   const { signal, after } = at.options(options, { signal: true, after: true });
   const start = after === undefined ? undefined : at.whole('after', after, 0);
   const iterator = eventIterator(at.client, signal, (closed) => generateEvents(at, last, start, closed));
-  const last: Promise<number> = withSignal([signal, iterator.closed], async (stop) => {
-    const stored = await sendUntilApplied(
-      at,
-      () => configureCommand(at, { events: true }),
-      'record events',
-      stop,
-    );
-    return configuredIn(stored).lastSequence;
-  });
+  const last: Promise<number> = withSignal([signal, iterator.closed], (stop) => recordEvents(at, stop));
   // Prevent an unhandled rejection. If the caller iterates over the events, the iterator throws the error.
   last.catch(() => {});
   return iterator;
+}
+
+/** Returns the sequence number of the queue's last event. */
+async function recordEvents(at: StoredKey, signal: AbortSignal): Promise<number> {
+  const command = configureCommand(at, { events: true });
+  return configuredIn(await sendUntilApplied(at, () => command, 'record events', signal)).lastSequence;
 }
 
 /** @param lastSequence resolves with the sequence number of the queue's last event, as of a write that the call has made. */
@@ -77,9 +75,19 @@ async function* generateEvents(
   onAbort([closed], () => observation.close());
   const last = await lastSequence;
   if (start !== undefined && start > last) yield { type: 'lagged', missed: last };
+  let observedLast = 0;
   for (let after = /* mark: first-event */ Math.min(start ?? last, last); !closed.aborted; ) {
     const current = observation.current();
-    if (current === undefined || jsonIn<JobEventPage>(current).last <= after) {
+    const newest = current === undefined ? observedLast : jsonIn<JobEventPage>(current).last;
+    const wasDestroyed = newest < observedLast;
+    observedLast = newest;
+    if (wasDestroyed) {
+      await recordEvents(at, closed);
+      after = 0;
+      yield { type: 'lagged', missed: 0 };
+      continue;
+    }
+    if (newest <= after) {
       await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
       continue;
     }

@@ -1,8 +1,9 @@
+export type { CancelOptions, Drained, JobReference } from './control.ts';
 export { type DeadJob, DeadJobs } from './dead-jobs.ts';
 export type { JobEvent, JobEventOptions, JobEventsLagged } from './events.ts';
 export { type DoneOptions, Job, type RetryOptions } from './job.ts';
 export { type JobError, UnrecoverableError } from './job-error.ts';
-export type { JobInfo, JobState, JobStatus } from './job-info.ts';
+export type { FailedAttempt, JobInfo, JobState, JobStatus } from './job-info.ts';
 export {
   type Backoff,
   type JobKey,
@@ -14,7 +15,8 @@ export {
 } from './options.ts';
 export type { PutAllResult, PutResult } from './put.ts';
 export type { ResultOptions } from './result-waiters.ts';
-export type { QueueLimits, QueueSettings } from './settings.ts';
+export type { DeadJobRetention, PauseOptions, QueueLimits, QueueSettings } from './settings.ts';
 export { type QueueStats, queueViews, statsOf } from './stats.ts';
+export type { JobTelemetry, TraceContext } from './tracing.ts';
 export { WorkQueue } from './work-queue.ts';
 export { ProcessWorkers, type Work, type WorkOptions } from './worker.ts';

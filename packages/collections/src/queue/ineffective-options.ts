@@ -28,12 +28,13 @@ export function warnOfCappedBackoff(
     );
 }
 
-export function warnOfTimestamp(at: Subject, delayMs: number): void {
+export function warnOfTimestamp(at: Subject, delayMs: number, option = 'delayMs'): void {
   if (delayMs >= MIN_TIMESTAMP_MS)
     warnOnce(
       at,
-      'delayMs',
-      () => `delayMs is ${delayMs}, which is more than 30 years; if that is a timestamp, subtract Date.now()`,
+      option,
+      () =>
+        `${option} is ${delayMs}, which is more than 30 years; if that is a timestamp, subtract Date.now()`,
     );
 }
 
@@ -44,7 +45,7 @@ const INEFFECTIVE = {
   backoff:
     'job.retry() without a delay retries at once, and ignores backoff; pass the delay, or throw in work()',
   result: 'the result of a job is dropped, because the job was put without keepResultMs',
-  rateLimit: 'rateLimit is null, which leaves the stored limit as it is; pass false to remove the limit',
+  limit: 'a limit is null, which leaves the stored limit as it is; pass false to remove the limit',
 };
 
 export function warnOfIneffective(at: Subject, option: keyof typeof INEFFECTIVE): void {

@@ -1,6 +1,7 @@
 import { SmaltiError } from '@smalti/core';
 import {
   createdAt,
+  type FailedAttemptView,
   idOf,
   type JobPage,
   type JobState,
@@ -16,6 +17,22 @@ import type { Values } from '../typed/values.ts';
 import type { JobError } from './job-error.ts';
 
 export type { JobState };
+
+/** An attempt that has failed, and was followed by a retry. */
+export interface FailedAttempt {
+  readonly attempt: number;
+  readonly failedAt: Date;
+  /** The start of the error's name and message. */
+  readonly reason: string;
+}
+
+export function failedAttemptsOf(client: Backend, errors: readonly FailedAttemptView[]): FailedAttempt[] {
+  return errors.map(({ attempt, time, reason }) => ({
+    attempt,
+    failedAt: dateOf(client, time),
+    reason: toText(reason),
+  }));
+}
 
 /** The state of a job. */
 export interface JobStatus<R = unknown> {
@@ -40,6 +57,10 @@ export interface JobStatus<R = unknown> {
   readonly reason?: string;
   /** The error that a dead job's last attempt threw, if any. */
   readonly error?: JobError;
+  /** The last ten failed attempts of a live or dead job that were followed by a retry, oldest first. */
+  readonly errors?: readonly FailedAttempt[];
+  /** Set for a running job that was cancelled, until its handler has ended. */
+  readonly cancelling?: true;
 }
 
 /** The state of a job, with its data. */
@@ -77,6 +98,8 @@ export function statusOf<R>(client: Backend, view: JobView): JobStatus<R> {
     ...(result ? { result: storedJson(result) as R } : {}),
     ...(reason === undefined ? {} : { reason: toText(reason) }),
     ...(error ? { error: storedJson(error) as JobError } : {}),
+    ...(view.errors ? { errors: failedAttemptsOf(client, view.errors) } : {}),
+    ...(view.isCancelling ? { cancelling: true } : {}),
   };
 }
 

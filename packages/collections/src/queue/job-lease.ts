@@ -16,11 +16,22 @@ import { toStored, toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
 import { continuous } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
+import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
 import { type Failure, failureOf, refusalIn } from './job-error.ts';
 import { noteRefusal } from './refusals.ts';
+import { hasVersion5 } from './state.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
+
+/** What the leases of one queue share in this process. */
+export interface LeaseContext {
+  readonly at: StoredKey;
+  readonly shutdown: Shutdown;
+  readonly cancellations: Cancellations;
+  /** True if the queue has a codec of its own, which the program may expect to apply to results too. */
+  readonly hasCodec: boolean;
+}
 
 /** The lease on one job that this process has taken: it sends the job's commands, extends the lease, and takes part in the shutdown. */
 export class JobLease {
@@ -30,6 +41,7 @@ export class JobLease {
   /** The options that apply to this job. */
   readonly terms: JobTerms;
   readonly #shutdown: Shutdown;
+  readonly #cancellations: Cancellations;
   readonly #takenAt: number;
   readonly #hasCodec: boolean;
   readonly #unregister: (() => void)[];
@@ -46,23 +58,21 @@ export class JobLease {
   #renewal: Timer | null = null;
   #isRunning = false;
   #isReported = false;
+  #isDisposed = false;
+  #isCancelled = false;
   /** The command that ends the job, once it is sent. Only the first such command counts, unless it fails. */
   #end: Promise<void> | null = null;
   /** Set once it is certain that the job no longer belongs to this worker. */
   #refusal: SmaltiError | null = null;
 
-  /**
-   * @param sentAt the local time just before the job was requested. The lease is measured from this time.
-   * @param hasCodec true if the queue has a codec of its own, which the program may expect to apply to results too.
-   */
+  /** @param sentAt the local time just before the job was requested. The lease is measured from this time. */
   constructor(
-    at: StoredKey,
-    shutdown: Shutdown,
+    { at, shutdown, cancellations, hasCodec }: LeaseContext,
     job: TakenJob,
     terms: JobTerms,
     sentAt: number,
-    hasCodec: boolean,
   ) {
+    this.#cancellations = cancellations;
     this.at = at;
     this.job = job;
     this.id = shownId(job.id);
@@ -92,7 +102,11 @@ export class JobLease {
   }
 
   get signal(): AbortSignal {
-    this.#controller ??= new AbortController();
+    if (this.#controller === null) {
+      this.#controller = new AbortController();
+      if (!this.#isDisposed)
+        this.#unregister.push(this.#cancellations.watch(this.job.id, () => this.#cancel()));
+    }
     if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason);
     return this.#controller.signal;
   }
@@ -100,6 +114,11 @@ export class JobLease {
   /** The error with which the lease was lost or given up; undefined until then. */
   get lostReason(): unknown {
     return this.#lostReason;
+  }
+
+  /** True if `signal` has reported that the job was cancelled. */
+  get isCancelled(): boolean {
+    return this.#isCancelled;
   }
 
   get isEnded(): boolean {
@@ -228,7 +247,9 @@ export class JobLease {
           reason,
           error: toStored(JSON.stringify(failure.error) ?? '', 'the error'),
         }
-      : this.command('again', delayMs, reason);
+      : hasVersion5(this.at.client)
+        ? { op: 'failjob', name: this.at.key, id, token, delay: delayMs, reason }
+        : this.command('again', delayMs, reason);
     return this.#settle(() => this.#send(command, options));
   }
 
@@ -358,6 +379,12 @@ export class JobLease {
     });
   }
 
+  #cancel(): void {
+    this.#isCancelled = true;
+    const text = `${this.at.where}: job ${this.id} was cancelled`;
+    this.#abort(new SmaltiError('ABORTED', text, { details: { reason: 'cancelled' } }));
+  }
+
   #lose(error: SmaltiError): void {
     this.#warn(error);
     this.#lostReason ??= error;
@@ -391,6 +418,7 @@ export class JobLease {
   }
 
   #dispose(): void {
+    this.#isDisposed = true;
     this.#stopTimers();
     for (const unregister of this.#unregister) unregister();
   }

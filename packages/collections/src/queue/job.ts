@@ -1,12 +1,14 @@
 import type { OptionNames } from '@smalti/core';
-import { jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
-import { CALL_OPTIONS, type CallOptions, type Condition, callOf } from '../typed/keyspace-client.ts';
+import { createdAt, jobsKey, type KvPlainCommand, notesIn, runNoteIn } from '@smalti/keyspace/wire';
+import { CALL_OPTIONS, type CallOptions, type Condition, callOf, dateOf } from '../typed/keyspace-client.ts';
 import { toNumber } from '../typed/options.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { warnOfIneffective, warnOfTimestamp } from './ineffective-options.ts';
 import { failureOf, statedFailure } from './job-error.ts';
+import { type FailedAttempt, failedAttemptsOf, storedJson } from './job-info.ts';
 import type { JobLease } from './job-lease.ts';
+import type { TraceContext } from './tracing.ts';
 
 /** The options of {@link Job.done}. */
 export interface DoneOptions extends CallOptions {
@@ -41,6 +43,8 @@ export class Job<V> {
   readonly attempt: number;
   /** How many earlier attempts have failed. */
   readonly failures: number;
+  /** The job moves to the dead-letter queue when it has failed this often. This attempt is its last if `failures + 1` reaches that. */
+  readonly maxAttempts: number;
   /** How many earlier attempts have lost their lease. */
   readonly lostLeases: number;
   /** The `key` with which the job was put. */
@@ -55,6 +59,9 @@ export class Job<V> {
   readonly #lease: JobLease;
   readonly #values: Values<V>;
   #decoded: { readonly value: V } | null = null;
+  #createdAt: Date | undefined;
+  #errors: readonly FailedAttempt[] | undefined;
+  #traceContext: TraceContext | undefined;
 
   /** Instances are created by `WorkQueue`. */
   constructor(lease: JobLease, values: Values<V>) {
@@ -62,6 +69,7 @@ export class Job<V> {
     this.id = lease.id;
     this.attempt = job.attempt;
     this.failures = lease.failures;
+    this.maxAttempts = lease.terms.attempts;
     this.lostLeases = job.lostLeases;
     this.key = job.key === '' ? undefined : toText(job.key);
     const run = runNoteIn(notesIn(job.notes).run);
@@ -77,7 +85,25 @@ export class Job<V> {
     return this.#decoded.value;
   }
 
-  /** Aborts when the lease is lost, at the time limit, or when `close()` times out waiting for the job. A handler that stops early should throw. */
+  /** When the job was put. */
+  get createdAt(): Date {
+    this.#createdAt ??= dateOf(this.#lease.at.client, createdAt(this.#lease.job.id));
+    return this.#createdAt;
+  }
+
+  /** The errors of the last ten failed attempts, oldest first. An error is missing if memory was full, or the worker was of release 0.3.0. */
+  get errors(): readonly FailedAttempt[] {
+    this.#errors ??= failedAttemptsOf(this.#lease.at.client, notesIn(this.#lease.job.notes).errors);
+    return this.#errors;
+  }
+
+  /** The producer's trace context, for `propagation.extract` of OpenTelemetry. It is empty unless the producer's queue has `telemetry`. */
+  get traceContext(): TraceContext {
+    this.#traceContext ??= { ...(storedJson(notesIn(this.#lease.job.notes).trace) as TraceContext) };
+    return this.#traceContext;
+  }
+
+  /** Aborts when the lease is lost, at the time limit, when the job is cancelled, or when `close()` times out waiting for the job. A handler that stops early should throw. */
   get signal(): AbortSignal {
     return this.#lease.signal;
   }
@@ -117,8 +143,7 @@ export class Job<V> {
   async retry(delayMs?: number, options: RetryOptions = {}): Promise<void> {
     const { at } = this.#lease;
     const { reason, error, ...call } = at.options(options, RETRY_OPTIONS);
-    const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
-    warnOfTimestamp(at, delay);
+    const delay = this.#delayOf(delayMs);
     if (delayMs == null && this.#lease.job.extras.backoff !== null) warnOfIneffective(at, 'backoff');
     // Callers may also pass the error itself as `reason`.
     const thrown = error ?? (typeof reason === 'string' ? undefined : reason);
@@ -132,9 +157,16 @@ export class Job<V> {
     if (!this.ended) await this.#lease.extend(options);
   }
 
-  /** Gives the job back as if it had not been taken, so the attempt is not counted. */
-  giveBack(): Promise<void> {
-    return this.#lease.giveBack();
+  /**
+   * Gives the job back as if it had not been taken, so the attempt is not counted. It can be taken again after `delayMs`, by default at once,
+   * and keeps its turn among the jobs of its key.
+   */
+  async giveBack(delayMs?: number): Promise<void> {
+    // A program may use this method as a listener, which receives an error or an event.
+    const given: unknown = delayMs;
+    await this.#lease.giveBack(
+      given instanceof Error || 'target' in Object(given) ? 0 : this.#delayOf(delayMs),
+    );
   }
 
   /** The transaction step with which `tx.done` acknowledges the job. */
@@ -151,6 +183,13 @@ export class Job<V> {
   /** `tx.done` calls this when its transaction was applied. */
   endedElsewhere(): void {
     this.#lease.endedElsewhere();
+  }
+
+  #delayOf(delayMs: number | undefined): number {
+    const { at } = this.#lease;
+    const delay = at.whole('delayMs', Math.ceil(Math.max(0, toNumber(at.where, 'delayMs', delayMs ?? 0))), 0);
+    warnOfTimestamp(at, delay);
+    return delay;
   }
 
   /** A handler may return a value by accident, but a result that is passed explicitly is meant to be read. */

@@ -15,6 +15,7 @@ import {
 } from '../typed/keyspace-client.ts';
 import { badOption, readOptions, toNumber, wholeNumber } from '../typed/options.ts';
 import type { Name } from '../typed/texts.ts';
+import type { JobTelemetry } from './tracing.ts';
 
 /** An exponential backoff. */
 export interface Backoff {
@@ -97,12 +98,16 @@ export const JOB_OPTIONS = optionsSetBy('anyone') as OptionNames<JobOptions>;
 export const PRODUCER_OPTIONS = optionsSetBy('producer') as OptionNames<ProducerOptions>;
 
 /** The options of a job queue. */
-export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {}
+export interface WorkQueueOptions<V> extends ValueOptions<V>, JobOptions, ProducerOptions {
+  /** The module `@opentelemetry/api`. Jobs then carry the trace context of their `put`, and `work` runs each attempt in a span below it. */
+  readonly telemetry?: JobTelemetry;
+}
 
 export const WORK_QUEUE_OPTIONS: OptionNames<WorkQueueOptions<unknown>> = {
   ...VALUE_OPTIONS,
   ...JOB_OPTIONS,
   ...PRODUCER_OPTIONS,
+  telemetry: true,
 };
 
 /** A key of 1 to 256 bytes, or a function that returns such a key for each value. */
@@ -112,6 +117,13 @@ export type JobKey<V> = Name | ((value: V) => Name);
 export interface PutOptions<V = unknown> extends CallOptions, JobOptions, ProducerOptions {
   /** The jobs can be taken after this many milliseconds. Default 0. */
   readonly delayMs?: number;
+  /** The jobs can be taken from this date on: a `Date`, milliseconds since 1970, or an ISO text with a time zone. A past date means now. */
+  readonly runAt?: Date | number | string;
+  /**
+   * The job is due this many milliseconds after the last put with its `dedupKey`, and has the value and options of that put. It holds the
+   * key until it starts, so a put during a run adds another job.
+   */
+  readonly debounceMs?: number;
   /** Jobs with the same key, such as a tenant, run one at a time and in order. The queue's `keyConcurrency` allows more at a time. */
   readonly key?: JobKey<V>;
   /** The job is not added while another job holds the same deduplication key. A `putAll` of several values needs a function. */
@@ -128,6 +140,8 @@ export const PUT_OPTIONS: OptionNames<PutOptions> = {
   ...JOB_OPTIONS,
   ...PRODUCER_OPTIONS,
   delayMs: true,
+  runAt: true,
+  debounceMs: true,
   key: true,
   dedupKey: true,
   dedupUntil: true,

@@ -22,8 +22,10 @@ import {
   milliseconds,
   type PutOptions,
 } from './options.ts';
+import { hasVersion5 } from './state.ts';
+import type { JobTracing } from './tracing.ts';
 
-/** The result of `put`. `changed` is false for a duplicate. */
+/** The result of `put`. `changed` is false for a duplicate, and true if `debounceMs` has replaced the value of a job. */
 export interface PutResult extends Changed {
   /** The id of the job, or of the earlier job that it duplicates. It is null only during a rolling upgrade from state machine version 3. */
   readonly id: string | null;
@@ -43,7 +45,14 @@ export interface PutDefaults {
   readonly extras: JobExtras;
   /** The option as it was passed. */
   readonly backoff: JobOptions['backoff'];
+  readonly tracing: JobTracing | null;
 }
+
+/** Each of these options decides when a job is due, or how long it holds its key, so it cannot be combined with the listed ones. */
+const EXCLUDED = { runAt: ['delayMs'], debounceMs: ['delayMs', 'runAt', 'dedupUntil'] } as const;
+/** A smaller `runAt` would be before 1973, so it is probably in seconds, or a delay. */
+const MIN_RUN_AT_MS = 1e11;
+const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i;
 
 const SHARED_KEY_EFFECTS = {
   key: 'unrelated jobs may wait for each other',
@@ -51,8 +60,8 @@ const SHARED_KEY_EFFECTS = {
 };
 
 /**
- * Checks the options of a put, and returns the function that builds its command. State machine version 3 refuses `addjobs`, so that command is
- * used only if an option needs it.
+ * Checks the options of a put, and returns the function that builds its command. Older state machine versions refuse `addjobs` and `enqueue`,
+ * so those commands are used only if an option needs them.
  *
  * @throws SmaltiError `BAD_OPTION`
  */
@@ -63,17 +72,30 @@ export function putCommand<V>(
   defaults: PutDefaults,
 ): (payloads: readonly string[]) => KvPlainCommand {
   const { where } = at;
+  for (const option of ['runAt', 'debounceMs'] as const) {
+    const other =
+      options[option] === undefined
+        ? undefined
+        : EXCLUDED[option].find((name) => options[name] !== undefined);
+    if (other !== undefined) throw badOption(where, other, options[other], `omitted if ${option} is given`);
+  }
+  const replaces = options.debounceMs !== undefined;
   const common = {
     name: at.key,
-    delay: milliseconds(where, 'delayMs', options.delayMs ?? 0, 0),
+    delay: milliseconds(
+      where,
+      replaces ? 'debounceMs' : 'delayMs',
+      options.debounceMs ?? options.delayMs ?? 0,
+      0,
+    ),
     terms: jobTermsOf(where, options, defaults.terms),
   };
   const extras = jobExtrasOf(where, options, defaults.extras);
   const keys = keysOf(at, 'key', options.key, values);
   const dedupKeys = keysOf(at, 'dedupKey', options.dedupKey, values);
-  const dedup = dedupOf(at, options.dedupUntil);
-  if (options.dedupUntil !== undefined && options.dedupKey === undefined)
-    throw badOption(where, 'dedupKey', undefined, 'given with dedupUntil');
+  const dedup = dedupOf(at, replaces ? 'started' : options.dedupUntil);
+  if ((replaces || options.dedupUntil !== undefined) && options.dedupKey === undefined)
+    throw badOption(where, 'dedupKey', undefined, `given with ${replaces ? 'debounceMs' : 'dedupUntil'}`);
   if (dedupKeys.length > 1 && typeof options.dedupKey !== 'function') {
     const expected = `a function that returns a key for each value: one key for ${values.length} values would drop all but the first`;
     throw badOption(where, 'dedupKey', options.dedupKey, expected);
@@ -87,9 +109,36 @@ export function putCommand<V>(
     );
   warnOfTimestamp(at, common.delay);
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);
+  const runAt = options.runAt === undefined ? null : runAtOf(where, options.runAt);
+  const trace = defaults.tracing !== null && hasVersion5(at.client) ? defaults.tracing.capture() : '';
+  if (runAt !== null || replaces || trace !== '') {
+    // The node draws the random part of the ids.
+    const added = { at: runAt, replaces, trace, random: '' };
+    return (payloads) => ({
+      op: 'enqueue',
+      ...common,
+      extras,
+      ...dedup,
+      keys,
+      dedupKeys,
+      payloads,
+      ...added,
+    });
+  }
   if (extras === NO_EXTRAS && keys.length === 0 && dedupKeys.length === 0)
     return (payloads) => ({ op: 'putjobs', ...common, payloads });
   return (payloads) => ({ op: 'addjobs', ...common, extras, ...dedup, keys, dedupKeys, payloads });
+}
+
+function runAtOf(where: string, given: Date | number | string): number {
+  const ms =
+    typeof given === 'string' && ISO_DATE.test(given.trim()) ? Date.parse(given.trim()) : Number(given);
+  const isDate = typeof given === 'object' && !Array.isArray(given);
+  if (ms >= (isDate ? Number.NEGATIVE_INFINITY : MIN_RUN_AT_MS) && ms <= Number.MAX_SAFE_INTEGER)
+    return Math.max(0, Math.ceil(ms));
+  const expected =
+    'a valid Date, milliseconds since 1970, or a text with a time zone such as 2027-01-31T09:00:00Z; for a delay, use delayMs';
+  throw badOption(where, 'runAt', given, expected);
 }
 
 function keysOf<V>(
@@ -120,7 +169,7 @@ function dedupOf(at: StoredKey, until: PutOptions['dedupUntil'] = 'finished') {
   return { dedupUntil: 'finished', dedupMs } as const;
 }
 
-/** Reads the result of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
+/** Reads the result of `enqueue`, of `addjobs`, of `putjobs` or of its fallback `put`. Within a transaction the result is a placeholder. */
 export function putResultOf(result: KvResult, count: number): Omit<PutAllResult, 'at'> {
   if (result.kind === 'value')
     return {

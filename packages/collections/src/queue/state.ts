@@ -1,5 +1,6 @@
 import type { KvResult, KvScored } from '@smalti/keyspace/wire';
 import { integerOf, scoredOf } from '../typed/results.ts';
+import type { Backend } from '../typed/state-view.ts';
 
 /** The state of a queue, as the query `jobs` returns it. */
 export interface QueueState {
@@ -30,4 +31,9 @@ export function stateOf(result: KvResult): QueueState {
     deadSize: deadSize === undefined ? 0 : integerOf(deadSize),
     dead: (dead === undefined ? [] : scoredOf(dead)).filter((each) => each !== null),
   };
+}
+
+/** Returns true if the group is known to run state machine version 5. A node of an older release cannot even decode its operations. */
+export function hasVersion5(client: Pick<Backend, 'machineVersion'>): boolean {
+  return (client.machineVersion?.() ?? 0) >= 5;
 }

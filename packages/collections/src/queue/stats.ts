@@ -5,11 +5,12 @@ import { jsonIn } from '../typed/results.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
+import type { DeadJobRetention } from './settings.ts';
 
 /** The numbers of a queue's jobs in each state, and its settings. */
 export interface QueueStats {
   readonly name: string;
-  /** The number of jobs that are due, including those that wait for another job with the same key. */
+  /** The number of jobs that are due, including those that wait for another job, and those whose lease has expired. */
   readonly waiting: number;
   readonly delayed: number;
   readonly running: number;
@@ -26,6 +27,11 @@ export interface QueueStats {
   readonly keyConcurrency: number;
   /** The number of stored schedules that feed the queue. It is absent if there is none. */
   readonly schedules?: number;
+  /** The end of a pause that was set with `forMs`. This field and the following ones are absent while they are not set. */
+  readonly pausedUntil?: Date;
+  readonly queueConcurrency?: number;
+  readonly keyRateLimit?: RateLimit;
+  readonly keepDead?: DeadJobRetention;
 }
 
 export function statsOf(
@@ -33,6 +39,18 @@ export function statsOf(
   { name, waiting, delayed, running, dead, oldestWaitingAt, counters, settings, schedules }: QueueView,
 ): QueueStats {
   const { isPaused, rateLimit, rateWindowMs, keyConcurrency } = settings;
+  const {
+    pausedUntil,
+    queueConcurrency,
+    keyRateLimit,
+    keyRateWindowMs = 0,
+    deadMaxAgeMs,
+    deadMaxJobs = -1,
+  } = settings;
+  const keepDead = {
+    ...(deadMaxAgeMs ? { maxAgeMs: deadMaxAgeMs } : {}),
+    ...(deadMaxJobs >= 0 ? { maxJobs: deadMaxJobs } : {}),
+  };
   return {
     name: toText(name),
     waiting,
@@ -45,6 +63,10 @@ export function statsOf(
     rateLimit: rateLimit === 0 ? null : { limit: rateLimit, windowMs: rateWindowMs },
     keyConcurrency,
     ...(schedules === undefined ? {} : { schedules }),
+    ...(pausedUntil ? { pausedUntil: dateOf(client, pausedUntil) } : {}),
+    ...(queueConcurrency ? { queueConcurrency } : {}),
+    ...(keyRateLimit ? { keyRateLimit: { limit: keyRateLimit, windowMs: keyRateWindowMs } } : {}),
+    ...(Object.keys(keepDead).length > 0 ? { keepDead } : {}),
   };
 }
 

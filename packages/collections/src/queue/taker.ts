@@ -18,8 +18,9 @@ import { onAbort } from '../waiting/abort.ts';
 import { abortedError, aborting, Deadline, type Listen, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { WaitQueues } from '../waiting/wait-queues.ts';
+import { Cancellations } from './cancellations.ts';
 import { Completions } from './completions.ts';
-import { JobLease } from './job-lease.ts';
+import { JobLease, type LeaseContext } from './job-lease.ts';
 import { type QueueState, stateOf } from './state.ts';
 
 /** The pause after a call that the group has not answered. */
@@ -42,8 +43,7 @@ export class Taker {
   /** The worker's options. */
   readonly terms: JobTerms;
   readonly completions: Completions;
-  readonly #shutdown: Shutdown;
-  readonly #hasCodec: boolean;
+  readonly #leaseContext: LeaseContext;
   readonly #lines = new WaitQueues<null, null>(() => null);
   readonly #expected = new Notifier();
   #isJobExpected = false;
@@ -54,8 +54,7 @@ export class Taker {
     this.at = at;
     this.terms = terms;
     this.completions = new Completions(at);
-    this.#shutdown = shutdown;
-    this.#hasCodec = hasCodec;
+    this.#leaseContext = { at, shutdown, cancellations: new Cancellations(at), hasCodec };
   }
 
   /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
@@ -67,9 +66,11 @@ export class Taker {
       after: null,
       dead: 0,
     });
+    const release = this.#leaseContext.cancellations.hold();
     try {
       return await work();
     } finally {
+      release();
       if (--this.#followers === 0) {
         this.#observation?.close();
         this.#observation = null;
@@ -218,7 +219,7 @@ export class Taker {
         for (const lease of leases) if (!usable.has(lease)) lease.giveBack().catch(() => {});
         resolve([...usable]);
       }, reject);
-      void this.#shutdown.track(sent).then(unsubscribe);
+      void this.#leaseContext.shutdown.track(sent).then(unsubscribe);
     });
   }
 
@@ -234,14 +235,7 @@ export class Taker {
     const starts = await Promise.all(jobs.map((job) => this.#leaseStart(job, sentAt)));
     return jobs.map(
       (job, i) =>
-        new JobLease(
-          at,
-          this.#shutdown,
-          job,
-          effectiveTerms(job.terms, terms),
-          starts[i] ?? sentAt,
-          this.#hasCodec,
-        ),
+        new JobLease(this.#leaseContext, job, effectiveTerms(job.terms, terms), starts[i] ?? sentAt),
     );
   }
 

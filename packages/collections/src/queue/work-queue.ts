@@ -14,6 +14,7 @@ import { StoredKey } from '../typed/stored-key.ts';
 import type { Name } from '../typed/texts.ts';
 import { Values } from '../typed/values.ts';
 import { withSignal } from '../waiting/abort.ts';
+import { type CancelOptions, cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';
 import { warnOfCappedBackoff, warnOfIneffective } from './ineffective-options.ts';
@@ -30,10 +31,20 @@ import {
 import { jobExtrasOf, jobTermsOf, PUT_OPTIONS, type PutOptions, type WorkQueueOptions } from './options.ts';
 import { type PutAllResult, type PutDefaults, type PutResult, putCommand, putResultOf } from './put.ts';
 import { type ResultOptions, ResultWaiters } from './result-waiters.ts';
-import { configure, configureCommand, QUEUE_LIMITS, type QueueSettings } from './settings.ts';
+import {
+  configure,
+  configureCommand,
+  type PauseOptions,
+  pause,
+  QUEUE_LIMITS,
+  type QueueSettings,
+  settingsCommands,
+} from './settings.ts';
 import { stateOf } from './state.ts';
 import { type QueueStats, statsOf } from './stats.ts';
 import { Taker } from './taker.ts';
+import { JobTracing } from './tracing.ts';
+import { withValidation } from './validation.ts';
 import { type ProcessWorkers, WORK_OPTIONS, type Work, Worker, type WorkOptions } from './worker.ts';
 
 const JOBS_PER_PAGE = 100;
@@ -58,9 +69,15 @@ export class WorkQueue<V, R = unknown> {
     this.#workers = workers;
     this.#at = new StoredKey(client, 'queue', name);
     this.#values = new Values(this.#at, options);
+    const tracing = options.telemetry === undefined ? null : new JobTracing(this.#at, options.telemetry);
     const terms = jobTermsOf(this.#at.where, options);
     this.#taker = new Taker(this.#at, terms, workers.shutdown, options.codec !== undefined);
-    this.#defaults = { terms, extras: jobExtrasOf(this.#at.where, options), backoff: options.backoff };
+    this.#defaults = {
+      terms,
+      extras: jobExtrasOf(this.#at.where, options),
+      backoff: options.backoff,
+      tracing,
+    };
     this.schedules = new StoredSchedules({ at: this.#at, values: this.#values, defaults: this.#defaults });
     this.dead = new DeadJobs(this.#at, this.#values);
   }
@@ -108,11 +125,13 @@ export class WorkQueue<V, R = unknown> {
   async work(work: Work<V>, options: WorkOptions = {}): Promise<void> {
     checkFunction(this.#at.where, 'the handler', work);
     const read = this.#at.options(options, WORK_OPTIONS);
-    const { terms, extras, backoff } = this.#defaults;
+    const { terms, extras, backoff, tracing } = this.#defaults;
+    const checked = withValidation(this.#at, this.#values, read.validate, work);
+    const handler: Work<V> = tracing === null ? checked : (job) => tracing.during(job, () => checked(job));
     if (read.retryMs === undefined) warnOfCappedBackoff(this.#at, backoff, extras.backoff, terms);
     else if (backoff !== undefined) warnOfIneffective(this.#at, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
-      return new Worker(this.#taker, this.#values, this.#workers, work, {
+      return new Worker(this.#taker, this.#values, this.#workers, handler, {
         ...read,
         signal,
         defaults: extras,
@@ -165,18 +184,18 @@ export class WorkQueue<V, R = unknown> {
     );
   }
 
-  /** Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. */
-  async get(id: string | null, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
+  /** Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that holds that key, or else the one that has released it by starting. */
+  async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
     const {
       jobs: [job],
       payloads,
-    } = await this.#lookUp(id, true, options);
+    } = await lookUp(this.#at, id, true, options);
     return job && { ...statusOf(this.#at.client, job), value: decodedValue(this.#values, payloads[0]) };
   }
 
   /** Like {@link get}, but without the job's data, so a ticket that only allows `put` is enough. */
-  async status(id: string | null, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
-    const [job] = (await this.#lookUp(id, false, options)).jobs;
+  async status(id: JobReference, options: ReadOptions = {}): Promise<JobStatus<R> | undefined> {
+    const [job] = (await lookUp(this.#at, id, false, options)).jobs;
     return job && statusOf(this.#at.client, job);
   }
 
@@ -226,34 +245,54 @@ export class WorkQueue<V, R = unknown> {
     return (await waiters.wait(stored, read)) as R;
   }
 
-  /** Removes a waiting or delayed job. `changed` is false for a job in any other state: a running job cannot be cancelled. */
-  cancel(id: string | null, options: CallOptions = {}): Promise<Changed> {
-    return this.#change('cancel', id, options);
+  /**
+   * Removes a waiting or delayed job. `changed` is false for a job in any other state, unless it is running and `running` is set: then
+   * `job.signal` aborts, and the job ends as cancelled unless its handler completes it.
+   */
+  cancel(id: JobReference, options: CancelOptions = {}): Promise<Changed> {
+    return cancel(this.#at, id, options);
+  }
+
+  /**
+   * Cancels all jobs that are waiting or delayed at the time of the call, newest first. A large queue takes many log entries, to each of which
+   * `timeoutMs` applies, and workers go on meanwhile.
+   */
+  drain(options: CallOptions = {}): Promise<Drained> {
+    return drain(this.#at, options);
+  }
+
+  /** Deletes the queue at once, with all its jobs, results, events, settings and schedules. Running jobs lose their leases. */
+  destroy(options: CallOptions = {}): Promise<Changed> {
+    return this.#at.change({ op: 'deletequeue', name: this.#at.key }, options);
   }
 
   /**
    * Makes a delayed job due now, or requeues a dead job with its attempts reset. `changed` is false for a job in any other state, and for a dead
    * job whose `dedupKey` another job holds.
    */
-  retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
-    return this.#change('retry', id, options);
+  async retry(id: string | null, options: CallOptions = {}): Promise<Changed> {
+    return await this.#at.change(
+      { op: 'changejob', name: this.#at.key, id: storedId(this.#at.where, id), how: 'retry' },
+      options,
+    );
   }
 
-  /** Stops all workers from taking jobs, until {@link resume}. Running jobs go on, and jobs can still be put. */
-  pause(options: CallOptions = {}): Promise<Changed> {
-    return configure(this.#at, configureCommand(this.#at, {}, true), options);
+  /** Stops all workers from taking jobs, until {@link resume} or for `forMs`. Running jobs go on, and jobs can still be put. */
+  pause(options: PauseOptions = {}): Promise<Changed> {
+    return pause(this.#at, options);
   }
 
   /** Lets workers take jobs again. */
   resume(options: CallOptions = {}): Promise<Changed> {
-    return configure(this.#at, configureCommand(this.#at, {}, false), options);
+    return configure(this.#at, [configureCommand(this.#at, {}, false)], options);
   }
 
   /** Stores the settings that are given, for all processes. */
   async configure(settings: QueueSettings, options: CallOptions = {}): Promise<Changed> {
     const read = this.#at.options(settings, { ...QUEUE_LIMITS, events: true });
-    if (settings.rateLimit === null) warnOfIneffective(this.#at, 'rateLimit');
-    return await configure(this.#at, configureCommand(this.#at, read), options);
+    const { events, keyConcurrency, ...removable } = { ...settings };
+    if (Object.values<unknown>(removable).includes(null)) warnOfIneffective(this.#at, 'limit');
+    return await configure(this.#at, settingsCommands(this.#at, read), options);
   }
 
   /**
@@ -272,17 +311,5 @@ export class WorkQueue<V, R = unknown> {
    */
   events(options: JobEventOptions = {}): AsyncIterableIterator<JobEvent | JobEventsLagged> {
     return eventsOf(this.#at, options);
-  }
-
-  async #lookUp(id: string | null, values: boolean, options: ReadOptions) {
-    const ids = [storedId(this.#at.where, id)];
-    return pageOf((await this.#at.query({ op: 'getjobs', name: this.#at.key, ids, values }, options)).result);
-  }
-
-  async #change(how: 'cancel' | 'retry', id: string | null, options: CallOptions): Promise<Changed> {
-    return await this.#at.change(
-      { op: 'changejob', name: this.#at.key, id: storedId(this.#at.where, id), how },
-      options,
-    );
   }
 }

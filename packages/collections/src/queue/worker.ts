@@ -11,7 +11,7 @@ import { failureOf, isInterruption } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
 import { DEFAULT_BACKOFF, MAX_COUNT } from './options.ts';
 import type { ResultWaiters } from './result-waiters.ts';
-import { configureCommand, QUEUE_LIMITS, type QueueLimits, sendUntilApplied } from './settings.ts';
+import { QUEUE_LIMITS, type QueueLimits, sendUntilApplied, settingsCommands } from './settings.ts';
 import { RETRY_MS, type Taker } from './taker.ts';
 
 /** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
@@ -30,6 +30,11 @@ export interface WorkOptions extends QueueLimits {
    * it ends. With `abandon`, the worker stops counting it when its attempt has failed, so any number of such handlers can pile up.
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
+  /**
+   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`, and `job.value` is the
+   * schema's output. By default such a job runs, and a warning is logged. `false` skips the check.
+   */
+  readonly validate?: boolean;
 }
 
 export const WORK_OPTIONS: OptionNames<WorkOptions> = {
@@ -38,6 +43,7 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
   concurrency: true,
   retryMs: true,
   onTimeLimit: true,
+  validate: true,
 };
 
 /** Handles one job. What it returns is the job's result. */
@@ -73,7 +79,7 @@ export class Worker<V> {
   readonly #retryMs: WorkOptions['retryMs'];
   readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
-  readonly #limits: ReturnType<typeof configureCommand>;
+  readonly #limits: ReturnType<typeof settingsCommands>;
   readonly #stop: AbortSignal;
   readonly #jobEnded = new Notifier();
   /** The number of jobs whose handlers are running. */
@@ -100,7 +106,7 @@ export class Worker<V> {
       throw badOption(taker.at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
     this.#abandonsHandlers = onTimeLimit === 'abandon';
     this.#defaults = options.defaults;
-    this.#limits = configureCommand(taker.at, options);
+    this.#limits = settingsCommands(taker.at, options);
     this.#stop = options.signal;
   }
 
@@ -118,8 +124,8 @@ export class Worker<V> {
     };
     const free = (): number => Math.min(this.#concurrency - this.#running, MAX_COUNT);
     try {
-      if (/* mark: worker-rate */ this.#limits.rate !== null || this.#limits.keyConcurrency !== null)
-        await sendUntilApplied(this.#taker.at, () => this.#limits, 'store the limits of the worker', signal);
+      for (const command of /* mark: worker-limits */ this.#limits)
+        await sendUntilApplied(this.#taker.at, () => command, 'store the limits of the worker', signal);
       while (!signal.aborted) {
         if (free() === 0)
           await this.#jobEnded.until(
@@ -253,6 +259,8 @@ export class Worker<V> {
     const { at, id, job, terms, lostReason } = lease;
     // The handler has stopped because its lease ran out. The attempt counts as a lost lease, which has already been logged.
     if (lostReason !== undefined && isInterruption(thrown, lostReason)) return async () => {};
+    // The group ends a cancelled job instead of running it again.
+    if (lease.isCancelled) return () => lease.giveBack();
     const failure = failureOf(thrown);
     if (failure.refusal !== undefined) return () => lease.fail(0, failure, {});
     const { reason, error } = failure;
@@ -283,7 +291,9 @@ export class Worker<V> {
     let problem: string;
     try {
       const ms = typeof this.#retryMs === 'function' ? this.#retryMs(attempt) : (this.#retryMs ?? backoffMs);
-      if (!Number.isNaN(Number(ms))) return Math.ceil(Math.min(Math.max(0, Number(ms)), MAX_DELAY_MS));
+      const isNumeric = typeof ms === 'number' || (typeof ms === 'string' && /\S/.test(ms));
+      if (isNumeric && !Number.isNaN(Number(ms)))
+        return Math.ceil(Math.min(Math.max(0, Number(ms)), MAX_DELAY_MS));
       problem = `returned ${String(ms)}, which is not a number`;
     } catch (error) {
       problem = `threw ${failureOf(error).reason}`;

@@ -1,4 +1,4 @@
-import { type Logger, SmaltiError } from '@smalti/core';
+import { SmaltiError } from '@smalti/core';
 import { type KvQuery, type KvResult, type KvStep, OK } from '@smalti/keyspace/wire';
 import type { Job } from '../queue/job.ts';
 import type { Condition, Placed } from '../typed/keyspace-client.ts';
@@ -136,7 +136,7 @@ export class Attempt implements Transaction {
       return this.#noted(what, call(this.#reading(what)));
     }
     const steps: KvStep[] = [];
-    const failure = Promise.resolve(call(writing(what, steps, this.#client.logger))).then(
+    const failure = Promise.resolve(call(writing(what, steps, this.#client))).then(
       () => null,
       (error: unknown) => ({ error }),
     );
@@ -211,9 +211,11 @@ export class Attempt implements Transaction {
 }
 
 /** Returns a client that collects the steps of a call and returns placeholder results. */
-function writing(what: string, steps: KvStep[], logger: Logger): Backend {
+function writing(what: string, steps: KvStep[], client: Backend): Backend {
+  const { logger } = client;
   return only<RemoteBackend>(what, {
     logger,
+    machineVersion: () => client.machineVersion?.() ?? 0,
     // Steps are not downgraded to an older state machine version here. The whole transaction is downgraded when it is sent.
     downgrades: true,
     execute: async (command, options) => {

@@ -33,6 +33,8 @@ const UNFIT = [
   'compareExchange',
   'configure',
   'dead',
+  'destroy',
+  'drain',
   'events',
   'list',
   'mirror',

@@ -1,5 +1,6 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
 import type { KvResult } from '@smalti/keyspace/wire';
+import { putResultOf } from '../queue/put.ts';
 import {
   CALL_OPTIONS,
   type CallOptions,
@@ -32,6 +33,11 @@ export interface Transacted {
   readonly at: number;
   /** False if nothing was written: a condition in `if` failed, a job belonged to another worker, or there was nothing to write. */
   readonly applied: boolean;
+  /**
+   * The ids of the jobs that an applied transaction has put, in call order, as `put` returns them. The field is absent if the transaction has put
+   * none.
+   */
+  readonly jobIds?: readonly (string | null)[];
 }
 
 const MAX_TURN_MS = 2_000;
@@ -96,7 +102,8 @@ export async function transact(
           check(result.results, written);
           attempt.applied();
           hasCommitted = true;
-          return { at: at.index, applied: true };
+          const jobIds = jobIdsOf(result.results, written);
+          return { at: at.index, applied: true, ...(jobIds.length > 0 && { jobIds }) };
         }
         // Retry only for conflicts on the transaction's own reads. If any other condition has failed, the transaction ends.
         const required = [...given, ...attempt.needed];
@@ -119,4 +126,11 @@ export async function transact(
 function check(results: readonly KvResult[], written: readonly WrittenStep[]): void {
   const last = results.at(-1);
   if (last !== undefined) checked(last, `nothing was written: ${written[results.length - 1]?.what}`);
+}
+
+function jobIdsOf(results: readonly KvResult[], written: readonly WrittenStep[]): (string | null)[] {
+  return written.flatMap(({ step }, at): readonly (string | null)[] => {
+    if (!('payloads' in step)) return [];
+    return putResultOf(results[at] as KvResult, step.payloads.length).ids ?? step.payloads.map(() => null);
+  });
 }

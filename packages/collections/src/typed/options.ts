@@ -52,7 +52,10 @@ const FOREIGN_NAMES: Readonly<Record<string, string>> = {
   lockDuration: 'leaseMs',
   maxStalledCount: 'maxLostLeases',
   removeOnComplete: 'keepResultMs',
+  removeOnFail: 'keepDead',
   limiter: 'rateLimit',
+  globalConcurrency: 'queueConcurrency',
+  startAfter: 'runAt',
   max: 'limit',
   points: 'limit',
   duration: 'windowMs',
@@ -124,4 +127,10 @@ export function checkFunction<T>(where: string, option: string, value: T): T {
 export function badOption(where: string, option: string, value: unknown, expected: string): SmaltiError {
   const text = `${where}: ${option} is ${typeof value === 'number' ? value : kindOf(value)}, but must be ${expected}`;
   return new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', details: { option } });
+}
+
+/** @throws SmaltiError `BAD_OPTION` if the value is not a boolean. */
+export function toBoolean(where: string, option: string, value: unknown): boolean {
+  if (typeof value === 'boolean') return value;
+  throw badOption(where, option, value, 'true or false');
 }

@@ -47,7 +47,7 @@ export interface Looked {
 /** A query whose result can be observed for changes. `observedKeys` returns the keys on which the result depends. */
 export type ObservedQuery = Extract<
   KvQuery,
-  { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'schedule' }
+  { readonly op: 'lockturn' | 'jobs' | 'getjobs' | 'jobevents' | 'cancelledjobs' | 'schedule' }
 >;
 
 /**

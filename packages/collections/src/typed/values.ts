@@ -42,6 +42,16 @@ export class Values<V> {
     return this.#written(this.#checked(result));
   }
 
+  /** Validates a value that was read, and returns the schema's output. It returns a promise only for an asynchronous schema. @throws SmaltiError `BAD_OPTION` */
+  validated(value: V): V | Promise<V> {
+    const result = this.#schema?.['~standard'].validate(value) ?? { value };
+    return result instanceof Promise ? result.then((each) => this.#checked(each)) : this.#checked(result);
+  }
+
+  get hasSchema(): boolean {
+    return this.#schema !== null;
+  }
+
   /** Like `toStored`, for several values in order. */
   allToStored(values: Iterable<V>): string[] | Promise<string[]> {
     const stored = this.toArray(values).map((value) => this.toStored(value));

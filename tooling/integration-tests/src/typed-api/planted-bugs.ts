@@ -230,7 +230,7 @@ export const BUGS: readonly Bug[] = [
     },
     'worker-ignores-its-limits': {
       what: 'A worker takes jobs without storing its rate',
-      marks: { 'worker-rate': 'null' },
+      marks: { 'worker-limits': '[]' },
       symptom: /exceeded the rate/,
     },
   }),

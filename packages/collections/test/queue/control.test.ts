@@ -1,0 +1,308 @@
+import { describe, expect, it } from 'vitest';
+import type { Job, Schema } from '../../src/index.ts';
+import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
+
+const queueOf = ({ collections }: Process, options = {}) =>
+  collections.queue<string, string>('mails', options);
+
+/** Three processes, with a timer that keeps the simulation from skipping ahead while it waits for a read. */
+function group() {
+  const all = three();
+  const beat = (): unknown => all.c.node.clock.setTimer(50, beat);
+  beat();
+  return { ...all, queue: queueOf(all.a) };
+}
+
+/** Starts a worker whose handler takes `ms`, and returns the starts with their times. */
+function timedWorker(process: Process, ms: number, options = {}) {
+  const starts: (readonly [value: string, at: number])[] = [];
+  const handle = (job: Job<string>) => {
+    starts.push([job.value, process.node.clock.now()]);
+    return pause(process, ms);
+  };
+  void later(queueOf(process).work(handle, options));
+  return starts;
+}
+
+describe('runAt', () => {
+  it('is a date of the calendar, in each form, and a past date is now', async () => {
+    const { sim, bench, queue } = group();
+    bench.jump(1.8e12);
+    bench.setLead(7_200_000);
+    const date = new Date(bench.time - 7_200_000 + 60_000);
+    for (const runAt of [date, date.getTime(), String(date.getTime()), date.toISOString()]) {
+      const { id } = await sim.complete(queue.put('later', { runAt }));
+      expect((await sim.complete(queue.status(id)))?.dueAt).toEqual(date);
+    }
+    await sim.complete(queue.put('now', { runAt: new Date(0) }));
+    expect(await sim.complete(queue.stats())).toMatchObject({ waiting: 1, delayed: 4 });
+  });
+
+  it.each([
+    [{ runAt: 1_800_000_000 }, 'milliseconds since 1970'],
+    [{ runAt: '2027-01-31 09:00' }, 'with a time zone'],
+    [{ runAt: new Date('never') }, 'a valid Date'],
+    [{ runAt: true }, 'a valid Date'],
+    [{ runAt: new Date(), delayMs: 5 }, 'delayMs is 5, but must be omitted if runAt'],
+    [{ debounceMs: 5 }, 'given with debounceMs'],
+    [{ debounceMs: 5, dedupKey: 'k', dedupUntil: 'finished' }, 'omitted if debounceMs'],
+  ])('refuses %j', async (options, text) => {
+    await expect(group().queue.put('job', options as never)).rejects.toThrow(text);
+  });
+});
+
+describe('a dedupKey', () => {
+  it('debounces: the last value runs once, after the last put, and a put during the run follows it', async () => {
+    const { sim, b, queue } = group();
+    const starts = timedWorker(b, 5_000, { concurrency: 5 });
+    const put = (value: string) => sim.complete(queue.put(value, { dedupKey: 'index', debounceMs: 1_000 }));
+    const first = await put('1');
+    await sim.runFor(900);
+    expect(await put('2')).toMatchObject({ changed: true, id: first.id });
+    await sim.runFor(1_500);
+    expect((await put('3')).id).not.toBe(first.id);
+    await sim.runFor(10_000);
+    expect(starts.map(([value, at]) => [value, Math.floor(at / 100)])).toEqual([
+      ['2', 19],
+      ['3', 69],
+    ]);
+  });
+
+  it('finds and cancels the waiting job, and with running also the started one', async () => {
+    const { sim, b, queue } = group();
+    const options = { dedupKey: 'index', dedupUntil: 'started' } as const;
+    const byKey = { dedupKey: 'index' };
+    expect(await sim.complete(queue.get(byKey))).toBeUndefined();
+    await sim.complete(queue.put('started', options));
+    const job = (await sim.complete(queueOf(b).take())) as Job<string>;
+    await sim.complete(queue.put('next', options));
+    expect(await sim.complete(queue.get(byKey))).toMatchObject({ value: 'next', state: 'waiting' });
+    expect((await sim.complete(queue.cancel(byKey))).changed).toBe(true);
+    expect(await sim.complete(queue.status(byKey))).toMatchObject({ id: job.id, state: 'running' });
+    expect((await sim.complete(queue.cancel(byKey))).changed).toBe(false);
+    expect((await sim.complete(queue.cancel(byKey, { running: true }))).changed).toBe(true);
+    const { signal } = job;
+    await sim.runFor(50);
+    expect(signal.aborted).toBe(true);
+    expect(await sim.complete(queue.status(job.id))).toMatchObject({ state: 'running', cancelling: true });
+  });
+});
+
+describe('cancelling a running job', () => {
+  it.each([
+    ['throws', 'cancelled'],
+    ['returns', 'completed'],
+  ])(
+    'aborts its signal at once; if the handler %s, it ends as %s and does not run again',
+    async (end, state) => {
+      const { sim, b, queue } = group();
+      const reasons: unknown[] = [];
+      const handle = async (job: Job<string>) => {
+        await untilAborted(job);
+        reasons.push(job.signal.reason);
+        if (end === 'throws') throw job.signal.reason;
+      };
+      void later(queueOf(b).work(handle, { concurrency: 2 }));
+      const { ids } = await sim.complete(queue.putAll(['a', 'b'], { keepResultMs: 600_000 }));
+      const [id = '', other = ''] = ids ?? [];
+      await sim.runFor(100);
+      expect((await sim.complete(queue.cancel(id, { running: true }))).changed).toBe(true);
+      await sim.runFor(50);
+      expect(await sim.complete(queue.status(id))).toMatchObject({ state, attempts: 1 });
+      await sim.runFor(60_000);
+      expect(reasons).toMatchObject([{ code: 'ABORTED', details: { reason: 'cancelled' } }]);
+      expect((await sim.complete(queue.status(other)))?.state).toBe('running');
+      expect(warningsOf(b)).toBe('');
+    },
+  );
+
+  it('does not let the job of a crashed worker run again', async () => {
+    const { sim, b, c, queue } = group();
+    const { id } = await sim.complete(queue.put('job', { leaseMs: 1_000, keepResultMs: 60_000 }));
+    await sim.complete(queueOf(b).take());
+    await sim.complete(queue.cancel(id, { running: true }));
+    const starts = timedWorker(c, 0);
+    await expect(sim.complete(queue.result(id))).rejects.toMatchObject({ details: { reason: 'cancelled' } });
+    expect(starts).toEqual([]);
+  });
+});
+
+it('a handler sees when its job was put, its limit and the earlier errors, and can postpone it', async () => {
+  const { sim, bench, b, queue } = group();
+  const seen: Job<string>[] = [];
+  const putAt = bench.time;
+  const handle = (job: Job<string>) => {
+    if (seen.push(job) === 2) return job.giveBack(10_000);
+    throw new RangeError(`überfull ${seen.length}`);
+  };
+  void later(queueOf(b).work(handle, { retryMs: 0 }));
+  const { id } = await sim.complete(queue.put('job', { attempts: 3 }));
+  await sim.runFor(9_000);
+  expect(seen).toHaveLength(2);
+  await sim.runFor(2_000);
+  const errors = [
+    { attempt: 1, reason: 'RangeError: überfull 1', failedAt: expect.any(Date) },
+    { attempt: 2, reason: 'RangeError: überfull 3', failedAt: expect.any(Date) },
+  ];
+  expect(seen.map(({ attempt, maxAttempts }) => `${attempt}/${maxAttempts}`)).toEqual([
+    '1/3',
+    '2/3',
+    '2/3',
+    '3/3',
+  ]);
+  expect([seen[0]?.errors, seen[3]?.errors]).toEqual([[], errors]);
+  expect(Number(seen[3]?.createdAt) - putAt).toBeLessThan(10);
+  expect(await sim.complete(queue.status(id))).toMatchObject({ state: 'dead', errors });
+});
+
+describe('the limits of a queue', () => {
+  it('pause it for the longest of the given times, without polling', async () => {
+    const { sim, bench, b, queue } = group();
+    await sim.complete(queue.pause({ forMs: 20_000 }));
+    expect((await sim.complete(queue.pause({ forMs: 1_000 }))).changed).toBe(false);
+    expect(await sim.complete(queue.stats())).toMatchObject({ paused: true, pausedUntil: expect.any(Date) });
+    const starts = timedWorker(b, 0);
+    await sim.complete(queue.put('job'));
+    await sim.runFor(21_000);
+    expect(starts.map(([, at]) => Math.floor(at / 100))).toEqual([200]);
+    expect(bench.log.filter((op) => op === 'takejobs')).toHaveLength(1);
+    expect(await sim.complete(queue.stats())).toMatchObject({ paused: false });
+    await expect(queue.pause({ forMs: undefined as never })).rejects.toThrow('forMs');
+  });
+
+  it('bound the running jobs of all workers, and give a free slot to the highest priority', async () => {
+    const { sim, b, c, queue } = group();
+    await sim.complete(queue.putAll(['1', '2', '3', '4']));
+    const workers = [b, c].map((each) => timedWorker(each, 1_000, { concurrency: 5, queueConcurrency: 2 }));
+    await sim.runFor(500);
+    await sim.complete(queue.put('urgent', { priority: 1 }));
+    await sim.runFor(3_000);
+    const starts = workers.flat().map(([value, at]) => `${Math.floor(at / 1_000)} ${value}`);
+    expect(starts.sort()).toEqual(['0 1', '0 2', '1 3', '1 urgent', '2 4']);
+    expect((await sim.complete(queue.stats())).queueConcurrency).toBe(2);
+    await sim.complete(queue.configure({ queueConcurrency: false }));
+    expect(await sim.complete(queue.stats())).not.toHaveProperty('queueConcurrency');
+  });
+
+  it('keep each key within its rate and in order, while other keys run', async () => {
+    const { sim, bench, b, queue } = group();
+    await sim.complete(
+      queue.putAll(['a1', 'a2', 'a3', 'a4', 'a5', 'b1'], { key: (value) => value.slice(0, 1) }),
+    );
+    const starts = timedWorker(b, 0, { keyRateLimit: { limit: 2, windowMs: 10_000 } });
+    await sim.runFor(30_000);
+    const seconds = starts.map(([value, at]) => `${value} ${Math.floor(at / 1_000)}`);
+    expect(seconds).toEqual(['a1 0', 'b1 0', 'a2 0', 'a3 10', 'a4 10', 'a5 20']);
+    expect(bench.log.length).toBeLessThan(20);
+  });
+
+  it('retain only the newest dead jobs, for a time', async () => {
+    const { sim, b, queue } = group();
+    const keepDead = { maxJobs: 2, maxAgeMs: 5_000 };
+    void later(queueOf(b).work(() => Promise.reject(new Error('no')), { keepDead }));
+    const { ids } = await sim.complete(queue.putAll(['1', '2', '3'], { attempts: 1 }));
+    await sim.runFor(1_000);
+    expect(await sim.complete(queue.stats())).toMatchObject({ dead: 2, keepDead });
+    expect(await sim.complete(queue.get(ids?.[0] ?? ''))).toBeUndefined();
+    await sim.runFor(4_500);
+    expect(await sim.complete(queue.dead.size())).toBe(0);
+    await expect(queue.configure({ keepDead: 100 as never })).rejects.toThrow('{ maxJobs }');
+  });
+});
+
+describe('emptying a queue', () => {
+  it('drains any number of waiting and delayed jobs, and frees their keys', async () => {
+    const { sim, b, queue } = group();
+    const values = Array.from({ length: 1_200 }, (_, at) => String(at));
+    await sim.complete(queue.putAll(values, { key: 'one', dedupKey: String }));
+    await sim.complete(queue.put('delayed', { delayMs: 60_000 }));
+    const job = await sim.complete(queueOf(b).take());
+    expect(await sim.complete(queue.drain())).toMatchObject({ changed: true, removed: 1_200 });
+    await sim.complete(job?.done() as Promise<void>);
+    await sim.complete(queue.put('again', { key: 'one', dedupKey: '7' }));
+    expect((await sim.complete(queueOf(b).take()))?.value).toBe('again');
+  });
+
+  it('destroys it, which ends leases and waits for results, while a reader of events goes on', async () => {
+    const { sim, b, queue } = group();
+    const events: string[] = [];
+    const read = async () => {
+      for await (const { type } of queueOf(b).events()) events.push(type);
+    };
+    void later(read());
+    const { ids } = await sim.complete(
+      queue.putAll(['cancelled', 'running', 'awaited'], { keepResultMs: 1_000 }),
+    );
+    await sim.complete(queue.cancel(ids?.[0] ?? ''));
+    const job = (await sim.complete(queueOf(b).take())) as Job<string>;
+    const result = later(queue.result(ids?.[2] ?? ''));
+    await sim.runFor(100);
+    expect((await sim.complete(queue.destroy())).changed).toBe(true);
+    await expect(sim.complete(result)).rejects.toMatchObject({ details: { reason: 'not-found' } });
+    await expect(sim.complete(job.done())).rejects.toMatchObject({ details: { reason: 'lost' } });
+    await sim.complete(queue.put('new').then(({ id }) => queue.cancel(id)));
+    await sim.runFor(100);
+    expect(events).toEqual(['cancelled', 'lagged', 'cancelled']);
+  });
+});
+
+it('a transaction returns the ids of its jobs, and of the job that a put duplicates', async () => {
+  const { sim, a, queue } = group();
+  const { id } = await sim.complete(queue.put('first', { dedupKey: 'k' }));
+  const { jobIds = [] } = await sim.complete(
+    a.collections.transaction((tx) => {
+      tx.on(queue).putAll(['a', 'b']);
+      tx.on(a.collections.map('other')).set('k', 1);
+      tx.on(queue).put('duplicate', { dedupKey: 'k' });
+      tx.on(queue).put('c', { dedupKey: 'c', debounceMs: 5 });
+    }),
+  );
+  const jobs = await sim.complete(Promise.all(jobIds.map((each) => queue.get(each))));
+  expect([jobs.map((job) => job?.value), jobIds[2]]).toEqual([['a', 'b', 'first', 'c'], id]);
+});
+
+describe('a worker with a schema', () => {
+  const check = (value: unknown) =>
+    typeof value === 'string' ? { value: value.trim() } : { issues: [{ message: 'expected text' }] };
+
+  it.each([
+    [undefined, [' a ', 7], 'runs although a value for queue mails does not match its schema: expected text'],
+    [false, [' a ', 7], ''],
+    [true, ['a'], 'a job has failed'],
+  ])('and validate: %s runs %j', async (validate, expected, warning) => {
+    for (const run of [check, async (value: unknown) => check(value)]) {
+      const { sim, b, queue } = group();
+      const schema: Schema<string> = { '~standard': { version: 1, vendor: 'test', validate: run } };
+      const values: unknown[] = [];
+      await sim.complete(queue.putAll([' a ', 7 as never], { attempts: 1 }));
+      void later(
+        queueOf(b, { schema }).work((job) => values.push(job.value), { validate: validate as boolean }),
+      );
+      await sim.runFor(1_000);
+      expect(values).toEqual(expected);
+      expect(b.warnings).toMatchObject(warning === '' ? [] : [{ message: expect.stringContaining(warning) }]);
+    }
+  });
+});
+
+it('at machine version 4, jobs fail and are postponed as before, and a worker waits for its newer limits', async () => {
+  const { bench, sim, a, b, c } = three();
+  bench.version = 4;
+  const [queue, attempts] = [queueOf(a), [] as number[]];
+  const limited = timedWorker(c, 0, { queueConcurrency: 1 });
+  const handle = (job: Job<string>) => {
+    job.signal.throwIfAborted();
+    if (attempts.push(job.attempt) === 1) throw new Error('no');
+    if (attempts.length === 2) return job.giveBack(500);
+    return undefined;
+  };
+  void later(queueOf(b).work(handle, { retryMs: 0 }));
+  await sim.complete(queue.put('job'));
+  await sim.runFor(2_000);
+  expect([attempts, limited]).toEqual([[1, 2, 2], []]);
+  expect(warningsOf(c)).toContain('needs version 5');
+  await expect(sim.complete(queue.configure({ queueConcurrency: 1, keyConcurrency: 2 }))).rejects.toThrow(
+    'needs version 5',
+  );
+  expect((await sim.complete(queue.stats())).keyConcurrency).toBe(1);
+});
