@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest';
+import { testCluster } from '../src/testing.ts';
+
+it.each([
+  ['member', 'set', 'UNKNOWN_OUTCOME'],
+  ['member', 'get', 'TIMEOUT'],
+  ['client', 'get', 'TIMEOUT'],
+])('a job on a %s keeps its only attempt when a %s finds no quorum', async (where, call, code) => {
+  const cluster = await testCluster({ nodes: 3 });
+  const smalti = where === 'member' ? cluster.node('n1') : await cluster.connect();
+  const [queue, cell] = [smalti.queue('q', { attempts: 1, leaseMs: 120_000 }), smalti.cell('c')];
+  await queue.put('x');
+  const codes: string[] = [];
+  let start = (): void => {};
+  const started = new Promise<void>((resolve) => {
+    start = resolve;
+  });
+  void queue.work(async () => {
+    await started;
+    await (call === 'set' ? cell.set(1) : cell.get()).catch((error) => {
+      codes.push(error.code);
+      throw error;
+    });
+  });
+  await cluster.advance(1_000);
+  for (const id of ['n2', 'n3']) await cluster.crash(id);
+  start();
+  await cluster.advance(15_000);
+  for (const id of ['n2', 'n3']) await cluster.restart(id);
+  await cluster.advance(20_000);
+  expect([codes[0], (await queue.stats()).totals]).toMatchObject([code, { completed: 1, dead: 0 }]);
+  await cluster.close();
+});
