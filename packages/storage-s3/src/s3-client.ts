@@ -47,7 +47,7 @@ export class S3Client {
     const credentials = await this.#credentials(what);
     const { url, method, headers } = await this.#sign(request, credentials);
     try {
-      // Following a redirect would send the data and the session token to a host that nobody configured.
+      // Redirects are not followed, so the data and the session token go only to the configured endpoint.
       const response = await fetch(url, { method, headers, body, redirect: 'manual', signal });
       const { status } = response;
       return { what, action, credentials, status, headers: response.headers, body: await bodyOf(response) };

@@ -4,7 +4,7 @@ import { offlineSettings, withNodeConfig } from './config-module.ts';
 
 const NODE_KEYS = ['id', 'data', 'listen', 'advertise', 'keyFile', 'network', 'group', 'archive'] as const;
 
-/** What the config file and the environment will supply to the new node, so that the printed commands neither override nor lack it. */
+/** The new node will get these settings from its config file or environment. They decide which flags the printed start commands need. */
 export interface UsualSettings {
   readonly network?: string;
   /** The id of the cluster that the settings pin the node to. */
