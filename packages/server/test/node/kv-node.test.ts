@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { freePort } from '@smalti/config/free-port';
-import { type Logger, silentLogger } from '@smalti/core';
+import { type CheckpointArchive, type Logger, SmaltiError, silentLogger } from '@smalti/core';
 import type { NodeSettings } from '@smalti/node/internal';
 import type { WsTransportOptions } from '@smalti/transport-ws';
 import { Redis } from 'ioredis';
@@ -91,6 +91,30 @@ describe('KvNode, alone in its group', () => {
   ])('refuses a JWKS URL with only %j in settings that the program has built', async (given, missing) => {
     const settings = { ...given, passwords: ['a password'], ticketJwksUrl: 'https://127.0.0.1:1/' };
     await expect(start(settings)).rejects.toThrow(`--ticket-jwks-url: needs ${missing}`);
+  });
+
+  it('starts and takes writes while no call to its archive returns', async () => {
+    const failCalls: ((error: Error) => void)[] = [];
+    const hang = vi.fn(() => new Promise<never>((_, reject) => failCalls.push(reject)));
+    const archive: CheckpointArchive = {
+      descriptor: { name: 'hung', version: '1.0.0', contract: 'checkpoint-archive', contractVersion: 1 },
+      location: 'hung',
+      put: hang,
+      get: hang,
+      delete: hang,
+      list: () => ({ [Symbol.asyncIterator]: () => ({ next: hang }) }),
+    };
+    const node = await start({ plugins: { archive } });
+    await online(node);
+    await vi.waitFor(() => expect(hang).toHaveBeenCalled());
+    const redis = redisOf(node);
+    expect(await redis.set('a', '1')).toBe('OK');
+    redis.disconnect();
+    expect((await get(node, '/status')).json.archive).toMatchObject({ location: 'hung', index: null });
+    // The node would wait five seconds for its last upload.
+    const error = new SmaltiError('ARCHIVE_FAILED', 'the test has ended', { retryable: false });
+    hang.mockRejectedValue(error);
+    for (const fail of failCalls) fail(error);
   });
 
   it('serves Redis clients and HTTP from one state, and keeps it over a restart', async () => {
