@@ -3,7 +3,7 @@ export { ArchiveUploader, type Upload, type UploaderOptions } from './archive/ar
 export { CheckpointDownload } from './archive/checkpoint-download.ts';
 export type { LogPoint } from './archive/claims.ts';
 export { type ArchivedCheckpoint, listCheckpoints } from './archive/layout.ts';
-export { type LoggedCalendar, type LogSource, LogUploader } from './archive/log-uploader.ts';
+export { type LogSource, LogUploader } from './archive/log-uploader.ts';
 export type { HistoryEvidence } from './archive/own-history.ts';
 export { partArchive } from './archive/part-archive.ts';
 export {

@@ -87,16 +87,18 @@ describe('the archived log', () => {
     expect(await restored(replica, await historyOf(replica), { time: START + 12_500 })).toBe(14);
   });
 
-  it('keeps the dates from before a jump of time, if it is uploaded after the correction', async () => {
-    const replica = await established();
-    replica.write(5);
-    replica.now += HOUR_MS;
-    replica.write(5);
-    replica.leadMs = HOUR_MS;
-    await replica.uploadLog();
-    const history = await historyOf(replica);
-    for (const second of [3, 13, 18])
-      expect(await restored(replica, history, { time: START + second * 1_000 })).toBe(second + 2);
+  it('dates a checkpoint from the record of another history, if its own history has none', async () => {
+    const archive = new MemoryArchive();
+    const original = Object.assign(new Replica(archive), { leadMs: HOUR_MS, now: START + HOUR_MS });
+    await original.backUp();
+    // The copy uploads no checkpoint, so it writes no record.
+    const copy = original.copy();
+    copy.write(5, 700);
+    await copy.uploadLog();
+    original.write(1);
+    await original.backUp();
+    const starts = (await historiesOf(original)).map((history) => history.ranges()[0]?.from.time);
+    expect(starts).toEqual([START, START]);
   });
 
   it('is compressed, and costs no request while the group is idle', async () => {

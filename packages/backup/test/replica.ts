@@ -56,7 +56,7 @@ export class Replica implements CommittedLog {
       cluster: CLUSTER,
       log: this,
       checkpoints: () => this.checkpoints.map(({ manifest }) => manifest),
-      leadMs: () => this.leadMs,
+      date: async ({ length }) => ({ leadMs: this.leadMs, count: length }),
       warn,
     });
   }

@@ -62,7 +62,7 @@ export type { GroupTopics, TopicInterest, TopicListener, TopicPeer } from './api
 export type { Position, Reached, When } from './api/when.ts';
 export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
-export { leadIn } from './engine/calendar.ts';
+export { type LeadChange, leadChangeIn } from './engine/calendar.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership.ts';
 export { wentBack } from './marks/mark-record.ts';
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';

@@ -1,7 +1,7 @@
 import { type CheckpointRoot, type Manifest, openRoot, SmaltiError, toHex } from '@smalti/core';
 import { type PartSource, reachedParts, readAll, requireAgreed } from '../reached-parts.ts';
 import type { ArchiveClient } from './archive-client.ts';
-import { byIndex, pointOf } from './claims.ts';
+import { byIndex, type LogPoint, pointOf } from './claims.ts';
 import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
 import { type ArchivedCheckpoint, bytesOf, type Generation, manifestKey, nextGeneration } from './layout.ts';
 import { checksumOf, encodeManifestObject, readManifestObject } from './objects.ts';
@@ -51,8 +51,8 @@ export interface Upload {
   readonly signal: AbortSignal;
   /** How far group time is ahead of calendar time, in milliseconds. Retention also keeps what is recent by the calendar. Default: 0. */
   readonly leadMs?: number;
-  /** The lead at the checkpoint's entry. Default: `leadMs` if the checkpoint would otherwise lie in the future, or else 0. */
-  readonly checkpointLeadMs?: number | undefined;
+  /** Returns the lead at the checkpoint's entry, by which the checkpoint is dated. Default: `leadMs`. */
+  readonly leadAt?: (checkpoint: LogPoint) => Promise<number>;
   /** Called and awaited after each small step. The caller can renew its lease and yield to other work. */
   readonly pace?: () => Promise<void>;
   /** Lets the uploader recognize the backups of a copied data directory. Without it, only a fork that shows in the archive's keys is seen. */
@@ -61,7 +61,7 @@ export interface Upload {
   readonly expectsBackups?: boolean;
 }
 
-type Settled = Upload & Required<Pick<Upload, 'pace' | 'leadMs'>>;
+type Settled = Upload & Required<Pick<Upload, 'pace' | 'leadMs'>> & { readonly checkpointLeadMs: number };
 
 /**
  * Uploads checkpoints to an archive, sending only the chunks that the newest generation lacks, and applies the retention policy. It
@@ -120,16 +120,18 @@ export class ArchiveUploader {
     const finished = new AbortController();
     try {
       const signal = AbortSignal.any([given.signal, finished.signal]);
-      return await this.#upload({ pace: async () => {}, leadMs: 0, ...given, signal });
+      const { manifest, parts, leadMs = 0, leadAt, pace = async () => {} } = given;
+      const [bytes] = await readAll(parts, [manifest.root]);
+      const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
+      const checkpointLeadMs = (await leadAt?.({ index: root.anchor.index, time: root.time })) ?? leadMs;
+      return await this.#upload(root, { ...given, pace, leadMs, checkpointLeadMs, signal });
     } finally {
       finished.abort();
     }
   }
 
-  async #upload(upload: Settled): Promise<ArchivedCheckpoint> {
+  async #upload(root: CheckpointRoot, upload: Settled): Promise<ArchivedCheckpoint> {
     const { manifest } = upload;
-    const [bytes] = await readAll(upload.parts, [manifest.root]);
-    const root = openRoot(manifest.root, bytes as Uint8Array, this.#client.ports.hasher);
     let { history } = await this.#list(root, upload);
     this.#checkNotEmptied(history, upload);
     for (let moves = 0; moves <= MAX_MOVES; moves++) {
@@ -201,12 +203,10 @@ export class ArchiveUploader {
 
   async #list(
     root: CheckpointRoot,
-    { manifest, leadMs, checkpointLeadMs, evidence, signal }: Settled,
+    { manifest, checkpointLeadMs, evidence, signal }: Settled,
   ): Promise<RecordedHistory> {
     const point = pointOf({ index: root.anchor.index, time: root.time, root: manifest.root });
-    // A checkpoint from before a jump of time must not get the lead from after it.
-    const isAhead = root.time > this.#client.ports.clock.wallNow();
-    const uploaded = { ...point, leadMs: checkpointLeadMs ?? (isAhead ? leadMs : 0), bytes: manifest.bytes };
+    const uploaded = { ...point, leadMs: checkpointLeadMs, bytes: manifest.bytes };
     const recorded = await this.#keeper.update(root.cluster, uploaded, evidence, signal);
     const other = recorded.history.foreignTip;
     this.#setWarning(

@@ -20,32 +20,27 @@ import {
 } from './log-layout.ts';
 import { encodeSegment, endsSegment, SEGMENT_BYTES, segmentIdOf } from './segment.ts';
 
-/** The calendar time of a log, in which certain entries set the lead. */
-export interface LoggedCalendar {
-  changesLead(entry: Entry): boolean;
-  /**
-   * Returns the lead at an entry, in milliseconds.
-   * @param previousMs the lead at the previous entry, if that is archived.
-   */
-  leadAt(entry: Entry, previousMs: number | undefined): Promise<number>;
-}
-
 /** The replica whose log a {@link LogUploader} archives. */
 export interface LogSource {
   readonly cluster: ClusterId;
   readonly log: CommittedLog;
   /** Returns the agreed checkpoints on this node, oldest first. */
   checkpoints(): readonly Manifest[];
-  /** Returns how far group time is ahead of calendar time, in milliseconds. */
-  leadMs(): number;
-  /** Dates the entries exactly, if the log has the changes of the lead. Without it, this node's clock estimates where the lead changed. */
-  readonly calendar?: LoggedCalendar | undefined;
+  /**
+   * Returns how far group time was ahead of calendar time at the first of some consecutive entries, in milliseconds, and how many of them
+   * share that lead: at least one.
+   * @param previousMs the lead at the previous entry, if that is archived.
+   */
+  date(
+    entries: readonly Entry[],
+    previousMs: number | undefined,
+  ): Promise<{ readonly leadMs: number; readonly count: number }>;
   /** Called when a gap opens, or the archive has lost entries. */
   warn(message: string): void;
 }
 
 /** The end of the path that an uploader extends. */
-type Tip = Pick<Segment, 'last' | 'id' | 'leadMs'>;
+type Tip = Pick<Segment, 'last' | 'id'>;
 
 /**
  * Uploads committed entries to an archive. Like the upload of a checkpoint, this needs no proof of leadership. The caller runs one
@@ -107,12 +102,10 @@ export class LogUploader {
 
   async #append(tip: Tip, read: readonly Entry[], signal: AbortSignal): Promise<void> {
     const client = this.#client;
-    const { entries, leadMs } = await this.#dated(
-      tip,
-      read.slice(0, read.findIndex(endsSegment) + 1 || read.length),
-    );
+    const entries = read.slice(0, read.findIndex(endsSegment) + 1 || read.length);
+    const { leadMs, count } = await this.#source.date(entries, this.#path.at(-1)?.leadMs);
     const place = { cluster: this.#source.cluster, parent: tip.id, leadMs };
-    const { segment, object } = await encodeSegment(entries, place, client.ports);
+    const { segment, object } = await encodeSegment(entries.slice(0, count), place, client.ports);
     const key = segmentKey(segment);
     await client.put(key, object, signal);
     const end = await client.get(key, { offset: object.length - 1, length: 1 }, signal);
@@ -123,24 +116,6 @@ export class LogUploader {
     this.uploadedSegments += 1;
     this.#path.push(segment);
     this.#tip = segment;
-  }
-
-  /**
-   * Returns the first entries that share a lead. Entries from before a jump of time must keep the old lead, or they would seem older than
-   * they are. Without a logged calendar, a larger lead applies only from the first entry that would otherwise lie in the future.
-   */
-  async #dated(tip: Tip, entries: readonly Entry[]): Promise<{ entries: readonly Entry[]; leadMs: number }> {
-    const { calendar } = this.#source;
-    if (calendar !== undefined) {
-      const change = entries.findIndex((entry, i) => i > 0 && calendar.changesLead(entry));
-      const leadMs = await calendar.leadAt(entries[0] as Entry, this.#path.at(-1)?.leadMs);
-      return { entries: change < 0 ? entries : entries.slice(0, change), leadMs };
-    }
-    const leadMs = this.#source.leadMs();
-    const now = this.#client.ports.clock.wallNow();
-    const future = leadMs <= tip.leadMs ? 0 : entries.findIndex(({ stamp }) => stamp - tip.leadMs > now);
-    if (future === 0) return { entries, leadMs };
-    return { entries: future < 0 ? entries : entries.slice(0, future), leadMs: tip.leadMs };
   }
 
   /** Finds the path to extend, and returns the archive's checkpoints. */
@@ -216,7 +191,7 @@ export class LogUploader {
     const start = this.#startOf(checkpoints);
     if (start !== undefined && this.#tip !== null) this.#noteGap(this.#tip, start.anchor.index);
     this.#path = [];
-    this.#tip = start === undefined ? null : { last: start.anchor.index, id: shortName(start), leadMs: 0 };
+    this.#tip = start === undefined ? null : { last: start.anchor.index, id: shortName(start) };
     this.#isRestorable = false;
   }
 

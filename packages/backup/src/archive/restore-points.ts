@@ -56,7 +56,8 @@ export class ArchivedHistory {
     this.#paths = claims.flatMap(({ path }) => (path === null ? [] : [path]));
     this.#exclusive = [...own].filter((name) => !others.some(({ names }) => names.has(name)));
     this.name = (this.#exclusive[0] ?? states.at(-1)?.name ?? '').slice(0, 8);
-    const recorded = claims.flatMap(({ record }) => record?.checkpoints ?? []);
+    // A root has the same lead in every history, and the record that has it may be part of another history than the checkpoint's path.
+    const recorded = listing.records.flatMap(({ checkpoints }) => checkpoints);
     this.#leads = new Map(recorded.map(({ name, leadMs }) => [name, leadMs]));
   }
 

@@ -1,11 +1,9 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { LogPoint } from '@smalti/backup';
-import type { LeadChange } from './calendar-leads.ts';
 
 const FILE = 'archive.json';
 const MAX_ELECTIONS = 32;
-const MAX_LEADS = 32;
 
 interface Remembered {
   readonly cluster: string;
@@ -13,8 +11,6 @@ interface Remembered {
   readonly elections: readonly LogPoint[];
   /** The last checkpoint that this node has uploaded. */
   readonly uploaded: (LogPoint & { readonly location: string }) | null;
-  /** The last calendar leads, each with the commit index at which this node first saw it. */
-  readonly leads: readonly LeadChange[];
 }
 
 /**
@@ -47,17 +43,6 @@ export class ArchiveMemory {
     return this.#of(cluster).uploaded?.location === location;
   }
 
-  /** Returns the last calendar lead that this node saw before an entry was committed. */
-  leadBefore(cluster: string, index: number): number | undefined {
-    return this.#of(cluster).leads.findLast((each) => each.index < index)?.leadMs;
-  }
-
-  noteLead(cluster: string, seen: LeadChange): void {
-    const remembered = this.#of(cluster);
-    if (seen.leadMs !== (remembered.leads.at(-1)?.leadMs ?? 0))
-      this.#save({ ...remembered, leads: [...remembered.leads, seen].slice(-MAX_LEADS) });
-  }
-
   noteElection(cluster: string, point: LogPoint): void {
     const remembered = this.#of(cluster);
     this.#save({ ...remembered, elections: [...remembered.elections, point].slice(-MAX_ELECTIONS) });
@@ -75,7 +60,7 @@ export class ArchiveMemory {
   #of(cluster: string): Remembered {
     return this.#remembered?.cluster === cluster
       ? this.#remembered
-      : { cluster, elections: [], uploaded: null, leads: [] };
+      : { cluster, elections: [], uploaded: null };
   }
 
   #save(remembered: Remembered): void {
@@ -91,13 +76,10 @@ export class ArchiveMemory {
 
 function parse(text: string): Remembered | null {
   try {
-    const { cluster, elections, uploaded, leads = [] } = JSON.parse(text) as Remembered;
+    const { cluster, elections, uploaded } = JSON.parse(text) as Remembered;
     const points = uploaded === null ? elections : [...elections, uploaded];
-    const numbers = [
-      ...points.flatMap(({ index, time }) => [index, time]),
-      ...leads.flatMap(({ index, leadMs }) => [index, leadMs]),
-    ];
-    return numbers.every(Number.isSafeInteger) ? { cluster, elections, uploaded, leads } : null;
+    const numbers = points.flatMap(({ index, time }) => [index, time]);
+    return numbers.every(Number.isSafeInteger) ? { cluster, elections, uploaded } : null;
   } catch {
     return null;
   }

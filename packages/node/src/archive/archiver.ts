@@ -2,8 +2,8 @@ import { type ArchiveClient, type ArchiveUploader, type LogSource, partsOf } fro
 import { type ClusterId, type CommittedLog, invariant, type Manifest, type Timer } from '@smalti/core';
 import type { GroupEvent, Platform } from '@smalti/raft';
 import type { AnyGroup, ArchiveStatus, KvCheckpoints } from '../service/index.ts';
+import { type ArchiveCalendar, archiveCalendar, type CalendarDeps } from './archive-calendar.ts';
 import type { ArchiveMemory } from './archive-memory.ts';
-import { type LeadChange, leadAt, leadSetBy } from './calendar-leads.ts';
 import { LogArchiver, type LogArchiverDeps } from './log-archiver.ts';
 
 /**
@@ -22,8 +22,6 @@ const LEASE_MS = 600_000;
 const SLICE_MS = 2;
 /** A stopping node waits this long for its last upload. With the rest of its shutdown, that fits into Docker's ten seconds. */
 const LAST_UPLOAD_MS = 5_000;
-/** Without calendar time, dates follow the leader's clock once that is this far behind group time. */
-const MIN_ESTIMATED_LEAD_MS = 60_000;
 
 /** The status of a node that does not lead. */
 export const NOT_LEADING: Omit<Archiver['status'], 'uploads'> = {
@@ -42,8 +40,7 @@ export interface ArchiverDeps {
   readonly uploader: ArchiveUploader;
   readonly logUploader: (source: LogSource) => LogArchiverDeps['uploader'];
   readonly memory: ArchiveMemory;
-  /** True if the state machine keeps calendar time. */
-  readonly hasCalendar: boolean;
+  readonly machine: CalendarDeps['machine'];
   /** The maximum time between two checkpoints. */
   readonly everyMs: number;
   readonly platform: Platform;
@@ -78,6 +75,7 @@ export class Archiver {
   readonly #deps: ArchiverDeps;
   readonly #uploads = { done: 0, failed: 0 };
   readonly #log: CommittedLog;
+  readonly #calendar: ArchiveCalendar;
   #leadership: Leadership | null = null;
   /** The last leadership that has ended, which may still be uploading its log. */
   #previous: Leadership | null = null;
@@ -90,6 +88,7 @@ export class Archiver {
     invariant(deps.group.log !== undefined, 'the group of a node has a log');
     this.#deps = deps;
     this.#log = deps.group.log;
+    this.#calendar = archiveCalendar({ ...deps, log: this.#log, clock: deps.platform.clock });
     this.#check();
   }
 
@@ -198,11 +197,9 @@ export class Archiver {
   }
 
   #check(): void {
-    const { group, memory, platform, everyMs } = this.#deps;
+    const { group, platform, everyMs } = this.#deps;
     const status = this.#isClosed ? null : group.status();
     this.#timer?.cancel();
-    if (status?.cluster != null && status.clock.leadMs != null)
-      memory.noteLead(status.cluster, { index: this.#log.commit, leadMs: status.clock.leadMs });
     if (status?.role !== 'leader' || status.cluster === null || status.checkpoints?.diverged != null) {
       this.#endLeadership();
       return;
@@ -224,15 +221,10 @@ export class Archiver {
   }
 
   #beginLeadership(cluster: ClusterId): Leadership {
-    const { checkpoints, uploader, logUploader, hasCalendar, everyMs, platform } = this.#deps;
+    const { checkpoints, uploader, logUploader, everyMs, platform } = this.#deps;
     const now = platform.clock.now();
     this.#previous?.log.abort();
     this.#previous = null;
-    const calendar: LogSource['calendar'] = {
-      changesLead: (entry) => leadSetBy(entry) !== null,
-      leadAt: async (entry, previousMs) =>
-        leadSetBy(entry) ?? (await this.#leadAt(cluster, entry.index, previousMs)),
-    };
     // The last upload of a deposed leader can be slow. It must not begin a path at a checkpoint that the node has installed since.
     const isOfTerm = ({ anchor }: Manifest): boolean =>
       !leadership.ended.signal.aborted || anchor.index <= leadership.lastCommit;
@@ -241,8 +233,7 @@ export class Archiver {
         cluster,
         log: this.#log,
         checkpoints: () => checkpoints.store.manifests().filter((each) => each.agreed && isOfTerm(each)),
-        leadMs: () => this.#leadMs(),
-        calendar: hasCalendar ? calendar : undefined,
+        date: (entries, previousMs) => this.#calendar.date(entries, previousMs),
         warn: (message) => platform.logger.warn(message),
       }),
       checkpoints: {
@@ -301,21 +292,6 @@ export class Archiver {
     await group.readBarrier({ signal });
   }
 
-  #leadMs(): number {
-    const { leadMs, aheadMs } = this.#deps.group.status().clock;
-    const behindMs = -Math.round(aheadMs ?? 0);
-    return leadMs ?? (!this.#deps.hasCalendar && behindMs >= MIN_ESTIMATED_LEAD_MS ? behindMs : 0);
-  }
-
-  /** @param previousMs the lead at the previous entry, if it is known. */
-  async #leadAt(cluster: ClusterId, index: number, previousMs?: number): Promise<number> {
-    const { memory } = this.#deps;
-    const presentMs = this.#leadMs();
-    if (previousMs === presentMs) return presentMs;
-    const compactedMs = (next: LeadChange) => previousMs ?? memory.leadBefore(cluster, next.index) ?? 0;
-    return await /* mark: lead-at-entry */ leadAt(this.#log, index, presentMs, compactedMs);
-  }
-
   async #backUp(leadership: Leadership, isScheduled: boolean): Promise<void> {
     const { checkpoints, client, memory, platform } = this.#deps;
     const { clock, logger } = platform;
@@ -354,7 +330,7 @@ export class Archiver {
   }
 
   async #upload(manifest: Manifest, { cluster, ended: { signal } }: Leadership) {
-    const { checkpoints, client, uploader, memory, hasCalendar, platform } = this.#deps;
+    const { checkpoints, client, uploader, memory, platform } = this.#deps;
     const { clock, scheduler } = platform;
     let yieldedAt = clock.now();
     const lease = checkpoints.store.lease(manifest.root, yieldedAt + LEASE_MS);
@@ -376,8 +352,8 @@ export class Archiver {
         parts: partsOf(checkpoints.store),
         signal,
         pace,
-        leadMs: this.#leadMs(),
-        checkpointLeadMs: hasCalendar ? await this.#leadAt(cluster, manifest.anchor.index) : undefined,
+        leadMs: this.#calendar.leadMs(),
+        leadAt: (checkpoint) => this.#calendar.leadAt(checkpoint),
         evidence: {
           log: this.#log,
           remembered: memory.pointsOf(cluster),
@@ -390,8 +366,10 @@ export class Archiver {
     }
   }
 
+  /** Returns the newest agreed checkpoint, unless the log no longer has the entries after it, which are needed to date it. */
   #newest(): Manifest | undefined {
-    return this.#deps.checkpoints.store.manifests().findLast(({ agreed }) => agreed);
+    const manifests = this.#deps.checkpoints.store.manifests();
+    return manifests.findLast(({ agreed, anchor }) => agreed && anchor.index >= this.#log.base);
   }
 
   /** Converts group time to the monotonic clock. */

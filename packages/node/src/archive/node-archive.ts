@@ -27,7 +27,7 @@ export class NodeArchive {
   readonly parts: PartArchive;
   readonly #client: ArchiveClient;
   readonly #memory: ArchiveMemory;
-  readonly #hasCalendar: boolean;
+  readonly #machine: AnyStateMachine;
   readonly #platform: Platform;
   readonly #uploader: ArchiveUploader;
   readonly #everyMs: number;
@@ -49,7 +49,7 @@ export class NodeArchive {
     const logger = platform.logger.with({ archive: archive.location });
     this.#client = new ArchiveClient(archive, platform);
     this.#memory = memory;
-    this.#hasCalendar = machine.calendarLead !== undefined;
+    this.#machine = machine;
     this.#platform = { ...platform, logger };
     this.#store = archive;
     this.#everyMs = settings.archiveEveryMs ?? DEFAULT_EVERY_MS;
@@ -121,7 +121,7 @@ export class NodeArchive {
       uploader: this.#uploader,
       logUploader: (source) => new LogUploader(this.#client, source),
       memory: this.#memory,
-      hasCalendar: this.#hasCalendar,
+      machine: this.#machine,
       everyMs: this.#everyMs,
       platform: this.#platform,
     });

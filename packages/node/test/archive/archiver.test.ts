@@ -55,7 +55,7 @@ class Bench {
     const logger = { ...silentLogger, info: () => {}, warn: (text: string) => this.warnings.push(text) };
     this.archiver = new Archiver({
       group: {
-        status: () => ({ role: this.role, cluster: 'c', leader: null, clock: {} }),
+        status: () => ({ role: this.role, cluster: 'c', leader: null, clock: { aheadMs: 0 } }),
         time: 0,
         log,
         readBarrier: async () => {},
@@ -63,7 +63,7 @@ class Bench {
       client: { location: 'memory', trouble: null },
       logUploader: () => logUploader,
       memory,
-      hasCalendar: true,
+      machine: {},
       checkpoints: {
         store: { manifests: () => this.manifests, lease },
         take: async () => this.checkpoint(),

@@ -56,10 +56,19 @@ export function dueLead(core: Core, now: number, wall: number, leadMs: number): 
   return needed === 0 || needed <= leadMs - MIN_SHRINKAGE_MS ? needed : null;
 }
 
+/** A change of the lead of group time over calendar time, in milliseconds. */
+export interface LeadChange {
+  readonly leadMs: number;
+  /** The lead that is replaced. It dates the earlier entries, even if the tick that set it is compacted. */
+  readonly previousMs: number;
+}
+
 /** Returns the payload of a tick that sets the lead. It starts with a jump of 0. */
-export function leadPayload(leadMs: number): Uint8Array {
-  const payload = new Uint8Array(JUMP_BYTES + LEAD_BYTES);
-  writeSafeInteger(new DataView(payload.buffer), JUMP_BYTES, leadMs);
+export function leadPayload({ leadMs, previousMs }: LeadChange): Uint8Array {
+  const payload = new Uint8Array(JUMP_BYTES + 2 * LEAD_BYTES);
+  const view = new DataView(payload.buffer);
+  writeSafeInteger(view, JUMP_BYTES, leadMs);
+  writeSafeInteger(view, JUMP_BYTES + LEAD_BYTES, previousMs);
   return payload;
 }
 
@@ -67,4 +76,10 @@ export function leadPayload(leadMs: number): Uint8Array {
 export function leadIn(payload: Uint8Array): number | null {
   if (payload.length < JUMP_BYTES + LEAD_BYTES) return null;
   return readSafeInteger(new DataView(payload.buffer, payload.byteOffset), JUMP_BYTES);
+}
+
+/** Returns the change of the lead in a tick's payload; null if it has none. */
+export function leadChangeIn(payload: Uint8Array): LeadChange | null {
+  const [leadMs, previousMs] = [leadIn(payload), leadIn(payload.subarray(LEAD_BYTES))];
+  return leadMs === null || previousMs === null ? null : { leadMs, previousMs };
 }

@@ -11,6 +11,7 @@ import type {
 import type { GroupMessage } from '@smalti/wire';
 import type { GroupLimits } from '../api/defaults.ts';
 import type { Platform } from '../api/options.ts';
+import type { LeadChange } from '../engine/calendar.ts';
 import type { ProposalPosition } from '../engine/io.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { EngineView, PeerView } from '../engine/view.ts';
@@ -32,8 +33,8 @@ export interface Consensus {
   readonly commit: Index;
   /** Group time, in milliseconds. On a follower it is an estimate. */
   readonly groupTime: number;
-  /** The lead of group time over calendar time that this node must log as leader; null if the applied lead stands. */
-  readonly dueLeadMs: number | null;
+  /** The change of calendar time that this node must log as leader; null if the applied lead stands. */
+  readonly dueLead: LeadChange | null;
   /** Returns the term of the entry at `index`, or undefined if it is unknown. */
   termAt(index: Index): Term | undefined;
   /** Leader only: returns a follower's replication state, or null if it is not tracked. */
@@ -61,7 +62,7 @@ export const BLANK: Consensus = {
   changing: false,
   commit: 0 as Index,
   groupTime: 0,
-  dueLeadMs: null,
+  dueLead: null,
   termAt: () => undefined,
   peerOf: () => null,
   change: () => ({ reason: 'not-leader', text: NO_MEMBER }),

@@ -18,6 +18,7 @@ import {
   type Timer,
 } from '@smalti/core';
 import type { ClockStatus } from '../api/status.ts';
+import type { LeadChange } from '../engine/calendar.ts';
 import type { EngineOptions } from '../engine/core.ts';
 import type { Fresh } from '../engine/core-parts.ts';
 import { Engine } from '../engine/engine.ts';
@@ -211,9 +212,11 @@ export class Driver implements Consensus {
     return leadMs === 0 ? { groupTime, aheadMs } : { groupTime, aheadMs, leadMs };
   }
 
-  get dueLeadMs(): number | null {
-    const leadMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
-    return leadMs === null ? null : this.#engine.dueLead(this.#clock.now(), this.#clock.wallNow(), leadMs);
+  get dueLead(): LeadChange | null {
+    const previousMs = this.leads ? (this.#port.calendarLead?.() ?? null) : null;
+    if (previousMs === null) return null;
+    const leadMs = this.#engine.dueLead(this.#clock.now(), this.#clock.wallNow(), previousMs);
+    return leadMs === null ? null : { leadMs, previousMs };
   }
 
   /** True while a batch proposed on this node is being written. */
@@ -384,7 +387,7 @@ export class Driver implements Consensus {
       this.#quiet = true;
       this.step({ type: 'tick' });
       // A routine check of a quiescent group need not wake the group's other components.
-      if (!this.#quiet || this.dueLeadMs !== null) this.#port.wake();
+      if (!this.#quiet || this.dueLead !== null) this.#port.wake();
       this.arm();
     });
   }

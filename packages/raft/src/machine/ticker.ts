@@ -166,9 +166,9 @@ export class Ticker {
 
   /** Returns true if it has proposed a tick. That tick supersedes an ordinary one in flight, because it is applied later. */
   #proposeLead(): boolean {
-    const leadMs = this.#setsLead ? null : this.#context.consensus.dueLeadMs;
-    if (leadMs === null) return false;
-    const [entry] = this.#context.propose([{ kind: EntryKind.tick, payload: leadPayload(leadMs) }]) ?? [];
+    const change = this.#setsLead ? null : this.#context.consensus.dueLead;
+    if (change === null) return false;
+    const [entry] = this.#context.propose([{ kind: EntryKind.tick, payload: leadPayload(change) }]) ?? [];
     if (entry !== undefined) this.#setFlight(entry, true);
     return entry !== undefined;
   }

@@ -1,6 +1,6 @@
 import type { Term } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
-import { leadIn, leadPayload } from '../../src/engine/calendar.ts';
+import { leadChangeIn, leadIn, leadPayload } from '../../src/engine/calendar.ts';
 import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
 import { jumpIn } from '../../src/engine/time-jumps.ts';
@@ -133,8 +133,10 @@ describe('the lead of group time over calendar time', () => {
   });
 });
 
-it('a tick sets the lead in the eight bytes after its jump', () => {
-  const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d0000000000', 'hex'));
-  expect(leadPayload(2 * HOUR_MS)).toEqual(sample);
+it('a tick has the new and the previous lead after its jump, in eight bytes each', () => {
+  const sample = Uint8Array.from(Buffer.from('000000000000000000dd6d000000000080ee360000000000', 'hex'));
+  const change = { leadMs: 2 * HOUR_MS, previousMs: HOUR_MS };
+  expect(leadPayload(change)).toEqual(sample);
+  expect([leadChangeIn(sample), leadChangeIn(sample.subarray(0, 8))]).toEqual([change, null]);
   expect([jumpIn(sample), leadIn(sample), leadIn(sample.subarray(0, 8))]).toEqual([0, 2 * HOUR_MS, null]);
 });

@@ -63,7 +63,6 @@ export class ModelCluster {
       const memory = await ArchiveMemory.open('');
       for (const point of original?.nodes[i]?.memory.pointsOf(CLUSTER) ?? [])
         memory.noteElection(CLUSTER, point);
-      memory.noteLead(CLUSTER, { index: 0, leadMs: log.leadMs });
       cluster.nodes.push(new ModelNode(cluster, `${log.name} ${i + 1}`, memory));
     }
     return cluster;
@@ -136,7 +135,7 @@ export class ModelNode {
       uploader,
       logUploader: (source) => new LogUploader(client, source),
       memory: this.memory,
-      hasCalendar: true,
+      machine: { calendarLead: () => this.#leadMs },
       everyMs: EVERY_MS,
       platform,
     });
@@ -192,6 +191,10 @@ export class ModelNode {
     return this.#frozen?.commit ?? this.#cluster.log.points.length;
   }
 
+  get #leadMs(): number {
+    return (this.#frozen ?? this.#cluster.log).leadMs;
+  }
+
   get #markers(): readonly Point[] {
     const agreed = this.#cluster.log.at(this.#commit)?.agreed ?? [];
     return agreed.filter(({ entry }) => entry.index >= this.#installed);
@@ -226,7 +229,11 @@ export class ModelNode {
         role: this.#leads ? 'leader' : 'follower',
         cluster: CLUSTER,
         leader: this.#frozen === null ? (cluster.leader?.name ?? null) : null,
-        clock: { leadMs: (this.#frozen ?? cluster.log).leadMs, aheadMs: 0 },
+        applied: { index: this.#commit },
+        machineVersion: { inForce: 1 },
+        // A node knows group time only while it leads or is connected to a leader.
+        clock:
+          this.#leads || this.#frozen === null ? { leadMs: this.#leadMs, aheadMs: 0 } : { aheadMs: null },
       }),
       readBarrier: async () => {
         await this.#sleep(cluster.random.between(1, 50));

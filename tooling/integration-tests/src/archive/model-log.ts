@@ -165,9 +165,10 @@ export class ModelLog {
   }
 
   #logLead(): void {
+    // The payload of this tick has 8 bytes each for a jump of time, the new lead and the previous lead.
+    const payload = new Uint8Array(24);
+    writeSafeInteger(new DataView(payload.buffer), 16, this.leadMs);
     this.leadMs = this.aheadMs - this.clockErrorMs;
-    // The payload of this tick has 8 bytes for a jump of time, and 8 for the lead.
-    const payload = new Uint8Array(16);
     writeSafeInteger(new DataView(payload.buffer), 8, this.leadMs);
     this.#append(EntryKind.tick, payload);
   }

@@ -164,7 +164,19 @@ export const BUGS: readonly Bug[] = [
     'dated-at-upload': {
       what: 'Entries are dated with the calendar lead at their upload',
       seed: 7,
-      marks: { 'lead-at-entry': 'presentMs' },
+      marks: { 'lead-at-entry': 'this.leadMs()' },
+      symptom: /wrong time|a time restores the wrong state/,
+    },
+    'previous-lead-ignored': {
+      what: 'Entries before a change of the calendar lead are dated with the new lead',
+      seed: 120,
+      marks: { 'lead-before-tick': 'next.leadMs' },
+      symptom: /wrong time|a time restores the wrong state/,
+    },
+    'lead-from-clock-status': {
+      what: 'A leader that has lost its quorum dates its last entries without the calendar lead',
+      seed: 126,
+      marks: { 'applied-lead': 'status.clock.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
     'late-manifest-undated': {

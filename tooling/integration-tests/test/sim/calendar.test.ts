@@ -1,4 +1,6 @@
+import { EntryKind, payloadOf } from '@smalti/core';
 import { KvMachine } from '@smalti/node-cluster';
+import { leadChangeIn } from '@smalti/raft';
 import { describe, expect, it, vi } from 'vitest';
 import { KvCluster, type KvMember } from '../../src/kv-cluster.ts';
 
@@ -73,6 +75,24 @@ describe('calendar time', () => {
     setClocks(cluster, -cluster.sim.wallStart, [leader.id]);
     await cluster.sim.runFor(15_000);
     expect(leadMinutes(cluster)).toEqual([0, 0]);
+  });
+
+  it('logs each lead with the one that it replaces, across leaders', async () => {
+    const cluster = await wasAhead(3);
+    for (const aheadMs of [HOUR_MS, 0, 2 * HOUR_MS]) {
+      const { id } = await cluster.untilLeader();
+      cluster.kill(id);
+      setClocks(cluster, aheadMs);
+      await cluster.boot(id);
+      await cluster.sim.runFor(5_000);
+    }
+    const { log } = (await cluster.untilLeader()).group;
+    const entries = (log && (await cluster.sim.complete(log.read(1, 1_000_000)))) ?? [];
+    const ticks = entries.filter(({ kind }) => kind === EntryKind.tick);
+    const changes = ticks.flatMap((tick) => leadChangeIn(payloadOf(tick)) ?? []);
+    const leads = changes.map(({ leadMs }) => leadMs);
+    expect([...new Set(leads.map((ms) => Math.round(ms / HOUR_MS)))]).toEqual([1, 2, 0]);
+    expect(changes.map(({ previousMs }) => previousMs)).toEqual([0, ...leads.slice(0, -1)]);
   });
 
   it('logs no lead when the clocks are set forward one after the other', async () => {
