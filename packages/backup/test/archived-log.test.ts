@@ -4,6 +4,7 @@ import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
 import { ArchivedHistory, CheckpointDownload, listClusters, type RestoreTarget } from '../src/index.ts';
 import { CLUSTER, Replica, START, signal } from './replica.ts';
+import { type Checkpoint, partsIn } from './support.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -99,6 +100,29 @@ describe('the archived log', () => {
     await original.backUp();
     const starts = (await historiesOf(original)).map((history) => history.ranges()[0]?.from.time);
     expect(starts).toEqual([START, START]);
+  });
+
+  it('stays one history if a copy records a shared checkpoint long before its manifest arrives', async () => {
+    const archive = new MemoryArchive();
+    const original = await established(archive);
+    original.checkpoint();
+    const copy = original.copy();
+    const goOn = async (): Promise<void> => {
+      original.write(3);
+      await original.backUp();
+      original.compact();
+    };
+    await goOn();
+    const { manifest, parts } = copy.checkpoints.at(-1) as Checkpoint;
+    const evidence = { log: copy, remembered: [], readBarrier: async () => {} };
+    const upload = { manifest, parts: partsIn(parts), signal, evidence };
+    const crash = () => Promise.reject(new Error('crashed'));
+    await expect(copy.uploader.upload({ ...upload, pace: crash })).rejects.toThrow('crashed');
+    await goOn();
+    await copy.uploader.upload(upload);
+    await goOn();
+    const [history] = await historiesOf(original);
+    expect(await rangesOf(history as ArchivedHistory)).toEqual([[1, original.commit]]);
   });
 
   it('is compressed, and costs no request while the group is idle', async () => {

@@ -106,6 +106,11 @@ export function endsOf(path: Path): { readonly head: Segment; readonly tip: Segm
   return { head: path[0] as Segment, tip: path.at(-1) as Segment };
 }
 
+/** Returns the short names of the checkpoints that a path shows, whether or not the archive has them. */
+export function rootsOn(path: Path): string[] {
+  return [endsOf(path).head.parent, ...path.flatMap(({ agreed }) => agreed?.name ?? [])];
+}
+
 /** Returns the checkpoints from which a restore can follow the path to its end. */
 export function checkpointsOn(path: Path, checkpoints: readonly ArchivedCheckpoint[]): ArchivedCheckpoint[] {
   const { head } = endsOf(path);

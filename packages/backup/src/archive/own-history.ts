@@ -10,7 +10,7 @@ import {
   pointOf,
 } from './claims.ts';
 import type { ArchivedCheckpoint } from './layout.ts';
-import { type Segment, shortName } from './log-layout.ts';
+import { rootsOn, type Segment, shortName } from './log-layout.ts';
 
 /** The facts by which an uploader recognizes its own history in an archive. */
 export interface HistoryEvidence {
@@ -89,14 +89,15 @@ export class OwnHistory {
       (isDisputed || ahead.has(claim) ? undecided : adopted).push(claim);
     }
     // A copy may have replaced the record of the common past with its own. Up to a checkpoint of this history, its claims are shared.
+    const agreed = new Set(adopted.flatMap(({ path }) => (path === null ? [] : rootsOn(path))));
     const isOwn = ({ index, time, name }: NamedPoint): boolean =>
+      agreed.has(name) ||
       adopted.some(({ names }) => names.has(name)) ||
       entries.some((each) => each.index === index && each.time === time);
+    // A record precedes its manifest. If a shared checkpoint were named as foreign meanwhile, this history would contradict itself.
+    const recorded = /* mark: recorded-past */ foreign.flatMap(({ record }) => record?.checkpoints ?? []);
     const known = new Set(
-      listing.checkpoints
-        .map(pointOf)
-        .filter(isOwn)
-        .map(({ name }) => name),
+      [...listing.checkpoints.map(pointOf), ...recorded].filter(isOwn).map(({ name }) => name),
     );
     for (const { states } of foreign) {
       const past = states.slice(

@@ -179,6 +179,12 @@ export const BUGS: readonly Bug[] = [
       marks: { 'applied-lead': 'status.clock.leadMs' },
       symptom: /wrong time|a time restores the wrong state/,
     },
+    'shared-checkpoint-disowned': {
+      what: 'A leader names a shared checkpoint as foreign, because its manifest is still on its way',
+      seed: 140,
+      marks: { 'recorded-past': '[]' },
+      symptom: /wrong time/,
+    },
     'late-manifest-undated': {
       what: 'A record forgets a checkpoint whose manifest is still on its way',
       seed: 24,
