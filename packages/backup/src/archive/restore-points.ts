@@ -322,8 +322,14 @@ function historyOf(first: Claim, claims: readonly Claim[]): Claim[] {
     if (linked.tip.index > tip.index) ({ tip } = linked);
   }
   const open = openClaims();
+  // A short path may conflict with nothing. If only another history has its checkpoint, it may be from after the fork.
+  const excluded = /* mark: other-owners */ claims.filter((each) => lineage.excludes(each));
+  const sharesState = (claim: Claim, others: readonly Claim[]): boolean =>
+    claim.states.some(({ name }) => others.some(({ names }) => names.has(name)));
   for (const claim of open) {
-    const isDisputed = open.some((each) => each !== claim && each.forkWith(claim) !== null);
+    const isDisputed =
+      open.some((each) => each !== claim && each.forkWith(claim) !== null) ||
+      (sharesState(claim, excluded) && !sharesState(claim, members));
     if (!isDisputed && !lineage.excludes(claim)) lineage.add(claim);
   }
   return members;

@@ -133,6 +133,11 @@ export const BUGS: readonly Bug[] = [
       seed: 2,
       marks: { 'common-past': 'states.length' },
     },
+    'stray-path-joined': {
+      what: 'A reader adds a short path to a history, although only another history has its checkpoint',
+      seed: 168,
+      marks: { 'other-owners': '[]' },
+    },
     'common-past-deleted': {
       what: 'Retention deletes the checkpoints from before a fork, which the other history needs',
       seed: 2,

@@ -18,7 +18,7 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
 describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
   timeout: 300_000,
 }, () => {
-  it.each(THOROUGH ? [...SEEDS.slice(0, 100), 120, 122, 140] : [9, 30])(
+  it.each(THOROUGH ? [...SEEDS.slice(0, 100), 120, 122, 140, 168] : [9, 30])(
     'offer only true states, and keep what retention promises: seed %i',
     async (seed) => {
       const { problems, counts } = await runRestores(seed);
