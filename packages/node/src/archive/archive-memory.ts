@@ -21,6 +21,7 @@ export class ArchiveMemory {
   /** Empty if the node has no data directory. */
   readonly #data: string;
   #remembered: Remembered | null = null;
+  #isClosed = false;
   /** The file operations, which run one after another. */
   #work: Promise<void> = Promise.resolve();
 
@@ -52,8 +53,9 @@ export class ArchiveMemory {
     this.#save({ ...this.#of(cluster), uploaded: { location, index, time } });
   }
 
-  /** Waits for the pending writes. */
+  /** Waits for the pending writes. An upload that ends later must not write into a directory that the node has released. */
   close(): Promise<void> {
+    this.#isClosed = true;
     return this.#work;
   }
 
@@ -65,7 +67,7 @@ export class ArchiveMemory {
 
   #save(remembered: Remembered): void {
     this.#remembered = remembered;
-    if (this.#data === '') return;
+    if (this.#data === '' || this.#isClosed) return;
     const file = join(this.#data, FILE);
     this.#work = this.#work
       .then(() => writeFile(`${file}.new`, `${JSON.stringify(remembered)}\n`, { mode: 0o600 }))

@@ -99,6 +99,12 @@ export class ModelNode {
     return this.#process !== null && this.#frozen === null && !this.#leads;
   }
 
+  /** The last point that this node reports as restorable, unless it reports an error. */
+  get reportedPoint(): Point | undefined {
+    const { error, logIndex } = this.#process?.archiver.status ?? {};
+    return error === null && logIndex != null ? this.#cluster.log.at(logIndex) : undefined;
+  }
+
   start(): void {
     const cluster = this.#cluster;
     const { site, log } = cluster;

@@ -109,6 +109,7 @@ export class RestoreOracle {
       const offer: Offer = { history, whole, ranges: history.ranges(whole), logs: this.logs };
       for (const { to } of offer.ranges) await this.#restore(offer, { index: to.index });
       for (const range of offer.ranges) await this.#checkRange(offer, range, isComplete);
+      await checkGaps(offer);
       for (const point of pointsIn(offer.ranges, offer.logs[0] as ModelLog)) offered.add(point);
       for (const { root } of whole) kept.add(root);
       this.#promise(offer);
@@ -227,6 +228,14 @@ export class RestoreOracle {
           throw new Error(`the last checkpoint of a day is lost: index ${index} of ${log.name}`);
       }
     }
+  }
+}
+
+async function checkGaps({ history, whole, ranges }: Offer): Promise<void> {
+  for (const index of ranges.map(({ to }) => to.index + 1)) {
+    const isOffered = ranges.some(({ from, to }) => from.index <= index && index <= to.index);
+    if (!isOffered && (await history.find({ index }, signal, whole)) !== null)
+      throw new Error(`a restore crosses a gap: index ${index}`);
   }
 }
 

@@ -187,6 +187,9 @@ export async function runRestores(seed: number): Promise<RestoreRun> {
     while (sim.now < FAULTS_MS + CALM_MS && oracle.problems.size === 0) {
       await sim.runFor(random.between(0, 2 * AUDIT_EVERY_MS));
       await oracle.audit(false);
+      for (const point of operations.flatMap(({ cluster }) => cluster.leader?.reportedPoint ?? []))
+        if (!oracle.offered.has(point))
+          oracle.problems.add(`a good backup is reported, but there is none: index ${point.entry.index}`);
     }
     if (oracle.problems.size === 0) {
       const running = operations.filter(({ isEnded }) => !isEnded);

@@ -24,6 +24,7 @@ describe('ten days of backups, with store faults, leader changes, wrong clocks a
       const { problems, counts } = await runRestores(seed);
       expect(problems).toEqual([]);
       expect(counts.restores).toBeGreaterThan(100);
+      expect(Math.min(counts.deletedSegments, counts.deletedManifests)).toBeGreaterThan(0);
       // Even seeds have a second writer.
       expect(Math.min(counts.histories, 2)).toBe(seed % 2 === 0 ? 2 : 1);
     },
