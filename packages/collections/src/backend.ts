@@ -16,7 +16,7 @@ export {
   type TopicListener,
   type TopicPort,
 } from './typed/keyspace-client.ts';
-export { BARRIER, conditionsOn, LocalFeed, observedKeys } from './typed/local-view.ts';
+export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './typed/local-view.ts';
 export { badOption, readOptions } from './typed/options.ts';
 export type * from './typed/state-view.ts';
 export { bytesOf, toText } from './typed/texts.ts';

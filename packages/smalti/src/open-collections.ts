@@ -1,7 +1,14 @@
 import { Collections, type KeyspaceClient, type KvMachine, type KvResult } from '@smalti/collections';
 import type { Clock, Random } from '@smalti/core';
 import type { KvGroup, KvTracer, Member, OpenTelemetryTracer } from '@smalti/node';
-import { brokerOf, CommandTracer, gatewayOf, TypedCalls, typedTopics } from '@smalti/node/internal';
+import {
+  brokerOf,
+  CommandTracer,
+  gatewayOf,
+  TypedCalls,
+  typedTopics,
+  workerCountsOf,
+} from '@smalti/node/internal';
 import { type LoggerLike, toLogger } from '@smalti/platform-node';
 
 /** The platform services that the typed API needs. */
@@ -70,6 +77,7 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
     get systemChanges() {
       return machine.systemChanges;
     },
+    countWorkers: (queue, workers) => workerCountsOf(machine).add(queue, workers),
     topics: typedTopics(brokerOf(member), calls),
     clock,
     random,

@@ -12,6 +12,8 @@ export interface AdminRequest {
    * `members`.
    */
   readonly checkWith?: string;
+  /** True if sending the request twice has twice the effect. */
+  readonly isAdditive?: boolean;
 }
 
 /** Returns the HTTP request for a command. */

@@ -15,7 +15,7 @@ const ELSEWHERE: ReadonlySet<string> = new Set([
 
 /**
  * Tries the nodes in turn until one accepts the request. It moves to the next node only if the previous node certainly did nothing.
- * Every request is safe to repeat, but an operator should inspect an unknown outcome.
+ * Most requests are safe to repeat, but an operator should inspect an unknown outcome.
  */
 export async function askAny(settings: ClientSettings, request: AdminRequest): Promise<NodeAnswer> {
   let last: NodeAnswer | null = null;
@@ -27,7 +27,7 @@ export async function askAny(settings: ClientSettings, request: AdminRequest): P
     if (failure.code === 'NOT_FOUND' && failure.reason === null) {
       const message = `${address}: this node runs a release without this command; upgrade it, or name an upgraded node with --http`;
       last = { ok: false, failure: { ...failure, message } };
-    } else if (!isForAnother(failure)) return last;
+    } else if (!isForAnother(failure) || (request.isAdditive && failure.outcome === 'unknown')) return last;
   }
   if (last === null) throw new Error('at least one address is required');
   return last;

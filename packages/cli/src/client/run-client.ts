@@ -5,8 +5,9 @@ import { askAny } from './ask-any.ts';
 import { askNode, type NodeAnswer } from './ask-node.ts';
 import { jsonText, listOf } from './body.ts';
 import { failureLine, printFailure } from './print-failure.ts';
+import { askForQueueNews, showQueueNews } from './queue-news.ts';
 import { runWork } from './run-work.ts';
-import { showAudit, showMembers, showStatuses } from './views.ts';
+import { bestOf, showAudit, showMembers, showStatuses } from './views.ts';
 
 /** Runs an operator's command against a running group, and prints the outcome. Returns the exit code. */
 export async function runClient(settings: ClientSettings, output: Output): Promise<number> {
@@ -40,13 +41,18 @@ async function queryAllNodes(
     const id = started[i];
     return answer.ok || id === undefined || members === null || members.has(id);
   });
+  const best = bestOf(answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : [])));
+  const [asked = ''] = answers.find(([, answer]) => answer.ok && answer.body === best) ?? [];
+  const news =
+    command.name === 'status' && best !== undefined ? await askForQueueNews(asked, settings) : null;
   if (json) {
     const nodes = answers.map(([address, answer]) => ({
       http: address,
       ...(answer.ok ? { [command.name]: answer.body } : { failure: answer.failure }),
+      ...(news !== null && address === asked ? { attention: news } : {}),
     }));
     output.out(jsonText(nodes));
-  } else output.out(show(answers));
+  } else output.out(show(answers) + (news === null ? '' : showQueueNews(news, asked, settings)));
   const failures = answers.flatMap(([, answer]) => (answer.ok ? [] : [answer.failure]));
   for (const failure of failures) output.error(failureLine(failure));
   return failures.length === 0 ? ExitCode.done : ExitCode.failed;

@@ -1,14 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { JobListing, JobsChanged, Listing, QueueListing } from '@smalti/node/view';
+import type { JobListing, JobsChanged, Listing, QueueListing, ScheduleListing } from '@smalti/node/view';
 import { ExitCode, type Output } from '../program/index.ts';
 import type { ChangeCommand, ClientSettings, ListCommand, WorkCommand } from '../settings/index.ts';
+import type { AdminRequest } from './admin-request.ts';
 import { askAny } from './ask-any.ts';
 import type { Failure } from './ask-node.ts';
 import { type Body, jsonText, listOf, printable, printableLines } from './body.ts';
 import { printFailure } from './print-failure.ts';
 import { type MeasuredQueue, showChange, showListing } from './work-views.ts';
 
-const MAX_JOBS_PER_REQUEST = 100;
+const MAX_ROWS_PER_REQUEST = 100;
 
 class RequestFailed extends Error {
   readonly failure: Failure;
@@ -45,6 +46,16 @@ async function list(command: ListCommand, settings: ClientSettings, output: Outp
     const message = `job ${command.id} not found in queue ${command.queue}: it may have completed`;
     throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
   }
+  if (command.name === 'schedules' && command.schedule !== null) {
+    // A node of release 0.3.0 ignores the parameter, and lists all schedules.
+    const schedules = (listing as ScheduleListing).schedules.filter(({ name }) => name === command.schedule);
+    listing = { ...listing, schedules } as ScheduleListing;
+    const place =
+      command.queue === null ? '; for a stored schedule, add --queue' : ` in queue ${command.queue}`;
+    const message = `schedule ${command.schedule} not found${place}`;
+    if (schedules.length === 0)
+      throw new RequestFailed({ code: 'NOT_FOUND', message, outcome: null, reason: null });
+  }
   if (settings.json) output.out(jsonText(listing));
   else {
     output.out(showListing(command, listing));
@@ -62,11 +73,16 @@ async function readPages(command: ListCommand, settings: ClientSettings): Promis
   const rows: Body[] = [];
   for (let after: string | null = null; ; ) {
     const parameters = after === null ? [] : [`after=${after}`];
-    if (command.name === 'jobs') {
-      const limit = Math.min(MAX_JOBS_PER_REQUEST, command.limit - rows.length);
+    const limit = Math.min(MAX_ROWS_PER_REQUEST, command.limit - rows.length);
+    const isStored = command.name === 'schedules' && command.queue !== null;
+    if (command.name === 'jobs')
       parameters.push(queryOf({ queue: command.queue, state: command.state, id: command.id, limit }));
-    }
-    const body = await send(settings, 'GET', `/${command.name}?${parameters.join('&')}`);
+    if (command.name === 'schedules')
+      parameters.push(
+        queryOf({ queue: command.queue, schedule: command.schedule, limit: isStored ? limit : null }),
+      );
+    const path = `/${isStored ? 'stored-' : ''}${command.name}?${parameters.join('&')}`;
+    const body = await send(settings, { method: 'GET', path });
     const page = body as unknown as Listing;
     rows.push(...listOf(body[command.name]));
     after = rows.length > command.limit ? cursorOf(rows[command.limit - 1]) : page.next;
@@ -93,17 +109,25 @@ function withThroughput(before: QueueListing, now: QueueListing): QueueListing {
 }
 
 async function change(command: ChangeCommand, settings: ClientSettings, output: Output): Promise<number> {
-  const [action, subject] = command.name.split('-');
-  const path = `/admin/${subject?.replace(/s?$/, 's')}/${action}`;
   const query = queryOf({
-    ...('schedule' in command ? { schedule: command.schedule } : { queue: command.queue }),
+    queue: command.queue,
+    schedule: 'schedule' in command ? command.schedule : null,
+    for: 'forMs' in command ? command.forMs : null,
     ...('ids' in command ? { id: command.ids.join() || null, state: command.state } : {}),
     timeout: settings.timeoutMs,
   });
-  const answer = (await send(settings, 'POST', `${path}?${query}`)) as unknown as JobsChanged;
+  const [path, isAdditive] = [`${pathOf(command)}?${query}`, command.name === 'run-schedule'];
+  const answer = (await send(settings, { method: 'POST', path, isAdditive })) as unknown as JobsChanged;
   output.out(settings.json ? jsonText(answer) : `${printable(showChange(command, answer))}\n`);
   const isComplete = answer.done && (!('ids' in command) || answer.changed >= new Set(command.ids).size);
   return isComplete ? ExitCode.done : ExitCode.failed;
+}
+
+function pathOf(command: ChangeCommand): string {
+  const [action, subject] = command.name.split('-');
+  if ('forMs' in command && command.forMs !== null) return '/admin/queues/pause-for';
+  if ('schedule' in command && command.queue !== null) return `/admin/stored-schedules/${action}`;
+  return `/admin/${subject?.replace(/s?$/, 's')}/${action}`;
 }
 
 /** `URLSearchParams` would write a space as `+`, which the node reads as a plus sign. */
@@ -113,8 +137,8 @@ function queryOf(parameters: Readonly<Record<string, string | number | null>>): 
     .join('&');
 }
 
-async function send(settings: ClientSettings, method: 'GET' | 'POST', path: string): Promise<Body> {
-  const answer = await askAny(settings, { method, path, body: null, checkWith: 'audit' });
+async function send(settings: ClientSettings, request: Omit<AdminRequest, 'body'>): Promise<Body> {
+  const answer = await askAny(settings, { ...request, body: null, checkWith: 'audit' });
   if (!answer.ok) throw new RequestFailed(answer.failure);
   return answer.body;
 }

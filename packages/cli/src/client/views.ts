@@ -55,10 +55,18 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
   });
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
   const told = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
-  const best =
-    told.find(({ role }) => role === 'leader') ?? told.find(({ leader }) => leader !== null) ?? told[0];
+  const best = bestOf(told);
   return (
     table(head, rows) + showResources(told) + backupNews(told) + (best === undefined ? '' : memberNews(best))
+  );
+}
+
+/** Returns the status of the node that knows the cluster best. */
+export function bestOf(statuses: readonly Body[]): Body | undefined {
+  return (
+    statuses.find(({ role }) => role === 'leader') ??
+    statuses.find(({ leader }) => leader !== null) ??
+    statuses[0]
   );
 }
 

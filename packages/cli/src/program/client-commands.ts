@@ -17,7 +17,11 @@ export function addClientCommands(program: Command, run: Run): void {
   const forced = (name: ClientCommand['name'], usage: string, text: string): Command =>
     change(name, usage, text).option('--force', 'make the change even if the group may lose its quorum');
 
-  define('status', '', 'Show the status, memory, disk use and plugins of each node.');
+  define(
+    'status',
+    '',
+    'Show the status, memory, disk use and plugins of each node, and the queues that have dead jobs or are paused.',
+  );
   define('members', '', 'List the members of the group, according to the first node that responds.');
   change(
     'audit',
@@ -60,7 +64,7 @@ export function addClientCommands(program: Command, run: Run): void {
   list(
     'queues',
     '',
-    'List the job queues with their counts, oldest waiting job, throughput and memory.',
+    'List the job queues with their counts, workers, oldest waiting job, throughput and memory.',
   ).option('--sample <ms>', 'measure the throughput for this long, such as 10s; 0 omits it (default: 1s)');
   list(
     'jobs',
@@ -68,19 +72,46 @@ export function addClientCommands(program: Command, run: Run): void {
     'List the jobs of a queue, or show one job with its data and stack.',
     DEFAULT_JOB_LIMIT,
   ).option('--state <state>', 'waiting, delayed, running, dead, completed or cancelled (default: waiting)');
-  list('schedules', '', 'List the cron schedules with their next and last occurrences.');
+  list(
+    'schedules',
+    ' [name]',
+    'List the cron schedules with their next and last occurrences, or show one with its recent runs.',
+  ).option('--queue <queue>', 'list the stored schedules of this queue instead of the declared ones');
   list('locks', '', 'List the locks with their holders and waiters.');
-  change('pause-queue', ' <queue>', 'Stop workers from taking the jobs of a queue. Running jobs finish.');
+  change(
+    'pause-queue',
+    ' <queue>',
+    'Stop workers from taking the jobs of a queue. Running jobs finish.',
+  ).option('--for <duration>', 'resume automatically after this long, such as 15m');
   change('resume-queue', ' <queue>', 'Let workers take the jobs of a paused queue again.');
+  change('drain-queue', ' <queue>', 'Delete the waiting and delayed jobs of a queue, permanently.');
+  change(
+    'delete-queue',
+    ' <queue>',
+    'Delete a queue with all its jobs, results, limits and schedules, permanently.',
+  );
   change('retry-jobs', ' <queue> [ids...]', 'Make dead or delayed jobs ready to run.').option(
     '--state <state>',
     'retry all jobs that are dead, or all that are delayed',
   );
+  change(
+    'cancel-jobs',
+    ' <queue> [ids...]',
+    'Cancel jobs, also running ones: their signal aborts, and they do not run again.',
+  ).option('--state <state>', 'cancel all jobs in this state: running, delayed or waiting');
   change('delete-jobs', ' <queue> [ids...]', 'Delete jobs that are not running, permanently.').option(
     '--state <state>',
     'delete all jobs in this state: dead, delayed or waiting',
   );
-  change('delete-schedule', ' <name>', 'Delete a cron schedule that no process declares any more.');
+  const stored = ['--queue <queue>', 'the queue of the stored schedule whose id is the name'] as const;
+  change('run-schedule', ' <name>', 'Run a cron schedule now, in addition to its occurrences.').option(
+    ...stored,
+  );
+  change(
+    'delete-schedule',
+    ' <name>',
+    'Delete a stored schedule, or one that no process declares any more.',
+  ).option(...stored);
 }
 
 /** Returns a parser for a flag that may be repeated. */

@@ -2,7 +2,9 @@ import { checks, type Flags, take, UsageError } from '@smalti/node/internal';
 
 /** A command that lists queues, jobs, schedules or locks. It prints at most `limit` rows. */
 export type ListCommand = { readonly limit: number } & (
-  | { readonly name: 'schedules' | 'locks' }
+  | { readonly name: 'locks' }
+  /** With `queue`, it lists that queue's stored schedules instead of the declared ones. With `schedule`, it shows only that one. */
+  | { readonly name: 'schedules'; readonly queue: string | null; readonly schedule: string | null }
   /** The throughput is measured over `sampleMs`, or not at all if that is 0. */
   | { readonly name: 'queues'; readonly sampleMs: number }
   | { readonly name: 'jobs'; readonly queue: string; readonly state: string; readonly id: string | null }
@@ -10,10 +12,17 @@ export type ListCommand = { readonly limit: number } & (
 
 /** A command that changes a queue, its jobs or a schedule. */
 export type ChangeCommand =
-  | { readonly name: 'pause-queue' | 'resume-queue'; readonly queue: string }
-  | { readonly name: 'delete-schedule'; readonly schedule: string }
+  | { readonly name: 'resume-queue' | 'drain-queue' | 'delete-queue'; readonly queue: string }
+  /** Without `forMs`, the queue is paused until it is resumed. */
+  | { readonly name: 'pause-queue'; readonly queue: string; readonly forMs: number | null }
+  /** `queue` is null for a declared schedule. */
   | {
-      readonly name: 'retry-jobs' | 'delete-jobs';
+      readonly name: 'run-schedule' | 'delete-schedule';
+      readonly schedule: string;
+      readonly queue: string | null;
+    }
+  | {
+      readonly name: 'retry-jobs' | 'cancel-jobs' | 'delete-jobs';
       readonly queue: string;
       /** The jobs are selected by id or by state, never both: either `ids` is empty, or `state` is null. */
       readonly ids: readonly string[];
@@ -29,8 +38,12 @@ const NAMES: readonly string[] = [
   'locks',
   'pause-queue',
   'resume-queue',
+  'drain-queue',
+  'delete-queue',
   'retry-jobs',
+  'cancel-jobs',
   'delete-jobs',
+  'run-schedule',
   'delete-schedule',
 ] satisfies WorkCommand['name'][];
 
@@ -55,21 +68,27 @@ export function workCommandOf(
 ): WorkCommand {
   const [first = '', ...ids] = words;
   const state = take<string | null>(flags, 'state', checks.text, null);
+  const queue = take<string | null>(flags, 'queue', checks.text, null);
   const byDefault = name === 'jobs' ? DEFAULT_JOB_LIMIT : DEFAULT_LIST_LIMIT;
   const limit = take(flags, 'limit', checks.wholeNumber(1, MAX_LIST_LIMIT), byDefault);
   switch (name) {
     case 'queues':
       return { name, limit, sampleMs: take(flags, 'sample', checks.duration(0, MAX_SAMPLE_MS), 1_000) };
     case 'schedules':
+      return { name, limit, queue, schedule: words[0] ?? null };
     case 'locks':
       return { name, limit };
     case 'jobs':
       return { name, limit, queue: first, state: state ?? 'waiting', id: ids[0] ?? null };
     case 'pause-queue':
+      return { name, queue: first, forMs: take<number | null>(flags, 'for', checks.pauseDuration, null) };
     case 'resume-queue':
+    case 'drain-queue':
+    case 'delete-queue':
       return { name, queue: first };
+    case 'run-schedule':
     case 'delete-schedule':
-      return { name, schedule: first };
+      return { name, schedule: first, queue };
     default:
       if ((ids.length === 0) === (state === null))
         throw new UsageError(

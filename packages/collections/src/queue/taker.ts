@@ -9,7 +9,7 @@ import {
   takenIn,
 } from '@smalti/keyspace/wire';
 import type { CallOptions } from '../typed/keyspace-client.ts';
-import { viewOf } from '../typed/local-view.ts';
+import { queueObservation, viewOf } from '../typed/local-view.ts';
 import { integerOf, isFinal } from '../typed/results.ts';
 import type { Observation } from '../typed/state-view.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
@@ -45,10 +45,13 @@ export class Taker {
   readonly completions: Completions;
   readonly #leaseContext: LeaseContext;
   readonly #lines = new WaitQueues<null, null>(() => null);
-  readonly #expected = new Notifier();
+  /** Fires when a job is expected, or the observation was replaced. */
+  readonly #stirred = new Notifier();
   #isJobExpected = false;
   #observation: Observation | null = null;
   #followers = 0;
+  /** The number of followers that are `work()` calls. */
+  #workers = 0;
 
   constructor(at: StoredKey, terms: JobTerms, shutdown: Shutdown, hasCodec: boolean) {
     this.at = at;
@@ -58,24 +61,28 @@ export class Taker {
   }
 
   /** Watches the state of the queue while `work` runs. {@link hasSuspects} and {@link changes} work only during that time. */
-  async following<T>(work: () => Promise<T>): Promise<T> {
-    this.#followers++;
-    this.#observation ??= viewOf(this.at.client).observe({
-      op: 'jobs',
-      name: this.at.key,
-      after: null,
-      dead: 0,
-    });
+  async following<T>(work: () => Promise<T>, isWorker = false): Promise<T> {
+    this.#addFollowers(1, isWorker);
     const release = this.#leaseContext.cancellations.hold();
     try {
       return await work();
     } finally {
       release();
-      if (--this.#followers === 0) {
-        this.#observation?.close();
-        this.#observation = null;
-      }
+      this.#addFollowers(-1, isWorker);
     }
+  }
+
+  /** All followers share one observation. It states the number of workers, so it is replaced when that number changes. */
+  #addFollowers(change: 1 | -1, isWorker: boolean): void {
+    this.#followers += change;
+    if (isWorker) this.#workers += change;
+    if (isWorker || this.#followers === 0) {
+      this.#observation?.close();
+      this.#observation = null;
+    }
+    if (this.#followers > 0)
+      this.#observation ??= viewOf(this.at.client).observe(queueObservation(this.at.key, this.#workers));
+    if (isWorker) this.#stirred.notify();
   }
 
   /**
@@ -93,7 +100,7 @@ export class Taker {
    */
   expectJob(): void {
     this.#isJobExpected = true;
-    this.#expected.notify();
+    this.#stirred.notify();
   }
 
   /** Two events to listen for: the queue has changed, and this process has left the group. */
@@ -172,7 +179,7 @@ export class Taker {
       await deadline.wait(
         Number.isFinite(waitMs) ? Math.min(waitMs, MAX_SLEEP_MS) : waitMs,
         ...this.changes,
-        this.#expected.listen,
+        this.#stirred.listen,
         ...(interrupt === null ? [] : [interrupt.changed]),
       );
     }

@@ -112,7 +112,7 @@ export class Worker<V> {
 
   /** Runs jobs until the signal aborts or the group is closed, and then waits for the running jobs. */
   run(): Promise<void> {
-    return this.#taker.following(() => this.#run());
+    return this.#taker.following(() => this.#run(), true);
   }
 
   async #run(): Promise<void> {

@@ -64,6 +64,8 @@ export interface KeyspaceClient {
   readonly changes: Changes;
   /** The recent changes of the system database, which holds locks and job queues. */
   readonly systemChanges: Changes;
+  /** Optional. Counts this many workers of a queue for the dashboard and the metrics, until the returned function is called. */
+  countWorkers?(queue: string, workers: number): () => void;
   /** Optional support for publish and subscribe. Without it, `topic` cannot be used. */
   readonly topics?: TopicPort;
   readonly clock: Clock;

@@ -67,6 +67,19 @@ export function observedKeys(query: KvQuery): readonly string[] {
   return 'name' in query ? (OBSERVED_PARTS[query.op] ?? []).map((part) => queueKey(part, query.name)) : [];
 }
 
+/**
+ * Returns the query that a queue handle observes, which also reports the handle's number of `work()` calls to the node. The number travels
+ * in `after`, which has no effect while `dead` is 0, so nodes of every release accept the query.
+ */
+export function queueObservation(name: string, workers: number): ObservedQuery {
+  return { op: 'jobs', name, after: String(workers), dead: 0 };
+}
+
+/** Returns the number of workers that an observation stands for. A handle of release 0.3.0 reports none, and counts as one. */
+export function workersIn({ after }: Extract<KvQuery, { readonly op: 'jobs' }>): number {
+  return after !== null && /^\d{1,6}$/.test(after) ? Number(after) : 1;
+}
+
 /** The `StateView` of a group member. It reads the member's own copy of the state. */
 class LocalView implements StateView {
   readonly #client: KeyspaceClient;
@@ -103,6 +116,7 @@ class LocalView implements StateView {
 
   observe(query: ObservedQuery): Observation {
     const client = this.#client;
+    const uncount = query.op === 'jobs' ? client.countWorkers?.(query.name, workersIn(query)) : undefined;
     return {
       current: () => client.peek(query),
       changed(wake) {
@@ -111,7 +125,7 @@ class LocalView implements StateView {
           for (const unfollow of unfollows) unfollow();
         };
       },
-      close() {},
+      close: () => uncount?.(),
     };
   }
 

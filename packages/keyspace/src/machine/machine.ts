@@ -15,7 +15,6 @@ import { loggedLead, storeLead } from '../operation/system/calendar.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
 import type { ScanPage } from '../storage/scan-order.ts';
-import { jobsKey } from '../types/jobs/queue-keys.ts';
 import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
@@ -24,6 +23,7 @@ import { storedEventFlags } from '../types/keys/notify.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
 import { type DueSchedules, dueSchedules } from '../types/schedules/due-index.ts';
 import { type Agenda, agendaOf } from './agenda.ts';
+import { type AttentionPage, queuesNeedingAttention } from './attention.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
 import { kvCommands, kvQueries } from './codecs.ts';
 import { conditionOn, holds } from './condition.ts';
@@ -195,14 +195,6 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** The change feed of the system database, which holds locks and job queues. */
   get systemChanges(): Changes {
     return this.#system.follow(() => this.#turn.index, CHANGE_LIMITS);
-  }
-
-  /** The names of the queues whose jobs a worker awaits through this node. Such a queue need not exist in the state. */
-  get awaitedQueues(): string[] {
-    const prefix = jobsKey('');
-    return [...this.#system.followedKeys].flatMap((key) =>
-      key.startsWith(prefix) ? key.slice(prefix.length) : [],
-    );
   }
 
   /** The keyspace notification flags that the group has stored, or null if it has stored none. */
@@ -396,6 +388,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   /** Returns what the state is waiting for at the group time `now`. It reads every lease, queue and schedule. */
   agenda(now: number): Agenda {
     return agendaOf(this.#databases, this.#database.system, now, this.leadMs);
+  }
+
+  /** Returns the names of up to `most` queues after the name `after` that have dead jobs or are paused. The work is bounded. */
+  queuesNeedingAttention(after: string | null, most: number): AttentionPage {
+    return queuesNeedingAttention(this.#database.system, after, most);
   }
 
   /** Returns up to `most` stored schedules that are due at the calendar time `now`. */

@@ -75,11 +75,6 @@ export class KvState {
     return this.#changes;
   }
 
-  /** The keys that have a subscriber. Reading them does not start the change feed. */
-  get followedKeys(): Iterable<string> {
-    return this.#changes?.followedKeys ?? [];
-  }
-
   #replaced(): void {
     this.#wasReplaced = true;
     this.#changes?.replaced();

@@ -58,6 +58,15 @@ const PROTOCOL = { protocol: '`redis` or `http`' };
 const QUEUE = { queue: 'the name of the queue' };
 const QUEUE_OR_OTHER = { queue: `the name of the queue, or \`${OTHER_QUEUES}\`` };
 
+/** The only metric that needs an answer from the peers. */
+export const workersMetric: NumberMetric = gauge(
+  'queue.workers',
+  '{worker}',
+  'The running `work()` calls of the queue in the whole cluster. While a member does not report, it is a lower bound, and absent instead of 0.',
+  (from) => perQueue(from, ({ name }) => workOf(from)?.workers?.counts.get(name) ?? null, add),
+  QUEUE_OR_OTHER,
+);
+
 const HISTOGRAMS = [
   histogram(
     'command.duration',
@@ -448,6 +457,7 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       (from) => perQueue(from, ({ settings }) => flag(settings.isPaused), Math.max),
       QUEUE_OR_OTHER,
     ),
+    workersMetric,
     gauge(
       'schedule.delay',
       's',

@@ -1,11 +1,12 @@
 import type { Meter } from '@smalti/core';
 import type { GroupEvent } from '@smalti/raft';
 import type { KvMetrics } from '../service/index.ts';
-import { allMetrics, keptDistributions } from './all-metrics.ts';
+import { allMetrics, keptDistributions, workersMetric } from './all-metrics.ts';
 import { type Measured, type Metric, samplesOf } from './metric.ts';
 import { prometheusText } from './prometheus-text.ts';
 import { Recorder } from './recorder.ts';
 import type { MeasuredNode, Sources } from './sources.ts';
+import { collectWorkers } from './work-samples.ts';
 
 /** Reads the metrics from their sources. */
 export function measure(metrics: readonly Metric[], from: Sources): readonly Measured[] {
@@ -53,14 +54,30 @@ export class NodeMetrics implements KvMetrics {
     }
   }
 
-  /** Reads the current values of the given metrics; by default, of all. */
+  /** Reads the current values of the given metrics; by default, of all. The numbers of workers are absent, because they need the peers. */
   read(metrics: readonly Metric[] = allMetrics): readonly Measured[] {
-    const service = this.#service;
-    const status = service.group?.status() ?? null;
-    return measure(metrics, { service, status, told: this.#recorder, now: this.#now() });
+    return measure(metrics, this.#sources());
   }
 
-  text(): Promise<string> {
-    return prometheusText(this.node, this.read());
+  /** Reads all metrics. The numbers of workers follow in `late`, once the peers have answered. */
+  collect(): { readonly measured: readonly Measured[]; readonly late: Promise<readonly Measured[]> } {
+    const from = this.#sources();
+    return {
+      measured: measure(allMetrics, from),
+      late: collectWorkers(from).then(() => measure([workersMetric], from)),
+    };
+  }
+
+  async text(): Promise<string> {
+    const { measured, late } = this.collect();
+    return await prometheusText(this.node, [
+      ...measured.filter(({ metric }) => metric !== workersMetric),
+      ...(await late),
+    ]);
+  }
+
+  #sources(): Sources {
+    const service = this.#service;
+    return { service, status: service.group?.status() ?? null, told: this.#recorder, now: this.#now() };
   }
 }

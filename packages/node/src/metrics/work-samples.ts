@@ -2,6 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import type { KvMachine, LockView } from '@smalti/keyspace';
 import type { QueueView } from '@smalti/keyspace/wire';
 import {
+  askForWorkers,
+  type ClusterWorkers,
   KEYSPACE_SIGNATURE,
   type KvService,
   percentEncoded,
@@ -9,6 +11,7 @@ import {
   scanQueues,
   storedText,
   timeOf,
+  workerCountsOf,
 } from '../service/index.ts';
 import type { Sample } from './recorder.ts';
 import type { Sources } from './sources.ts';
@@ -31,6 +34,8 @@ interface Work {
   /** The queues that have a worker on this node but nothing in the state, as far as labels are left for them. */
   readonly idleQueues: readonly QueueView[];
   readonly locks: readonly LockView[];
+  /** Absent until {@link collectWorkers} has finished. */
+  workers?: ClusterWorkers;
 }
 
 const scans = new WeakMap<Sources, Work>();
@@ -44,12 +49,20 @@ export function workOf(from: Sources): Work | null {
   return work;
 }
 
+/** Asks the members for the workers of the queues that {@link workOf} has found. */
+export async function collectWorkers(from: Sources): Promise<void> {
+  const work = workOf(from);
+  if (work === null) return;
+  const names = [...work.queues, ...work.idleQueues].map(({ name }) => name);
+  work.workers = await askForWorkers(from.service as KvService, names);
+}
+
 function scanWork(service: KvService): Work {
   const { machine } = service;
   const queues = scanQueues(machine);
   const stored = new Set(queues.map(({ name }) => name));
-  const idleQueues = machine.awaitedQueues
-    .filter((name) => !stored.has(name))
+  const idleQueues = workerCountsOf(machine)
+    .names.filter((name) => !stored.has(name))
     .sort()
     .slice(0, Math.max(0, MAX_LABELLED_QUEUES - queues.length))
     .map((name) => queryJson<QueueView>(machine, { op: 'queuestats', name }));

@@ -76,6 +76,7 @@ const NO_METRICS: Pick<NodeMetrics, keyof NodeMetrics> = {
   meter: silentMeter,
   heard: () => {},
   read: () => [],
+  collect: () => ({ measured: [], late: Promise.resolve([]) }),
   text: async () => '',
 };
 
@@ -300,9 +301,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   reportTo({ meter, tracer }: Telemetry): void {
     if (meter != null) {
       const attributes = { node: this.node.id };
-      const stop = reportMetrics(meter, this.metrics.all, () => [
-        { attributes, measured: this.metrics.read() },
-      ]);
+      const stop = reportMetrics(meter, this.metrics.all, () => [{ attributes, ...this.metrics.collect() }]);
       this.#closers.push(async () => stop());
     }
     if (tracer != null) this.tracer = new CommandTracer(tracer, openTelemetryApi(), this.node.id);

@@ -11,6 +11,8 @@ import {
   type KvGroup,
   type KvOverview,
   type NodeService,
+  WORKERS,
+  workerCountsOf,
 } from '../service/index.ts';
 import { orderInWords } from './event-words.ts';
 import { nodeReport } from './node-report.ts';
@@ -59,6 +61,9 @@ export class ClusterOverview implements KvOverview {
       if (text === PING) return NOTHING;
       if (text === FOLLOWED) return followedMembers(group.status());
       if (text === ARCHIVE_REPORT) return Buffer.from(JSON.stringify(archiveReport(this.#service)));
+      const { machine } = this.#service;
+      if (text.startsWith(`${WORKERS} `) && isKeyspace(machine))
+        return Buffer.from(JSON.stringify(workerCountsOf(machine).answer(text)));
       return text === REPORT ? Buffer.from(JSON.stringify(this.#report())) : null;
     });
   }

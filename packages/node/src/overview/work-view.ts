@@ -1,4 +1,5 @@
-/** The responses of `/queues`, `/jobs`, `/schedules` and `/locks`. Times are calendar time, in milliseconds since 1970. Texts come from users. */
+/** The responses of `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`.
+ * Optional fields are absent on nodes of release 0.3.0. Times are calendar time, in milliseconds since 1970. Texts come from users. */
 
 export type JobState = 'waiting' | 'delayed' | 'running' | 'dead' | 'completed' | 'cancelled';
 
@@ -20,6 +21,11 @@ export interface Named {
   readonly encodedName: string;
 }
 
+export interface Rate {
+  readonly limit: number;
+  readonly windowMs: number;
+}
+
 export interface QueueSummary extends Named {
   readonly waiting: number;
   readonly delayed: number;
@@ -31,8 +37,20 @@ export interface QueueSummary extends Named {
   /** The estimated memory of the queue. */
   readonly bytes: number;
   readonly paused: boolean;
+  /** The end of a timed pause. */
+  readonly pausedUntil?: number | null;
   readonly rateLimit: { readonly limit: number; readonly windowMs: number } | null;
   readonly keyConcurrency: number;
+  readonly queueConcurrency?: number | null;
+  readonly keyRateLimit?: Rate | null;
+  /** The limits on dead jobs; null if all are retained. */
+  readonly keepDead?: { readonly maxAgeMs: number | null; readonly maxJobs: number | null } | null;
+  /** The number of stored schedules that feed the queue. */
+  readonly schedules?: number;
+  /** The running `work()` calls in the whole cluster; null if the number is unknown. */
+  readonly workers?: number | null;
+  /** True if a member did not report, so that the queue may have more workers. */
+  readonly mayHaveMoreWorkers?: boolean;
 }
 
 export interface QueueListing extends Listing {
@@ -69,30 +87,71 @@ export interface JobSummary {
   readonly reason: string | null;
   /** The stack of a dead job's last error, followed by those of its causes. */
   readonly stack: string | null;
+  /** The last failed attempts that were followed by a retry, oldest first. */
+  readonly errors?: readonly { readonly attempt: number; readonly at: number; readonly reason: string }[];
+  /** True for a running job that was cancelled, until its attempt ends. */
+  readonly cancelling?: boolean;
 }
 
 export interface JobListing extends Listing {
   readonly queue: QueueSummary;
   readonly jobs: readonly JobSummary[];
+  /** The declared schedule that feeds the queue. */
+  readonly schedule?: ScheduleFacts | null;
 }
 
-/** The response to a request that retries or deletes jobs. */
+/** The response to a request that changes a queue, its jobs or a schedule. */
 export interface JobsChanged {
   readonly changed: number;
   /** False if the request timed out before it had processed all jobs in the requested state. */
   readonly done: boolean;
+  /** The job that running a schedule has added. */
+  readonly id?: string;
 }
 
-export interface ScheduleSummary extends Named {
-  /** The queue that holds the schedule's jobs. */
-  readonly queue: QueueSummary;
+/** A run of a schedule that has ended, or consecutive occurrences that got no job. */
+export interface RunSummary {
+  readonly outcome: 'completed' | 'dead' | 'cancelled' | 'skipped';
+  /** The occurrence, or the first of the skipped ones. */
+  readonly scheduledAt: number;
+  readonly endedAt: number;
+  readonly jobId: string | null;
+  /** Why the job died. For skipped occurrences, it is `missed` or `overlap`. */
+  readonly reason: string | null;
+  /** The number of occurrences. If `isAtLeast` is true, counting was cut short. */
+  readonly count: number;
+  readonly isAtLeast: boolean;
+}
+
+/** The fields that declared and stored schedules share. */
+export interface ScheduleFacts extends Named {
   readonly expression: string;
   readonly timeZone: string;
   /** Null if the expression has no further occurrence. */
   readonly nextAt: number | null;
   readonly lastAt: number | null;
-  /** True if the next occurrence is long past, which means that no process runs the schedule. */
+  /** True if the next occurrence is long past. For a declared schedule, that means that no process runs it. */
   readonly overdue: boolean;
+  /** `queue`, `skip` or `latest`. */
+  readonly overlap?: string;
+  /** The last outcomes, newest first. */
+  readonly runs?: readonly RunSummary[];
+}
+
+export interface ScheduleSummary extends ScheduleFacts {
+  /** The queue that holds the schedule's jobs. */
+  readonly queue: QueueSummary;
+}
+
+/** A stored schedule, whose `name` is its id. */
+export interface StoredScheduleSummary extends ScheduleFacts {
+  /** The data of each job. */
+  readonly data: Excerpt;
+}
+
+export interface StoredScheduleListing extends Listing {
+  readonly queue: QueueSummary;
+  readonly schedules: readonly StoredScheduleSummary[];
 }
 
 export interface ScheduleListing extends Listing {

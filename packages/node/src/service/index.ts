@@ -48,3 +48,4 @@ export { areSameSecret, digestOfSecret } from './secrets.ts';
 export { showCommand } from './show-command.ts';
 export { decodeText, encodingOf, type TextEncoding } from './text-encoding.ts';
 export { isOwnAddress, isWildcard, unreachable } from './unreachable.ts';
+export { askForWorkers, type ClusterWorkers, WORKERS, workerCountsOf } from './worker-counts.ts';

@@ -296,6 +296,11 @@ export function duration(minMs: number, maxMs: number, bareUnit: 'ms' | 's' = 'm
   });
 }
 
+/** Accepts the length of a queue's timed pause. The minimum catches a bare number that was meant as seconds or minutes. */
+export function pauseDuration(value: unknown): number {
+  return duration(1_000, 365 * 86_400_000)(value);
+}
+
 /** Accepts a whole number of `bareUnit`, or a text that `parse` converts. `parse` returns NaN for an invalid text. */
 function quantity(
   min: number,

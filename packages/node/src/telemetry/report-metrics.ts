@@ -6,6 +6,8 @@ import { SampledHistogram } from './sampled-histogram.ts';
 export interface MetricsSource {
   readonly attributes: OpenTelemetryAttributes;
   readonly measured: readonly Measured[];
+  /** Further measurements, which take a moment. OpenTelemetry awaits them. */
+  readonly late?: Promise<readonly Measured[]>;
 }
 
 /**
@@ -30,7 +32,7 @@ export function reportMetrics(
     else observables.set(metric, meter.createObservableGauge(name, options));
   }
   const tell: Parameters<OpenTelemetryMeter['addBatchObservableCallback']>[0] = (result) => {
-    for (const { attributes, measured } of look()) {
+    const report = (attributes: OpenTelemetryAttributes, measured: readonly Measured[]): void => {
       for (const { metric, samples, distribution } of measured) {
         if (distribution !== null) histograms.get(metric)?.tell(distribution, attributes);
         const instrument = observables.get(metric);
@@ -39,7 +41,13 @@ export function reportMetrics(
           result.observe(instrument, value, { ...attributes, ...labels });
         }
       }
-    }
+    };
+    const sources = look();
+    // A program's own `Meter` may not await the callback, so only the late measurements depend on that.
+    for (const { attributes, measured } of sources) report(attributes, measured);
+    return Promise.all(
+      sources.map(({ attributes, late }) => late?.then((measured) => report(attributes, measured))),
+    );
   };
   const asked = [...observables.values()];
   meter.addBatchObservableCallback(tell, asked);

@@ -81,6 +81,16 @@ export class ClientRights {
     return call;
   }
 
+  /** Returns true if {@link authorized} accepts the query. */
+  allows(query: KvQuery): boolean {
+    try {
+      this.authorized('queries', query);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
   /** Checks the right to subscribe to a topic, or to publish. @throws SmaltiError `DENIED` */
   authorizeTopic(right: 'read' | 'write', name: string): void {
     this.#ticket?.authorizeTopic(right, name);

@@ -15,11 +15,12 @@ import {
   LocalFeed,
   observedKeys,
   type Placed,
+  workersIn,
 } from '@smalti/collections/backend';
 import { SmaltiError } from '@smalti/core';
 import { type KvMachine, type KvQuery, type KvResult, kvResults, operations, textOf } from '@smalti/keyspace';
 import type { JobPage } from '@smalti/keyspace/wire';
-import { gatewayOf, usesKeyspace } from '@smalti/node/internal';
+import { gatewayOf, usesKeyspace, workerCountsOf } from '@smalti/node/internal';
 import { UNKNOWN_JOB_MS } from '../shares/costs.ts';
 import type { Tenant } from '../shares/tenant.ts';
 import {
@@ -182,6 +183,11 @@ export class ClientViews {
         this.#outbox.wake();
       };
       const unfollows = keys.map((key) => machine.systemChanges.follow(key, wake));
+      if (query.op === 'jobs') {
+        // A ticket that only allows putting jobs may observe the queue too, but cannot run a worker.
+        const mayWork = this.#rights.allows({ ...query, dead: 1 });
+        unfollows.push(workerCountsOf(machine).add(query.name, mayWork ? workersIn(query) : 0));
+      }
       this.#add(id, bytes.length, {
         reads: [query],
         poll: () => {

@@ -124,8 +124,9 @@ export function adminRoutes(service: NodeService, token: string | null, logger: 
       `${context.req.method} ${context.req.path}: no such route; use GET and POST /admin/members, DELETE ` +
         '/admin/members/{ids}, POST /admin/members/{ids}/promote and /demote, POST /admin/voters/{count}, ' +
         'POST /admin/init, POST /admin/transfer, POST ' +
-        '/admin/skip/{index}, POST /admin/checkpoint, POST /admin/queues/pause and /resume, ' +
-        'POST /admin/jobs/retry and /delete, POST /admin/schedules/delete, or GET /admin/backup',
+        '/admin/skip/{index}, POST /admin/checkpoint, POST /admin/queues/pause, /pause-for, /resume, /drain and /delete, ' +
+        'POST /admin/jobs/retry, /cancel and /delete, POST /admin/schedules/run and /delete, ' +
+        'POST /admin/stored-schedules/run and /delete, or GET /admin/backup',
     );
   });
   return app;

@@ -86,12 +86,15 @@ const KEYSPACE_PATHS = [
   '/page/keys',
   '/page/key',
   '/queues',
+  '/queues/attention',
   '/jobs',
   '/schedules',
+  '/stored-schedules',
   '/locks',
   '/admin/queues/*',
   '/admin/jobs/*',
   '/admin/schedules/*',
+  '/admin/stored-schedules/*',
 ];
 
 function noKeyspace({ machine }: NodeService): HttpError {

@@ -84,7 +84,14 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'GET',
     path: '/queues',
     needs: 'password',
-    answer: 'A [page](dashboard.md#over-http) of the job queues, with their counts, totals and memory.',
+    answer:
+      'A [page](dashboard.md#over-http) of the job queues, with their counts, workers, limits, totals and memory.',
+  },
+  {
+    method: 'GET',
+    path: '/queues/attention',
+    needs: 'password',
+    answer: 'A page of the queues that have dead jobs or are paused.',
   },
   {
     method: 'GET',
@@ -97,7 +104,15 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
     method: 'GET',
     path: '/schedules',
     needs: 'password',
-    answer: 'A page of the cron schedules, with their next and last occurrences.',
+    answer:
+      'A page of the declared cron schedules with their next occurrences and recent runs, or only `?schedule=NAME`.',
+  },
+  {
+    method: 'GET',
+    path: '/stored-schedules',
+    needs: 'password',
+    answer:
+      'A page of the stored schedules of `?queue=NAME`, up to `&limit=N` (default 20, at most 100), or only `&schedule=ID`.',
   },
   {
     method: 'GET',
@@ -188,9 +203,29 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
   },
   {
     method: 'POST',
+    path: '/admin/queues/pause-for',
+    needs: 'token',
+    answer:
+      'Pauses `?queue=NAME` for `&for=DURATION`, such as `15m`. `changed` is 0 if it is already paused for longer.',
+  },
+  {
+    method: 'POST',
     path: '/admin/queues/resume',
     needs: 'token',
     answer: 'Lets workers take the jobs of `?queue=NAME` again.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/queues/drain',
+    needs: 'token',
+    answer:
+      'Deletes the waiting and delayed jobs of `?queue=NAME`. `changed` counts them, and `done` is false if the timeout came first.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/queues/delete',
+    needs: 'token',
+    answer: 'Deletes `?queue=NAME` with all its jobs, results, limits and schedules.',
   },
   {
     method: 'POST',
@@ -207,9 +242,33 @@ export const HTTP_ROUTES: readonly HttpRoute[] = [
   },
   {
     method: 'POST',
+    path: '/admin/jobs/cancel',
+    needs: 'token',
+    answer: 'Cancels running, delayed or waiting jobs, which are selected and counted in the same way.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/schedules/run',
+    needs: 'token',
+    answer: 'Adds a job for `?schedule=NAME` now, and returns its `id`.',
+  },
+  {
+    method: 'POST',
     path: '/admin/schedules/delete',
     needs: 'token',
     answer: 'Deletes `?schedule=NAME`, but not the jobs that it has enqueued.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/stored-schedules/run',
+    needs: 'token',
+    answer: 'Adds a job for the stored schedule `?queue=NAME&schedule=ID` now, and returns its `id`.',
+  },
+  {
+    method: 'POST',
+    path: '/admin/stored-schedules/delete',
+    needs: 'token',
+    answer: 'Deletes the stored schedule `?queue=NAME&schedule=ID`, but not the jobs that it has enqueued.',
   },
   {
     method: 'GET',

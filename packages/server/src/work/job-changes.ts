@@ -7,15 +7,20 @@ import { queueView, storedJobs } from './listings.ts';
 /** One log entry changes at most this many jobs, so that other writes are not held up. */
 const JOBS_PER_ENTRY = 500;
 
-export type JobAction = 'retry' | 'delete';
+export type JobAction = 'retry' | 'delete' | 'cancel';
 
-/** The states of the jobs that each action applies to. A running job belongs to its worker. */
+/** The states of the jobs that each action applies to. Only `cancel` reaches a running job, through its worker. */
 export const STATES_OF_ACTION = {
   retry: ['dead', 'delayed'],
   delete: ['dead', 'delayed', 'waiting'],
+  cancel: ['running', 'delayed', 'waiting'],
 } as const;
 
 export type ChangeableState = (typeof STATES_OF_ACTION)[JobAction][number];
+
+export function cancelCommand(name: string, id: string) {
+  return { op: 'canceljob', name, by: 'id', id, running: true } as const;
+}
 
 /** Applies an action to the jobs of one queue. The caller has made sure that the local state is current. */
 export class JobChanges {
@@ -67,6 +72,16 @@ export class JobChanges {
     return { changed: this.changed, done: true };
   }
 
+  /** Cancels the waiting and delayed jobs, newest first, so that it comes to an end although producers keep adding jobs. */
+  async drain(shouldStop: () => boolean): Promise<JobsChanged> {
+    for (let before: string | null = null; ; ) {
+      const result = await this.#count({ op: 'drainjobs', name: this.#name, before });
+      const next: KvResult | undefined = result.kind === 'results' ? result.results[1] : undefined;
+      before = next?.kind === 'value' ? next.value : null;
+      if (before === null || shouldStop()) return { changed: this.changed, done: before === null };
+    }
+  }
+
   async #change(jobs: readonly JobView[]): Promise<void> {
     const [name, isRetry] = [this.#name, this.#action === 'retry'];
     // Jobs in the dead-letter queue have their own operation, which also works at state machine version 3.
@@ -75,13 +90,18 @@ export class JobChanges {
       await this.#count({ op: 'deadjobs', name, ids: dead, how: isRetry ? 'revive' : 'remove' });
     const steps = jobs
       .filter(({ state }) => state !== 'dead')
-      .map(({ id }) => ({ op: 'changejob', name, id, how: isRetry ? 'retry' : 'cancel' }) as const);
+      .map(({ id }) =>
+        this.#action === 'cancel'
+          ? cancelCommand(name, id)
+          : ({ op: 'changejob', name, id, how: isRetry ? 'retry' : 'cancel' } as const),
+      );
     if (steps.length > 0) await this.#count({ op: 'transaction', conditions: [], steps });
   }
 
-  async #count(command: KvCommand): Promise<void> {
+  async #count(command: KvCommand): Promise<KvResult> {
     const result = await this.#execute(command);
     for (const each of result.kind === 'results' ? result.results : [result])
       if (each.kind === 'integer') this.changed += Number(each.value);
+    return result;
   }
 }

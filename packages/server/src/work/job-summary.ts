@@ -34,6 +34,12 @@ export function jobSummary(
     result: result ? excerptOf(result, maxBytes) : null,
     reason: reason ? storedText(reason.slice(0, MAX_REASON_BYTES)) : null,
     stack: error ? stackOf(objectIn(error)) : null,
+    errors: (view.errors ?? []).map((each) => ({
+      attempt: each.attempt,
+      at: each.time - leadMs,
+      reason: storedText(each.reason),
+    })),
+    cancelling: view.isCancelling === true,
   };
 }
 
@@ -50,7 +56,7 @@ export function stringOr(value: unknown, otherwise = ''): string {
   return typeof value === 'string' ? value : otherwise;
 }
 
-function excerptOf(stored: string, maxBytes: number): Excerpt {
+export function excerptOf(stored: string, maxBytes: number): Excerpt {
   const start = Buffer.from(stored.slice(0, maxBytes), 'latin1');
   const size = { bytes: stored.length, truncated: stored.length > maxBytes };
   try {

@@ -1,5 +1,5 @@
 import { JOB_STATES } from '@smalti/keyspace/wire';
-import { type Access, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
+import { type Access, askForWorkers, calendarTimeOf, gatewayOf, type KvService } from '@smalti/node/internal';
 import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { knownReaderOnly, ownPageOnly } from '../dashboard/page-guard.ts';
@@ -7,63 +7,101 @@ import { checkWeakRead } from '../http/kv-routes.ts';
 import { bytesOf } from '../http/query.ts';
 import { type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { wholeNumber } from '../http/whole-number.ts';
-import { jobPage, lockPage, queuePage, schedulePage, singleJobPage } from './listings.ts';
+import {
+  attentionPage,
+  jobPage,
+  lockPage,
+  type Page,
+  type PageSource,
+  queuePage,
+  schedulePage,
+  singleJobPage,
+  storedSchedulePage,
+} from './listings.ts';
 import { idsOf, nameOf, stateOf } from './parameters.ts';
 
-const DEFAULT_JOBS_PER_PAGE = 20;
-const MAX_JOBS_PER_PAGE = 100;
+const DEFAULT_ROWS_PER_PAGE = 20;
+const MAX_ROWS_PER_PAGE = 100;
 
-/** The first state machine version that tracks running jobs, totals, schedules and the waiters of locks. */
-const TRACKING_VERSION = 4;
+/** Describes what a listing lacks at older state machine versions. Each text applies to its version and to those before it. */
+type Limitations = readonly (readonly [version: number, text: string])[];
+
+const OF_QUEUES: Limitations = [
+  [3, 'running jobs count as delayed, throughput is not measured, and only dead jobs can be changed'],
+  [4, 'a job whose delay or lease has ended counts as waiting only after the next write'],
+];
 
 /**
- * `/queues`, `/jobs`, `/schedules` and `/locks`. They read the local state, and have the same access checks as the dashboard's list of
- * keys.
+ * `/queues`, `/jobs`, `/schedules`, `/stored-schedules` and `/locks`. They read the local state, and have the same access checks as the
+ * dashboard's list of keys.
  */
 export function listingRoutes(service: KvService, access: Access, token: string | null): Hono<HttpEnv> {
   const app = new Hono<HttpEnv>({ getPath: rawPath });
   const { machine } = service;
 
-  /** @param limitation describes what the listing lacks before `TRACKING_VERSION`. */
   const list = (
     path: string,
-    limitation: string,
-    read: (context: Context<HttpEnv>, time: number) => Pick<Listing, 'next'>,
+    limitations: Limitations,
+    read: (context: Context<HttpEnv>, from: PageSource) => Page<Listing> | Promise<Page<Listing>>,
   ): void => {
     app.get(path, ownPageOnly, knownReaderOnly(access, token), async (context) => {
       await checkWeakRead(context, service);
       const [node, time, { version }] = [service.node.id, calendarTimeOf(service), gatewayOf(service)];
       const notices: string[] = [];
       if (!service.online) notices.push(`${node} is offline, so its state may be out of date.`);
-      if (version < TRACKING_VERSION)
+      const [, limitation] = limitations.find(([last]) => version <= last) ?? [];
+      if (limitation !== undefined)
         notices.push(
           `The group runs at machine version ${version} until all members are upgraded: ${limitation}.`,
         );
+      const workers: PageSource['workers'] = async (queues) => {
+        const found = await askForWorkers(
+          service,
+          queues.map(({ name }) => name),
+        );
+        if (found.unreported.length > 0)
+          notices.push(
+            `The workers on ${found.unreported.join(', ')} are not counted: a node that is unreachable or runs an older release does not report them.`,
+          );
+        return found;
+      };
+      const page = await read(context, { machine, time, leadMs: machine.leadMs, workers });
       context.header('cache-control', 'no-store');
-      return context.json({ node, time, notices, ...read(context, time) });
+      return context.json({ node, time, notices, ...page });
     });
   };
 
-  const ofQueues =
-    'running jobs count as delayed, throughput is not measured, and only dead jobs can be changed';
-  list('/queues', ofQueues, (context) => queuePage(machine, bytesOf(context, 'after')));
-  list('/jobs', ofQueues, (context) => {
+  list('/queues', OF_QUEUES, (context, from) => queuePage(from, bytesOf(context, 'after')));
+  list('/queues/attention', [], (context, from) => attentionPage(from, bytesOf(context, 'after')));
+  list('/jobs', OF_QUEUES, (context, from) => {
     const name = nameOf(context, 'queue');
     const [id] = idsOf(context, 1) ?? [];
-    if (id !== undefined) return singleJobPage(machine, name, id);
-    const limit = context.req.query('limit') ?? String(DEFAULT_JOBS_PER_PAGE);
-    const count = Math.max(1, wholeNumber('limit', limit, MAX_JOBS_PER_PAGE, 'the number of jobs'));
-    return jobPage(
-      machine,
-      name,
-      stateOf(context, JOB_STATES) ?? 'waiting',
-      bytesOf(context, 'after') ?? '',
-      count,
-    );
+    if (id !== undefined) return singleJobPage(from, name, id);
+    const [state, after] = [stateOf(context, JOB_STATES) ?? 'waiting', bytesOf(context, 'after') ?? ''];
+    return jobPage(from, name, state, after, limitOf(context, 'jobs'));
   });
-  list('/schedules', 'schedules do not run yet', (context, time) =>
-    schedulePage(machine, bytesOf(context, 'after'), time),
+  list(
+    '/schedules',
+    [
+      [3, 'schedules do not run yet'],
+      [4, 'recent runs are not recorded'],
+    ],
+    (context, from) => schedulePage(from, bytesOf(context, 'after'), bytesOf(context, 'schedule')),
   );
-  list('/locks', 'waiters are not recorded', (context) => lockPage(machine, bytesOf(context, 'after')));
+  list('/stored-schedules', [[4, 'stored schedules need version 5']], (context, from) =>
+    storedSchedulePage(from, nameOf(context, 'queue'), {
+      after: bytesOf(context, 'after'),
+      count: limitOf(context, 'schedules'),
+      only: bytesOf(context, 'schedule'),
+    }),
+  );
+  list('/locks', [[3, 'waiters are not recorded']], (context, from) =>
+    lockPage(from, bytesOf(context, 'after')),
+  );
   return app;
+}
+
+function limitOf(context: Context<HttpEnv>, rows: string): number {
+  const limit = context.req.query('limit') ?? String(DEFAULT_ROWS_PER_PAGE);
+  return Math.max(1, wholeNumber('limit', limit, MAX_ROWS_PER_PAGE, `the number of ${rows}`));
 }

@@ -1,60 +1,112 @@
-import type { KvMachine, KvQuery, LockView } from '@smalti/keyspace';
-import { type JobPage, type JobState, type QueueView, SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
-import { percentEncoded, queryJson, storedText } from '@smalti/node/internal';
+import { nextOccurrenceOf } from '@smalti/collections/cron';
+import type { KvMachine, KvQuery, KvResult, LockView } from '@smalti/keyspace';
+import {
+  type JobPage,
+  type JobState,
+  type QueueView,
+  SCHEDULE_QUEUE_PREFIX,
+  type StoredSchedulePage,
+} from '@smalti/keyspace/wire';
+import { type ClusterWorkers, percentEncoded, queryJson, storedText } from '@smalti/node/internal';
 import type {
   JobListing,
   Listing,
   LockListing,
-  Named,
   QueueListing,
-  QueueSummary,
+  ScheduleFacts,
   ScheduleListing,
+  StoredScheduleListing,
 } from '@smalti/node/view';
-import { jobSummary, objectIn, stringOr } from './job-summary.ts';
+import { excerptOf, jobSummary } from './job-summary.ts';
+import { named, queueSummary } from './queue-summary.ts';
+import { scheduleFacts } from './schedule-summary.ts';
 
 /* Each function reads one page of the local state, with work that does not depend on the number of jobs or keys. Names and cursors are latin1. */
 
 /** How many bytes of a job's data are shown: in a list, and when a single job is requested. */
 const LISTED_DATA_BYTES = 2_048;
 const SINGLE_DATA_BYTES = 1024 * 1024;
-/** A schedule is overdue when its next occurrence is this late. */
-const OVERDUE_MS = 60_000;
+const ATTENTION_QUEUES_PER_PAGE = 10;
 
-type Page<Whole extends Listing> = Omit<Whole, 'node' | 'time' | 'notices'>;
+export type Page<Whole extends Listing> = Omit<Whole, 'node' | 'time' | 'notices'>;
+
+/** The state that a page shows. A function reads all of it before it awaits `workers`, so that the page matches `time`. */
+export interface PageSource {
+  readonly machine: KvMachine;
+  /** The current calendar time, and how far group time is ahead of it. */
+  readonly time: number;
+  readonly leadMs: number;
+  workers(queues: readonly QueueView[]): Promise<ClusterWorkers>;
+}
 
 /** Jobs as the state machine describes them, with their payloads. */
 export interface StoredJobs extends JobPage {
   readonly payloads: readonly (string | null)[];
 }
 
-export function queuePage(machine: KvMachine, after: string | null): Page<QueueListing> {
-  const { views, next } = pageOf<QueueView>(machine, { op: 'queues', after, scheduled: false });
-  return { queues: views.map((view) => queueSummary(view, machine.leadMs)), next };
+export async function queuePage(from: PageSource, after: string | null): Promise<Page<QueueListing>> {
+  const { views, next } = pageOf<QueueView>(from.machine, { op: 'queues', after, scheduled: false });
+  const workers = await from.workers(views);
+  return { queues: views.map((view) => queueSummary(view, from.leadMs, workers)), next };
 }
 
-/** @param time the current calendar time. */
-export function schedulePage(machine: KvMachine, after: string | null, time: number): Page<ScheduleListing> {
-  const { views, next } = pageOf<QueueView>(machine, { op: 'queues', after, scheduled: true });
-  const schedules = views.flatMap((queue) => {
-    if (queue.schedule === null) return [];
-    const { expression, timeZone } = objectIn(queue.schedule.spec);
-    const nextAt = queue.schedule.next?.[0] ?? null;
-    return {
-      ...named(queue.name.slice(SCHEDULE_QUEUE_PREFIX.length)),
-      queue: queueSummary(queue, machine.leadMs),
-      expression: stringOr(expression),
-      timeZone: stringOr(timeZone),
-      nextAt,
-      lastAt: queue.schedule.last,
-      overdue: nextAt !== null && time - nextAt > OVERDUE_MS,
-    };
+/** Returns the queues that have dead jobs or are paused. The first page of the dashboard polls this, so the members are not asked for workers. */
+export function attentionPage({ machine, leadMs }: PageSource, after: string | null): Page<QueueListing> {
+  const { names, next } = machine.queuesNeedingAttention(after, ATTENTION_QUEUES_PER_PAGE);
+  return {
+    queues: names.map((name) => queueSummary(queueView(machine, name), leadMs, null)),
+    next: next === null ? null : percentEncoded(next),
+  };
+}
+
+/** @param only the name of the only schedule to return, or null. */
+export async function schedulePage(
+  from: PageSource,
+  after: string | null,
+  only: string | null,
+): Promise<Page<ScheduleListing>> {
+  const { views, next } =
+    only === null
+      ? pageOf<QueueView>(from.machine, { op: 'queues', after, scheduled: true })
+      : { views: [queueView(from.machine, SCHEDULE_QUEUE_PREFIX + only)], next: null };
+  const workers = await from.workers(views);
+  const schedules = views.flatMap((view) => {
+    const facts = declaredSchedule(from, view);
+    return facts === null ? [] : { ...facts, queue: queueSummary(view, from.leadMs, workers) };
   });
   return { schedules, next };
 }
 
-export function lockPage(machine: KvMachine, after: string | null): Page<LockListing> {
+/** Returns up to `count` stored schedules of a queue after the id `after`, or else the one with the id `only`. */
+export function storedSchedulePage(
+  { machine, time, leadMs }: PageSource,
+  name: string,
+  {
+    after,
+    count,
+    only,
+  }: { readonly after: string | null; readonly count: number; readonly only: string | null },
+): Page<StoredScheduleListing> {
+  const from = only ?? (after === null ? '' : `${after}\0`);
+  const result = machine.query({ op: 'storedschedules', name, from, count: only === null ? count : 1 });
+  const [page, payloads] = pageAndPayloads<StoredSchedulePage>(result);
+  const schedules = page.schedules.flatMap((record, at) => {
+    if (only !== null && record.id !== only) return [];
+    const facts = scheduleFacts(record.id, { ...record, next: nextOccurrenceOf(record, page) }, time, leadMs);
+    return {
+      ...facts,
+      data: excerptOf(payloads[at] ?? '', only === null ? LISTED_DATA_BYTES : SINGLE_DATA_BYTES),
+    };
+  });
+  return {
+    queue: queueSummary(queueView(machine, name), leadMs, null),
+    schedules,
+    next: only === null && page.next !== null ? (schedules.at(-1)?.encodedName ?? null) : null,
+  };
+}
+
+export function lockPage({ machine, leadMs }: PageSource, after: string | null): Page<LockListing> {
   const { views, next } = pageOf<LockView>(machine, { op: 'locks', after });
-  const { leadMs } = machine;
   const locks = views.map(({ name, holders, ...counts }) => ({
     ...named(name),
     ...counts,
@@ -70,12 +122,13 @@ export function lockPage(machine: KvMachine, after: string | null): Page<LockLis
 
 /** Returns up to `count` jobs in a state. A short or empty page can still have a next page. */
 export function jobPage(
-  machine: KvMachine,
+  from: PageSource,
   name: string,
   state: JobState,
   after: string,
   count: number,
-): Page<JobListing> {
+): Promise<Page<JobListing>> {
+  const { machine } = from;
   const found = storedJobs(machine, { op: 'listjobs', name, state, after, count });
   // Peek at the next job, because a full page has a cursor even if no job follows.
   const rest =
@@ -83,36 +136,51 @@ export function jobPage(
       ? found
       : storedJobs(machine, { op: 'listjobs', name, state, after: found.next, count: 1 });
   const isLast = rest.next === null && (rest === found || rest.jobs.length === 0);
-  return jobListing(machine, name, { ...found, next: isLast ? null : found.next }, LISTED_DATA_BYTES);
+  return jobListing(from, name, { ...found, next: isLast ? null : found.next }, LISTED_DATA_BYTES);
 }
 
 /** Returns a page with one job, or with none if the id is unknown. */
-export function singleJobPage(machine: KvMachine, name: string, id: string): Page<JobListing> {
-  const found = storedJobs(machine, { op: 'getjobs', name, ids: [id], values: true });
-  return jobListing(machine, name, found, SINGLE_DATA_BYTES);
+export function singleJobPage(from: PageSource, name: string, id: string): Promise<Page<JobListing>> {
+  const found = storedJobs(from.machine, { op: 'getjobs', name, ids: [id], values: true });
+  return jobListing(from, name, found, SINGLE_DATA_BYTES);
 }
 
 export function storedJobs(
   machine: KvMachine,
   query: Extract<KvQuery, { op: 'listjobs' | 'getjobs' }>,
 ): StoredJobs {
-  const result = machine.query(query);
-  const [page, payloads] = result.kind === 'results' ? result.results : [];
-  if (page?.kind !== 'value' || payloads?.kind !== 'values')
-    throw new Error(`unexpected result of ${query.op}: ${result.kind}`);
-  return { ...(JSON.parse(page.value ?? '') as JobPage), payloads: payloads.values };
+  const [page, payloads] = pageAndPayloads<JobPage>(machine.query(query));
+  return { ...page, payloads };
 }
 
 export function queueView(machine: KvMachine, name: string): QueueView {
   return queryJson(machine, { op: 'queuestats', name });
 }
 
-function jobListing(machine: KvMachine, name: string, found: StoredJobs, maxBytes: number): Page<JobListing> {
+function pageAndPayloads<Content>(result: KvResult): [Content, readonly (string | null)[]] {
+  const [page, payloads] = result.kind === 'results' ? result.results : [];
+  if (page?.kind !== 'value' || payloads?.kind !== 'values')
+    throw new Error(`unexpected result of a listing: ${result.kind}`);
+  return [JSON.parse(page.value ?? '') as Content, payloads.values];
+}
+
+async function jobListing(
+  from: PageSource,
+  name: string,
+  found: StoredJobs,
+  maxBytes: number,
+): Promise<Page<JobListing>> {
+  const view = queueView(from.machine, name);
   return {
-    queue: queueSummary(queueView(machine, name), machine.leadMs),
-    jobs: found.jobs.map((job, at) => jobSummary(job, found.payloads[at] ?? null, maxBytes, machine.leadMs)),
+    queue: queueSummary(view, from.leadMs, await from.workers([view])),
+    schedule: declaredSchedule(from, view),
+    jobs: found.jobs.map((job, at) => jobSummary(job, found.payloads[at] ?? null, maxBytes, from.leadMs)),
     next: found.next === null ? null : percentEncoded(found.next),
   };
+}
+
+function declaredSchedule({ time, leadMs }: PageSource, { name, schedule }: QueueView): ScheduleFacts | null {
+  return schedule && scheduleFacts(name.slice(SCHEDULE_QUEUE_PREFIX.length), schedule, time, leadMs);
 }
 
 /** The state machine marks the end of a listing with an empty page, so this function reads one page ahead. */
@@ -124,24 +192,4 @@ function pageOf<View extends { readonly name: string }>(
   const after = views.at(-1)?.name;
   const hasMore = after !== undefined && queryJson<View[]>(machine, { ...query, after }).length > 0;
   return { views, next: hasMore ? percentEncoded(after) : null };
-}
-
-function queueSummary(
-  { name, counters, settings, schedule: _, ...counts }: QueueView,
-  leadMs: number,
-): QueueSummary {
-  const { isPaused, rateLimit, rateWindowMs, keyConcurrency } = settings;
-  return {
-    ...named(name),
-    ...counts,
-    oldestWaitingAt: counts.oldestWaitingAt === null ? null : counts.oldestWaitingAt - leadMs,
-    totals: counters,
-    paused: isPaused,
-    rateLimit: rateLimit === 0 ? null : { limit: rateLimit, windowMs: rateWindowMs },
-    keyConcurrency,
-  };
-}
-
-function named(stored: string): Named {
-  return { name: storedText(stored), encodedName: percentEncoded(stored) };
 }

@@ -1,4 +1,5 @@
 import { idOf } from '@smalti/keyspace/wire';
+import { checks } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError } from '../http/http-error.ts';
 import { bytesOf } from '../http/query.ts';
@@ -29,6 +30,17 @@ export function idsOf(context: Context<HttpEnv>, max = MAX_JOB_IDS): string[] | 
       `invalid job id ${JSON.stringify(shown.slice(0, 40))}: expected one such as 1798140000000000-0`,
     );
   });
+}
+
+/** Returns the length of a timed pause, in milliseconds. */
+export function pauseMsOf(context: Context<HttpEnv>): number {
+  const given = context.req.query('for');
+  if (given === undefined) throw badRequest('the parameter for is missing: add a duration, such as &for=15m');
+  try {
+    return checks.pauseDuration(given.trim());
+  } catch (error) {
+    throw badRequest(`the pause ${JSON.stringify(given.slice(0, 40))} ${(error as Error).message}`);
+  }
 }
 
 /** Returns the parameter `state`; null if it is absent. */

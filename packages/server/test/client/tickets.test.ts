@@ -1,7 +1,7 @@
 import { encodePlain, type OutgoingRequest } from '@smalti/client/internal';
 import type { TicketGrants } from '@smalti/core';
 import { type KvCommand, operations, touchesOf } from '@smalti/keyspace';
-import { GRANTS } from '@smalti/node/internal';
+import { askForWorkers, GRANTS } from '@smalti/node/internal';
 import { describe, expect, it, vi } from 'vitest';
 import { drawOperations, isQuery } from './drawn-operations.ts';
 import {
@@ -209,4 +209,17 @@ it.each([
   expect(outcomeOf(await client.ask({ renew }))).toBe('DENIED');
   expect(outcomeOf(await client.call({ op: 'get', key: 'a' }))).toBe('ok');
   expect(outcomeOf(await client.call({ op: 'get', key: 'b' }))).toBe('DENIED');
+});
+
+it('an observation of release 0.3.0 counts as one worker until its connection ends, if the ticket allows work', async () => {
+  const observe = encodePlain({ op: 'jobs', name: 'counted', after: null, dead: 0 });
+  const workers = async () => (await askForWorkers(member, ['counted'])).counts.get('counted');
+  const producer = await RawClient.connect(ticketFor({ put: ['counted'] }));
+  await producer.ask({ observe });
+  expect(await workers()).toBe(0);
+  const worker = await RawClient.connect(ticketFor({ work: ['counted'] }));
+  await worker.ask({ observe });
+  expect(await workers()).toBe(1);
+  worker.connection.closed();
+  expect(await workers()).toBe(0);
 });

@@ -1,5 +1,4 @@
 import { cursor, silentLogger } from '@smalti/core';
-import { jobsKey } from '@smalti/keyspace/wire';
 import {
   allMetrics,
   CommandTimes,
@@ -7,6 +6,7 @@ import {
   measure,
   NodeMetrics,
   Recorder,
+  workerCountsOf,
 } from '@smalti/node/internal';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { routesOf } from '../../src/http/http-server.ts';
@@ -85,7 +85,7 @@ describe('the metrics of a node', () => {
       traffic: { redis: counts, http: counts },
     });
     routesOf(service, silentLogger, { maxValueBytes: 1, adminToken: null });
-    group.machine.systemChanges.follow(jobsKey('payouts'), () => {});
+    workerCountsOf(group.machine).add('payouts', 1);
     const absent = metrics
       .read()
       .filter(({ metric, samples }) => metric.kind === 'counter' && samples.length === 0);

@@ -1,5 +1,6 @@
 import { silentLogger } from '@smalti/core';
 import { type KvCommand, takenIn } from '@smalti/keyspace';
+import { NO_EXTRAS } from '@smalti/keyspace/wire';
 import { Access, type AuditOrder } from '@smalti/node/internal';
 import { HttpServer } from '../../src/http/index.ts';
 import { FakeGroup, fakeService } from './fake-group.ts';
@@ -20,8 +21,8 @@ export class WorkFixture {
   address = '';
   #server: HttpServer | null = null;
 
-  constructor(version = 4) {
-    this.group.machineVersion = { inForce: version, newest: 4 };
+  constructor(version = 5) {
+    this.group.machineVersion = { inForce: version, newest: 5 };
     this.group.time = Date.UTC(2027, 0, 1);
     this.service.recordOrder = (order) => this.audit.push(order);
   }
@@ -45,11 +46,11 @@ export class WorkFixture {
   }
 
   /** Takes the next job, and returns its lease. */
-  take(name: string) {
+  take(name: string, attempts = 1) {
     const result = this.apply(
       this.group.machineVersion.inForce < 4
-        ? { op: 'take', name, lease: TERMS.leaseMs, attempts: 1, count: 1 }
-        : { op: 'takejobs', name, terms: TERMS, count: 1, suspect: false },
+        ? { op: 'take', name, lease: TERMS.leaseMs, attempts, count: 1 }
+        : { op: 'takejobs', name, terms: { ...TERMS, attempts }, count: 1, suspect: false },
     );
     const [job] = takenIn(result).jobs;
     if (job === undefined) throw new Error(`queue ${name} has no job to take`);
@@ -78,6 +79,12 @@ export class WorkFixture {
       skipAfterMs: null,
       next: [at, at],
     });
+  }
+
+  storeSchedules(name: string, ids: readonly string[], payload = '{}'): void {
+    const spec = JSON.stringify({ expression: '0 3 * * *', timeZone: 'UTC' });
+    const setting = { spec, skipAfterMs: null, terms: TERMS, extras: NO_EXTRAS, payload };
+    this.apply({ op: 'setschedules', name, schedules: ids.map((id) => ({ id, ...setting })) });
   }
 
   /** Takes the lock, or else waits for it. */

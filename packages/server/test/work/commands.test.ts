@@ -16,7 +16,7 @@ async function smalti(...args: string[]) {
   const output = { out: (text: string) => (out += text), error: (text: string) => (error += text) };
   const actions: Pick<Actions, 'client'> = { client: (settings) => runClient(settings, output) };
   const code = await runProgram(
-    [...args, '--http', work.address, '--token', ADMIN_TOKEN],
+    [...args, '--http', work.address, ...(args[0] === 'status' ? [] : ['--token', ADMIN_TOKEN])],
     actions as Actions,
     output,
   );
@@ -34,15 +34,21 @@ describe('the commands on queues, schedules and locks', () => {
       return query(...args);
     };
     expect((await smalti('queues', '--sample', '1')).out.split('\n')).toEqual([
-      'QUEUE  STATE   WAITING  RUNNING  DELAYED  DEAD  OLDEST  COMPLETED/S  FAILED/S  MEMORY',
-      expect.stringMatching(/^mails {2}active {2}2 +0 +0 +0 +4 s +0\.5 +0\.0 +[\d.]+ (B|KiB)$/),
+      'QUEUE  STATE   WAITING  RUNNING  DELAYED  DEAD  OLDEST  COMPLETED/S  FAILED/S  MEMORY  WORKERS',
+      expect.stringMatching(/^mails {2}active {2}2 +0 +0 +0 +4 s +0\.5 +0\.0 +[\d.]+ (B|KiB) +0$/),
       '',
     ]);
   });
 
-  it.each(['queues', 'jobs'])('follow the pages of %s up to --limit', async (kind) => {
-    for (let at = 0; at < 250; at++) work.put(kind === 'jobs' ? 'mails' : `q${1_000 + at}`, ['x']);
-    const args = kind === 'jobs' ? ['jobs', 'mails'] : ['queues', '--sample', '0'];
+  it.each([
+    ['queues', '--sample', '0'],
+    ['jobs', 'mails'],
+    ['schedules', '--queue', 'mails'],
+  ])('follow the pages of %s up to --limit', async (...args) => {
+    const [kind = ''] = args;
+    for (let at = 1_000; at < 1_250; at++)
+      if (kind === 'schedules') work.storeSchedules('mails', [`q${at}`]);
+      else work.put(kind === 'jobs' ? 'mails' : `q${at}`, ['x']);
     const some = await smalti(...args, '--limit', '120');
     expect(some.out.match(/^[q\d]\d+/gm)).toHaveLength(120);
     expect(some.error).toBe(`There are more ${kind}: raise --limit to see them.\n`);
@@ -54,6 +60,7 @@ describe('the commands on queues, schedules and locks', () => {
     const text = 'ü \x1b[2J\x9b\r\u202e';
     work.putDead(stored(text), stored(text), stored(text), { stack: `${text}\n    at f` });
     work.schedule(stored(text), '\x1b', 1_000);
+    work.storeSchedules(stored(text), [stored(text)], stored(text));
     work.lock(stored(text), 'p', stored(text));
     const [job] = JSON.parse((await smalti('jobs', text, '--state', 'dead', '--json')).out).jobs;
     expect(job).toMatchObject({ data: { text }, reason: text });
@@ -62,6 +69,10 @@ describe('the commands on queues, schedules and locks', () => {
       ['jobs', text, '--state', 'dead'],
       ['jobs', text, job.id],
       ['schedules'],
+      ['schedules', text],
+      ['schedules', '--queue', text],
+      ['schedules', text, '--queue', text],
+      ['status'],
       ['locks'],
     ];
     for (const args of [...commands, ...commands.map((each) => [...each, '--json']), ['pause-queue', text]]) {
@@ -78,7 +89,14 @@ describe('the commands on queues, schedules and locks', () => {
     for (const [args, code, line] of [
       ['pause-queue mails', 0, 'queue mails is now paused'],
       ['pause-queue mails', 0, 'queue mails was already paused'],
+      [
+        'pause-queue mails --for 15m',
+        0,
+        'queue mails was already paused for longer: resume it first to shorten the pause',
+      ],
       ['resume-queue mails', 0, 'queue mails is now active'],
+      ['pause-queue mails --for 15m', 0, 'queue mails is now paused for 15 min'],
+      ['cancel-jobs mails --state running', 0, 'cancelled 0 jobs of queue mails'],
       ['retry-jobs mails --state dead', 0, 'retried 1 job of queue mails'],
       [
         'retry-jobs mails 1-0',
@@ -87,11 +105,49 @@ describe('the commands on queues, schedules and locks', () => {
       ],
       ['delete-jobs mails --state waiting', 0, 'deleted 1 job of queue mails'],
       ['delete-schedule nightly', 0, 'deleted schedule nightly'],
+      ['drain-queue mails', 0, 'deleted 0 jobs of queue mails'],
+      ['delete-queue mails', 0, 'deleted queue mails'],
     ] as const)
       expect(await smalti(...args.split(' '))).toEqual({ code, out: `${line}\n`, error: '' });
   });
 
+  it('run schedules now, show their recent runs, and delete a stored one', async () => {
+    work.schedule('nightly', '0 3 * * *', 1_000);
+    work.storeSchedules('mails', ['ada']);
+    for (const [queue, ...named] of [
+      ['schedule:nightly', 'nightly'],
+      ['mails', 'ada', '--queue', 'mails'],
+    ] as const) {
+      const [, id] =
+        /^added job (\d+-\d+) for schedule/.exec((await smalti('run-schedule', ...named)).out) ?? [];
+      work.complete(queue);
+      expect((await smalti('schedules', ...named)).out).toMatch(new RegExp(`Z  completed  ${id}  -\n$`));
+    }
+    expect((await smalti('delete-schedule', 'ada', '--queue', 'mails')).out).toBe(
+      'deleted schedule ada of queue mails\n',
+    );
+    expect((await smalti('schedules', '--queue', 'mails')).out).toBe(
+      'there are no stored schedules in queue mails\n',
+    );
+  });
+
+  it('end the status with the queues that have dead jobs or are paused', async () => {
+    work.put('healthy', ['a']);
+    expect((await smalti('status')).out).not.toContain('QUEUE');
+    work.putDead('mails', 'x', 'refused');
+    work.put('a b', ['a']);
+    await smalti('pause-queue', 'a b', '--for', '1h');
+    expect((await smalti('status')).out.split('\n').slice(-4)).toEqual([
+      'QUEUE  STATE                              DEAD  WAITING  PAGE',
+      `a b    paused until 2027-01-01T01:00:00Z  0     1        http://${work.address}/#queues/a%20b/waiting`,
+      `mails  active                             1     0        http://${work.address}/#queues/mails/dead`,
+      '',
+    ]);
+  });
+
   it.each([
+    ['pause-queue mails --for 15', 2, 'must be a duration from 1s'],
+    ['schedules typo', 1, 'schedule typo not found; for a stored schedule, add --queue'],
     ['delete-jobs mails', 2, 'cannot be combined with job ids'],
     ['jobs mails --state failed', 2, 'must be one of'],
     ['jobs mails 1-0', 1, 'job 1-0 not found in queue mails'],

@@ -1,12 +1,29 @@
 import { request } from 'node:http';
 import { SmaltiError } from '@smalti/core';
-import { Access } from '@smalti/node/internal';
-import type { JobListing, LockListing, QueueListing, ScheduleListing } from '@smalti/node/view';
+import { Access, ClusterOverview, workerCountsOf } from '@smalti/node/internal';
+import type {
+  JobListing,
+  LockListing,
+  QueueListing,
+  ScheduleListing,
+  StoredScheduleListing,
+} from '@smalti/node/view';
 import { describe, expect, it } from 'vitest';
 import { ADMIN_TOKEN, stored, WorkFixture } from '../support/work-fixture.ts';
 
-const LISTINGS = ['/queues', '/jobs?queue=mails', '/schedules', '/locks'];
+const LISTINGS = ['/queues', '/jobs?queue=mails', '/schedules', '/stored-schedules?queue=mails', '/locks'];
+const ATTENTION = '/queues/attention';
+const CHANGES_OF_VERSION_5 = [
+  '/admin/queues/pause-for?queue=mails&for=1m',
+  '/admin/queues/drain?queue=mails',
+  '/admin/queues/delete?queue=mails',
+  '/admin/jobs/cancel?queue=mails&state=running',
+  '/admin/schedules/run?schedule=nightly',
+  '/admin/stored-schedules/run?queue=mails&schedule=ada',
+  '/admin/stored-schedules/delete?queue=mails&schedule=ada',
+];
 const CHANGES = [
+  ...CHANGES_OF_VERSION_5,
   '/admin/queues/pause?queue=mails',
   '/admin/queues/resume?queue=mails',
   '/admin/jobs/retry?queue=mails&state=dead',
@@ -171,6 +188,89 @@ describe('the listings', () => {
     ]);
   });
 
+  it('show the limits of a queue, and the end of its pause and the earlier errors of a job in calendar time', async () => {
+    await using work = await new WorkFixture().listen();
+    const { time } = work.group;
+    work.group.time += 7_200_000;
+    work.group.machine.setCalendarLead(7_200_000, { time: work.group.time, version: 5 });
+    work.put('mails', ['a']);
+    const lease = work.take('mails', 3);
+    work.apply({ op: 'failjob', ...lease, delay: 0, reason: stored('über quota') });
+    const limits = { queueConcurrency: 3, keyRate: [2, 1_000], keepDead: [0, 0] } as const;
+    work.apply({ op: 'setlimits', name: 'mails', pauseMs: 60_000, ...limits });
+    expect(await jobsOf(work, '')).toMatchObject({
+      queue: {
+        paused: true,
+        pausedUntil: time + 60_000,
+        queueConcurrency: 3,
+        keyRateLimit: { limit: 2, windowMs: 1_000 },
+        keepDead: { maxAgeMs: null, maxJobs: 0 },
+      },
+      jobs: [{ errors: [{ attempt: 1, at: time, reason: 'über quota' }] }],
+    });
+  });
+
+  it('sum the workers of all members, and show no 0 while one does not report', async () => {
+    await using work = await new WorkFixture().listen();
+    const [peer, longName] = [new WorkFixture(), 'x'.repeat(1_000)];
+    new ClusterOverview(peer.service).serve(peer.group);
+    work.group.says.members = [{ id: 'n1' }, { id: 'n2' }];
+    work.group.questions.ask = async (id, question) =>
+      id === 'n2' ? peer.group.answerer(question, id) : null;
+    for (const name of ['mails', 'unserved', longName]) work.put(name, ['x']);
+    workerCountsOf(work.group.machine).add('mails', 1);
+    workerCountsOf(peer.group.machine).add('mails', 2);
+    const stop = workerCountsOf(peer.group.machine).add(longName, 4);
+    const seen = async () => {
+      const { queues, notices } = await get<QueueListing>(work, '/queues');
+      return [...queues.map(({ workers }) => workers), queues[0]?.mayHaveMoreWorkers, ...notices];
+    };
+    expect(await seen()).toEqual([3, 0, 4, false]);
+    stop();
+    work.group.says.members.push({ id: 'n3' });
+    expect(await seen()).toEqual([3, null, null, true, expect.stringContaining('on n3 are not counted')]);
+  });
+
+  it('page through the queues that have dead jobs or are paused, however many others have settings', async () => {
+    await using work = await new WorkFixture().listen();
+    const configure = { op: 'configure', paused: null, events: null, keyConcurrency: 2, rate: null } as const;
+    for (const name of numbered(5_100)) work.apply({ ...configure, name });
+    for (const name of [...numbered(12), '5050']) work.putDead(name, 'x', 'refused');
+    for (const name of ['', '0003', '4999']) work.apply({ ...configure, name, paused: true });
+    work.apply({
+      op: 'setlimits',
+      name: 'timed',
+      pauseMs: 5_000,
+      queueConcurrency: null,
+      keyRate: null,
+      keepDead: null,
+    });
+    const pages: string[][] = [];
+    for (let query: string | null = ''; query !== null; ) {
+      const page: QueueListing = await get(work, ATTENTION + query);
+      pages.push(page.queues.map(({ name }) => name));
+      query = page.next === null ? null : `?after=${page.next}`;
+    }
+    expect(pages).toEqual([
+      ['', ...numbered(9)],
+      ['0009', '0010', '0011', '4999'],
+      ['5050', 'timed'],
+    ]);
+  });
+
+  it('page through stored schedules, and find one by its id', async () => {
+    await using work = await new WorkFixture().listen();
+    work.storeSchedules('mails', [...numbered(20), stored('ü/?')], 'data');
+    const read = (query: string) =>
+      get<StoredScheduleListing>(work, `/stored-schedules?queue=mails&${query}`);
+    const first = await read('');
+    expect(first).toMatchObject({ queue: { schedules: 21 }, schedules: { length: 20 } });
+    const last = { name: 'ü/?', data: { text: 'data' }, nextAt: work.group.time + 3 * 3_600_000, runs: [] };
+    expect(await read(`after=${first.next}`)).toMatchObject({ schedules: [last], next: null });
+    expect(await read('schedule=0003')).toMatchObject({ schedules: [{ name: '0003' }], next: null });
+    expect((await read('schedule=000')).schedules).toEqual([]);
+  });
+
   it('warn on a node that is offline', async () => {
     await using work = await new WorkFixture().listen();
     work.service.online = false;
@@ -235,6 +335,37 @@ describe('the changes', () => {
     expect((await get<ScheduleListing>(work, '/schedules')).schedules).toEqual([]);
   });
 
+  it('cancel a running job, which shows until its attempt ends', async () => {
+    await using work = await new WorkFixture().listen();
+    work.put('mails', ['running', 'waiting']);
+    const lease = work.take('mails');
+    const cancel = async () =>
+      (await call(work, '/admin/jobs/cancel?queue=mails&state=running', ADMIN)).body.changed;
+    expect([await cancel(), await cancel()]).toEqual([1, 0]);
+    expect((await jobsOf(work, 'state=running')).jobs).toMatchObject([{ cancelling: true }]);
+    work.apply({ op: 'settle', ...lease, how: 'again', delay: 0, reason: 'aborted' });
+    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 1, running: 0, dead: 0 });
+    expect(work.audit[0]?.detail).toBe('cancel 1 job of queue mails (running)');
+  });
+
+  it('drain a queue until the timeout, and delete it', async () => {
+    await using work = await new WorkFixture().listen();
+    work.putDead('mails', 'x', 'refused');
+    work.put('mails', numbered(2_500));
+    work.put('mails', ['delayed'], 60_000);
+    work.take('mails');
+    const path = '/admin/queues/drain?queue=mails';
+    expect((await call(work, `${path}&timeout=0`, ADMIN)).body).toEqual({ changed: 1_000, done: false });
+    expect((await call(work, path, ADMIN)).body).toEqual({ changed: 1_500, done: true });
+    expect((await jobsOf(work, '')).queue).toMatchObject({ waiting: 0, delayed: 0, running: 1, dead: 1 });
+    await call(work, '/admin/queues/delete?queue=mails', ADMIN);
+    expect((await get<QueueListing>(work, '/queues')).queues).toEqual([]);
+    expect(work.audit.slice(1).map(({ detail }) => detail)).toEqual([
+      'drain queue mails (1500 jobs)',
+      'delete queue mails',
+    ]);
+  });
+
   it('audit a failure', async () => {
     await using work = await new WorkFixture().listen();
     work.group.failures.push(new SmaltiError('OFFLINE', 'no leader'));
@@ -251,6 +382,14 @@ describe('the changes', () => {
     ['/admin/jobs/delete?queue=mails&id=1-0&state=dead', 400, 'either'],
     ['/admin/jobs/delete?queue=mails&state=running', 400, 'dead, delayed, waiting'],
     ['/admin/queues/pause?queue=typo', 404, 'queue typo not found'],
+    ['/admin/queues/pause-for?queue=typo&for=1m', 404, 'queue typo not found'],
+    ['/admin/queues/pause-for?queue=mails', 400, 'add a duration'],
+    ['/admin/queues/pause-for?queue=mails&for=15', 400, '"15" must be a duration from 1s'],
+    ['/admin/queues/drain?queue=typo', 404, 'queue typo not found'],
+    ['/admin/queues/delete?queue=typo', 404, 'queue typo not found'],
+    ['/admin/schedules/run?schedule=typo', 404, 'schedule typo not found'],
+    ['/admin/stored-schedules/run?queue=schedule:nightly&schedule=', 400, 'is empty'],
+    ['/admin/stored-schedules/delete?queue=mails&schedule=typo', 404, 'smalti schedules --queue mails'],
     ['/admin/schedules/delete?schedule=typo', 404, 'schedule typo not found'],
   ])('refuse %s', async (path, status, message) => {
     await using work = await new WorkFixture().listen();
@@ -280,6 +419,19 @@ it('at machine version 3, the listings state their limits, and only dead jobs ca
   expect(work.group.applied).toBe(1);
 });
 
+it('at machine version 4, the newer changes name version 5, and the counts state their limit', async () => {
+  await using work = await new WorkFixture(4).listen();
+  work.put('mails', ['a']);
+  for (const path of CHANGES_OF_VERSION_5) {
+    expect(await call(work, path, ADMIN), path).toMatchObject({
+      status: 409,
+      body: { code: 'REJECTED', message: expect.stringContaining('needs machine version 5') },
+    });
+  }
+  expect(work.group.applied).toBe(0);
+  expect((await jobsOf(work, '')).notices).toEqual([expect.stringContaining('only after the next write')]);
+});
+
 describe('access', () => {
   const statuses = async (work: WorkFixture, paths: readonly string[], headers: Record<string, string>) => [
     ...new Set(await Promise.all(paths.map(async (path) => (await call(work, path, headers)).status))),
@@ -288,7 +440,7 @@ describe('access', () => {
   it('to the listings needs the password, and to the changes the admin token', async () => {
     await using work = await new WorkFixture().listen(new Access(['the-password']));
     const reader = { authorization: 'Bearer the-password' };
-    expect(await statuses(work, [...LISTINGS, ...CHANGES], {})).toEqual([401]);
+    expect(await statuses(work, [...LISTINGS, ATTENTION, ...CHANGES], {})).toEqual([401]);
     expect(await statuses(work, LISTINGS, reader)).toEqual([200]);
     expect(await statuses(work, CHANGES, reader)).toEqual([401]);
     expect([work.group.applied, work.audit]).toEqual([0, []]);
@@ -298,9 +450,9 @@ describe('access', () => {
     await using work = await new WorkFixture().listen();
     const host = work.address.replace('127.0.0.1', 'other.invalid');
     expect(await statuses(work, LISTINGS, { 'sec-fetch-site': 'cross-site' })).toEqual([403]);
-    expect(await statuses(work, [...LISTINGS, ...CHANGES], { host, origin: `http://${host}` })).toEqual([
-      403,
-    ]);
+    expect(
+      await statuses(work, [...LISTINGS, ATTENTION, ...CHANGES], { host, origin: `http://${host}` }),
+    ).toEqual([403]);
     expect(await statuses(work, LISTINGS, { host, ...ADMIN })).toEqual([200]);
   });
 });

@@ -29,6 +29,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
       .queue('thumbnails')
       .putAll(Array.from({ length: 45 }, (_, at) => ({ image: `photo-${at}.jpg` })));
     await smalti.queue(`${MARKUP} ü/..`).put(MARKUP);
+    await smalti.queue('digests').schedules.set(MARKUP, '0 7 * * *', MARKUP);
     const mails = smalti.queue<{ to: string }>('mails', { attempts: 1 });
     await mails.putAll([{ to: 'ada@example.invalid' }, { to: 'grace@example.invalid' }, { to: MARKUP }]);
     const send = ({ value: { to } }: { value: { to: string } }): void => {
@@ -38,6 +39,7 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     const hold = () => new Promise((resolve) => signal.addEventListener('abort', resolve));
     const lock = smalti.lock('monthly-report', { note: 'web-1' });
     tasks.push(
+      mails.work(send, { signal }),
       mails.work(send, { signal }),
       smalti.schedule('cleanup', '0 3 * * *', { timeZone: 'Europe/Berlin', signal }, () => {}),
       lock.run(hold),
@@ -81,6 +83,15 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
 
   /** Visits every page, and calls `check` once that page has loaded its data. */
   async function tour(page: Page, check: (name: string) => Promise<void>): Promise<void> {
+    await follow(page, 'Cluster');
+    expect(await textOf(cell(page, 'mails', 'Dead'))).toBe('3');
+    await check('attention');
+    await follow(page, 'Queues');
+    await follow(page, 'digests');
+    await follow(page, '1 stored schedule');
+    await page.locator('summary', { hasText: MARKUP }).click();
+    expect(await textOf(page.locator('#stored-view pre'))).toBe(JSON.stringify(MARKUP));
+    await check('stored');
     await follow(page, 'Schedules');
     expect(await textOf(cell(page, 'cleanup', 'Expression'))).toBe('0 3 * * *Europe/Berlin');
     await check('schedules');
@@ -90,10 +101,11 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await follow(page, 'Queues');
     expect(await textOf(cell(page, 'thumbnails', 'Waiting'))).toBe('45');
     await cell(page, 'mails', 'Completed/s').getByText(/[1-9]/).waitFor();
+    expect(await textOf(cell(page, 'mails', 'Workers'))).toBe('2');
     await check('queues');
     await cell(page, 'mails', 'Dead').getByRole('link').click();
-    await page.locator('summary', { hasText: MARKUP }).click();
-    const [stack, data] = await page.locator('details[open] pre').allTextContents();
+    await page.locator('#jobs summary', { hasText: MARKUP }).click();
+    const [stack, data] = await page.locator('#jobs details[open] pre').allTextContents();
     expect(stack).toMatch(/^Error: cannot deliver to <img.*\n +at .*Caused by: Error: 550/s);
     expect(JSON.parse(data ?? '')).toEqual({ to: MARKUP });
     await check('queue');
@@ -120,6 +132,52 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     });
     await page.close();
   });
+
+  it.runIf(THOROUGH)(
+    'can be cancelled, paused for a time, drained and deleted, and schedules can be run',
+    async () => {
+      const page = await browser.page(address);
+      const hand = new DashboardDriver(page);
+      const digests = smalti.queue('digests');
+      await follow(page, 'Schedules');
+      await follow(page, 'cleanup');
+      await hand.press('Run now schedule cleanup');
+      await hand.answer('Run now');
+      await page.locator('#queue-schedule td', { hasText: 'completed' }).first().waitFor();
+      expect(await barriersIn(page)).toEqual([]);
+      await picture(page, 'schedule', { fullPage: true });
+
+      await page.goto(`${address.split('#')[0]}#schedules/digests`);
+      await page.getByLabel('Schedule id').fill(MARKUP);
+      await hand.press('Find');
+      for (const action of ['Run now', 'Run now', 'Delete']) {
+        await hand.press(`${action} schedule ${MARKUP}`);
+        await hand.answer(action);
+      }
+      await page.getByText('No stored schedule has this id.').waitFor();
+
+      const job = await digests.take();
+      await follow(page, 'digests');
+      await follow(page, 'Running 1');
+      await hand.press('Cancel all');
+      await hand.answer('Cancel the jobs');
+      await page.getByText('being cancelled').waitFor();
+      await hand.press('Pause queue');
+      expect(await hand.refused('Pause', { Duration: '15' })).toContain('must be a duration');
+      await hand.press('Pause queue');
+      await hand.answer('Pause', { Duration: '15 min' });
+      await page.getByText(/paused until/).waitFor();
+      await picture(page, 'cancelling', { fullPage: true });
+      await job?.retry(0);
+      await hand.press('Drain queue');
+      await hand.answer('Drain');
+      expect(await digests.stats()).toMatchObject({ paused: true, waiting: 0, running: 0 });
+      await hand.press('Delete queue');
+      await hand.answer('Delete');
+      await page.locator('#queues-view tr', { hasText: 'digests' }).waitFor({ state: 'detached' });
+      await page.close();
+    },
+  );
 
   it.runIf(THOROUGH)('can be paged, paused, retried and deleted while changes are unlocked', async () => {
     const page = await browser.page(address);

@@ -165,11 +165,6 @@ export class Changes {
     return trail.state;
   }
 
-  /** The keys that have a subscriber. */
-  get followedKeys(): Iterable<string> {
-    return this.#followers.keys();
-  }
-
   /** Calls `wake` at the end of each event loop turn in which the key changed. Returns a function that unsubscribes. */
   follow(key: string, wake: () => void): () => void {
     return this.#join([key], { wake, type: null });

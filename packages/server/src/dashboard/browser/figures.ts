@@ -53,3 +53,15 @@ export function relative(time: number, now: number): string {
 export function dateTime(time: number): string {
   return new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
 }
+
+/** Formats a setting in the largest unit that divides it, because a rounded limit would be a wrong one. */
+export function exactDuration(ms: number): string {
+  if (ms % 86_400_000 === 0) return counted(ms / 86_400_000, 'day');
+  const units = [
+    ['h', 3_600_000],
+    ['min', 60_000],
+    ['s', 1_000],
+  ] as const;
+  const [unit, size] = units.find(([, each]) => ms % each === 0) ?? ['ms', 1];
+  return `${count(ms / size)} ${unit}`;
+}

@@ -19,7 +19,7 @@ export class JobItem {
     make('summary', {}, this.#id, this.#time, this.#gist),
     make('div', { class: 'job' }, make('div', { class: 'heading' }, this.#facts, this.#actions), this.#texts),
   );
-  readonly element = make('li', {}, this.#details);
+  readonly element = make('li', { class: 'item' }, this.#details);
   readonly #link: string | null;
   #shownTexts = '';
 
@@ -36,28 +36,30 @@ export class JobItem {
     this.#gist.classList.toggle('problem', job.reason !== null);
     say(this.#facts, factsOf(job).join(' · '));
     showActions(this.#actions, actions, `job ${job.id}`);
-    const texts = JSON.stringify([job.reason, job.stack, job.data, job.progress, job.result]);
+    const texts = JSON.stringify([job.reason, job.stack, job.errors, job.data, job.progress, job.result]);
     if (texts === this.#shownTexts) return;
     this.#shownTexts = texts;
     this.#texts.replaceChildren(
       ...block('Error', errorOf(job)),
-      ...this.#excerpt('Data', job.data),
-      ...this.#excerpt('Progress', job.progress),
-      ...this.#excerpt('Result', job.result),
+      ...block('Earlier errors', earlierErrorsOf(job)),
+      ...excerptBlock('Data', job.data, this.#link),
+      ...excerptBlock('Progress', job.progress, this.#link),
+      ...excerptBlock('Result', job.result, this.#link),
     );
   }
+}
 
-  #excerpt(title: string, excerpt: Excerpt | null): Element[] {
-    if (excerpt === null) return [];
-    const { text, encoding, truncated, bytes: size } = excerpt;
-    const heading = encoding === 'base64' ? `${title}, in Base64` : title;
-    if (!truncated) return block(heading, (encoding === 'utf8' ? jsonOf(text) : null) ?? text);
-    const more = this.#link === null ? '' : make('a', { href: this.#link }, 'Show more');
-    return [
-      ...block(heading, `${text}…`),
-      make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
-    ];
-  }
+/** Shows a stored value. @param link the address of a page with more of it, or null. */
+export function excerptBlock(title: string, excerpt: Excerpt | null, link: string | null): Element[] {
+  if (excerpt === null) return [];
+  const { text, encoding, truncated, bytes: size } = excerpt;
+  const heading = encoding === 'base64' ? `${title}, in Base64` : title;
+  if (!truncated) return block(heading, (encoding === 'utf8' ? jsonOf(text) : null) ?? text);
+  const more = link === null ? '' : make('a', { href: link }, 'Show more');
+  return [
+    ...block(heading, `${text}…`),
+    make('p', { class: 'quiet' }, `Only the beginning is shown; the full size is ${bytes(size)}. `, more),
+  ];
 }
 
 function block(title: string, text: string | null): Element[] {
@@ -73,7 +75,15 @@ function errorOf({ reason, stack }: JobSummary): string | null {
   return stack.includes(reason) ? stack : `${reason}\n\n${stack}`;
 }
 
-function timeOf({ state, createdAt, dueAt, endedAt }: JobSummary, now: number): string {
+function earlierErrorsOf({ errors = [] }: JobSummary): string | null {
+  return (
+    errors.map(({ attempt, at, reason }) => `Attempt ${attempt}, ${dateTime(at)}: ${reason}`).join('\n') ||
+    null
+  );
+}
+
+function timeOf({ state, createdAt, dueAt, endedAt, cancelling }: JobSummary, now: number): string {
+  if (cancelling) return 'being cancelled';
   if (dueAt !== null) return `due ${relative(dueAt, now)}`;
   if (endedAt !== null) return `${state === 'dead' ? 'failed' : state} ${relative(endedAt, now)}`;
   return `added ${relative(Math.min(createdAt, now), now)}`;

@@ -12,12 +12,13 @@ import { byId, say } from './dom.ts';
 import { bytes, count, counted, dateTime, duration, perSecond, relative } from './figures.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
-import { queueLink } from './queue-view.ts';
+import { pauseOf, queueLink, workersOf } from './queue-facts.ts';
+import { outcomeCell } from './schedule-item.ts';
 import { currentRate, sampleThroughput } from './throughput.ts';
 
 const NOTHING: Cell = { text: '–', tone: 'quiet' };
 
-/** The group time of the listing that is being shown. */
+/** The calendar time of the listing that is being shown. */
 let now = 0;
 
 function jobCount(title: string, state: 'waiting' | 'running' | 'delayed' | 'dead'): Column<QueueSummary> {
@@ -31,6 +32,11 @@ function jobCountCell(queue: QueueSummary, state: 'waiting' | 'running' | 'delay
     href: queueLink(queue, state),
     tone: state === 'dead' ? 'bad' : undefined,
   };
+}
+
+function workersCell(queue: QueueSummary): Cell {
+  const isStalled = queue.workers === 0 && queue.waiting > 0;
+  return { text: workersOf(queue), tone: isStalled ? 'bad' : queue.workers ? undefined : 'quiet' };
 }
 
 function throughput(title: string, outcome: 'completed' | 'failed'): Column<QueueSummary> {
@@ -55,17 +61,31 @@ const queues = new LiveTable<QueueSummary>(byId('queues-view'), [
     cell: (queue) => ({
       text: shownName(queue),
       href: queueLink(queue),
-      detail: queue.paused ? 'paused' : '',
+      detail: pauseOf(queue, now),
     }),
   },
   jobCount('Waiting', 'waiting'),
   jobCount('Running', 'running'),
   jobCount('Delayed', 'delayed'),
   jobCount('Dead', 'dead'),
+  { title: 'Workers', isNumeric: true, cell: workersCell },
   { title: 'Longest wait', isNumeric: true, cell: ({ oldestWaitingAt }) => waitSince(oldestWaitingAt) },
   throughput('Completed/s', 'completed'),
   throughput('Failed/s', 'failed'),
   { title: 'Memory', isNumeric: true, cell: (queue) => ({ text: bytes(queue.bytes) }) },
+]);
+
+const attention = new LiveTable<QueueSummary>(byId('attention'), [
+  {
+    title: 'Queue',
+    cell: (queue) => ({
+      text: shownName(queue),
+      href: queueLink(queue, queue.dead > 0 ? 'dead' : 'waiting'),
+      detail: pauseOf(queue, now),
+    }),
+  },
+  jobCount('Dead', 'dead'),
+  jobCount('Waiting', 'waiting'),
 ]);
 
 const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
@@ -74,7 +94,7 @@ const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
     cell: (each) => ({
       text: shownName(each),
       href: queueLink(each.queue),
-      detail: each.queue.paused ? 'paused' : '',
+      detail: pauseOf(each.queue, now),
     }),
   },
   { title: 'Expression', cell: ({ expression, timeZone }) => ({ text: expression, detail: timeZone }) },
@@ -86,6 +106,7 @@ const schedules = new LiveTable<ScheduleSummary>(byId('schedules-view'), [
         : occurrence(nextAt),
   },
   { title: 'Last', cell: ({ lastAt }) => occurrence(lastAt) },
+  { title: 'Last run', cell: ({ runs }) => (runs?.[0] === undefined ? NOTHING : outcomeCell(runs[0])) },
   { title: 'Running', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'running') },
   { title: 'Dead', isNumeric: true, cell: ({ queue }) => jobCountCell(queue, 'dead') },
 ]);
@@ -126,14 +147,28 @@ export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) =
   );
 });
 
+export const attentionPager: Pager<QueueListing> = new Pager('attention', (page) => {
+  now = page.time;
+  attention.show(page.queues);
+  byId('attention').hidden = page.queues.length === 0 && !attentionPager.isPaged;
+  say(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
+});
+
+/** Shows why the queues on the first page are unknown, because an absent list would mean that there are none. */
+export function showAttentionFailure(error: Error): void {
+  attention.show([]);
+  byId('attention').hidden = false;
+  say(byId('attention-state'), `The queues are unknown. ${error.message}`);
+}
+
 export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
   now = page.time;
   schedules.show(page.schedules);
   say(
     byId('schedules-state'),
     page.schedules.length === 0
-      ? 'There are no schedules. A schedule appears here when a program calls schedule().'
-      : "Each occurrence becomes a job in the schedule's queue. Times are in this browser's time zone.",
+      ? "There are no declared schedules. One appears here when a program calls schedule(). Stored schedules are on their queue's page."
+      : "Each occurrence becomes a job in the schedule's queue. Stored schedules are on their queue's page. Times are in this browser's time zone.",
   );
 });
 

@@ -4,6 +4,7 @@ import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
 import { summaryOf } from './condition.ts';
 import { arrange, byId, make, say } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
+import { attentionPager, showAttentionFailure } from './list-views.ts';
 import { NodeRow, showActions } from './node-row.ts';
 import { showBackups, showCheckpoints, showDistances, showEvents, showPlugins } from './panels.ts';
 import { question } from './question.ts';
@@ -20,6 +21,7 @@ const READ_MS = 8_000;
 const rows = new Map<string, NodeRow>();
 let view: ClusterView | null = null;
 let rate = 0;
+let isLoadingQueues = false;
 /** The cluster page is polled first, whatever the URL is, because the first cluster view shows whether the other pages exist. */
 let page: Route = { name: 'cluster' };
 
@@ -107,7 +109,17 @@ async function untilVisible(): Promise<void> {
 }
 
 async function pollCluster(): Promise<void> {
-  show(await ask<ClusterView>('page/cluster', { token: false }));
+  const seen = await ask<ClusterView>('page/cluster', { token: false });
+  show(seen);
+  // The queues must not hold up the next poll.
+  if (seen.machine === undefined && seen.cluster !== null && page.name === 'cluster') void pollAttention();
+}
+
+async function pollAttention(): Promise<void> {
+  if (isLoadingQueues) return;
+  isLoadingQueues = true;
+  await attentionPager.load('queues/attention?').catch(showAttentionFailure);
+  isLoadingQueues = false;
 }
 
 async function watch(): Promise<never> {

@@ -1,15 +1,15 @@
-import type { JobState, JobSummary, JobsChanged, QueueSummary } from '@smalti/node/view';
+import type { JobState, JobSummary, JobsChanged, Named, QueueSummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { ask, knownToken } from './ask.ts';
 import { shownName } from './bytes.ts';
 import { counted } from './figures.ts';
-import { question } from './question.ts';
+import { type Question, question } from './question.ts';
 
 /** A bulk action on jobs stops after this long, and the dialog offers to continue. */
 const CHANGE_MS = 30_000;
 const SLACK_MS = 5_000;
 
-/** Builds the actions on a queue and its jobs. No actions are offered until the user has unlocked changes. */
+/** Builds the actions on a queue, its jobs and its schedules. No actions are offered until the user has unlocked changes. */
 export class QueueActions {
   readonly #queue: QueueSummary;
   readonly #reload: () => Promise<void>;
@@ -21,23 +21,79 @@ export class QueueActions {
 
   ofQueue(): Action[] {
     if (knownToken() === null) return [];
-    if (this.#queue.paused) return [{ label: 'Resume', act: () => void this.#change('queues/resume') }];
-    const text =
-      'Workers take no more jobs until you resume the queue. Running jobs finish, and new jobs are still accepted.';
-    return [this.#confirmed('Pause', `Pause ${shownName(this.#queue)}?`, text, 'queues/pause')];
+    const { paused, pausedUntil, waiting, delayed } = this.#queue;
+    const name = shownName(this.#queue);
+    const drained = 'All waiting and delayed jobs are deleted permanently. Running and dead jobs stay.';
+    return [
+      ...(paused ? [{ label: 'Resume', act: () => void this.#change('queues/resume') }] : []),
+      ...(paused && pausedUntil == null ? [] : [this.#pause()]),
+      ...(waiting + delayed === 0
+        ? []
+        : [this.#confirmed('Drain', `Drain ${name}?`, drained, 'queues/drain')]),
+      asking({
+        confirmLabel: 'Delete',
+        title: `Delete the queue ${name}?`,
+        text: 'All its jobs, results, limits and schedules are deleted permanently. Running jobs lose their leases. Programs that still use the queue create it again.',
+        act: async () => {
+          await this.#change('queues/delete');
+          location.hash = '#queues';
+        },
+      }),
+    ];
   }
 
   ofAll(state: JobState, size: number): Action[] {
     return size === 0 ? [] : this.#ofJobs(state, counted(size, `${state} job`), `&state=${state}`, true);
   }
 
-  ofJob({ id, state }: JobSummary): Action[] {
-    return this.#ofJobs(state, `job ${id}`, `&id=${id}`, false);
+  ofJob({ id, state, cancelling }: JobSummary): Action[] {
+    return cancelling ? [] : this.#ofJobs(state, `job ${id}`, `&id=${id}`, false);
+  }
+
+  ofDeclaredSchedule(schedule: Named): Action[] {
+    return knownToken() === null ? [] : [this.#runNow(schedule, 'schedules')];
+  }
+
+  ofStoredSchedule(schedule: Named): Action[] {
+    if (knownToken() === null) return [];
+    const title = `Delete the schedule ${shownName(schedule)}?`;
+    const text = 'The schedule is deleted permanently, including its data. The jobs that it has added stay.';
+    return [
+      this.#runNow(schedule, 'stored-schedules'),
+      this.#confirmed('Delete', title, text, 'stored-schedules/delete', `&schedule=${schedule.encodedName}`),
+    ];
+  }
+
+  #runNow(schedule: Named, kind: string): Action {
+    const text = 'A job is added now. The next occurrence stays as it is.';
+    const title = `Run ${shownName(schedule)} now?`;
+    return this.#confirmed('Run now', title, text, `${kind}/run`, `&schedule=${schedule.encodedName}`);
+  }
+
+  #pause(): Action {
+    return asking({
+      confirmLabel: 'Pause',
+      title: `Pause ${shownName(this.#queue)}?`,
+      text: 'Workers take no more jobs for the duration, or until you resume the queue. Running jobs finish, and new jobs are still accepted.',
+      fields: [{ label: 'Duration (optional)', kind: 'line', hint: 'such as 15m or 2h', isOptional: true }],
+      act: async ([given = '']) => {
+        if (given.trim() === '') await this.#change('queues/pause');
+        else if ((await this.#change('queues/pause-for', `&for=${encodeURIComponent(given)}`)) === 0)
+          throw new Error('The queue is already paused for longer. Resume it first to shorten the pause.');
+      },
+    });
   }
 
   #ofJobs(state: JobState, subject: string, selection: string, isAll: boolean): Action[] {
-    if (knownToken() === null || !['dead', 'delayed', 'waiting'].includes(state)) return [];
+    if (knownToken() === null || state === 'completed' || state === 'cancelled') return [];
     const [all, they] = isAll ? [' all', 'The jobs are'] : ['', 'The job is'];
+    if (state === 'running') {
+      const text = `${they} not run again. A handler's signal aborts, but a handler that ignores it goes on, and may still complete its job.`;
+      // The dialog's own button is named Cancel.
+      const confirmLabel = isAll ? 'Cancel the jobs' : 'Cancel the job';
+      const act = async (): Promise<void> => void (await this.#change('jobs/cancel', selection));
+      return [asking({ title: `Cancel ${subject}?`, text, confirmLabel, act }, `Cancel${all}`)];
+    }
     const deleted = `${they} deleted permanently, including the data.`;
     const remove = this.#confirmed(`Delete${all}`, `Delete ${subject}?`, deleted, 'jobs/delete', selection);
     if (state === 'waiting') return [remove];
@@ -49,23 +105,29 @@ export class QueueActions {
     return [retry, remove];
   }
 
-  #confirmed(label: string, title: string, text: string, path: string, selection = ''): Action {
-    return {
-      label,
-      act: () => question({ title, text, confirmLabel: label, act: () => this.#change(path, selection) }),
-    };
+  #confirmed(confirmLabel: string, title: string, text: string, path: string, selection = ''): Action {
+    return asking({ title, text, confirmLabel, act: async () => void (await this.#change(path, selection)) });
   }
 
-  async #change(path: string, selection = ''): Promise<void> {
+  /** Returns the number of jobs or settings that have changed. */
+  async #change(path: string, selection = ''): Promise<number> {
     const url = `admin/${path}?queue=${this.#queue.encodedName}${selection}&timeout=${CHANGE_MS}`;
     const { changed, done } = await ask<JobsChanged>(url, {
       method: 'POST',
       timeoutMs: CHANGE_MS + SLACK_MS,
     });
-    await this.#reload();
+    // A failed reload must not invite the user to repeat a change that was made. The next poll reports it.
+    await this.#reload().catch(() => {});
     if (!done)
       throw new Error(`The request timed out after ${counted(changed, 'job')}. Confirm again to continue.`);
     if (changed === 0 && selection.startsWith('&id='))
-      throw new Error('The job has already started or ended.');
+      throw new Error(
+        `The job has already ${path === 'jobs/cancel' ? 'ended or been cancelled' : 'started or ended'}.`,
+      );
+    return changed;
   }
+}
+
+function asking(asked: Question, label = asked.confirmLabel): Action {
+  return { label, act: () => question(asked) };
 }

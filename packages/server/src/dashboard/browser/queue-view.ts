@@ -2,11 +2,13 @@
 import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
 import { arrange, byId, make, say } from './dom.ts';
-import { bytes, count, duration, perSecond } from './figures.ts';
+import { count, counted, perSecond } from './figures.ts';
 import { JobItem } from './job-item.ts';
 import { showActions } from './node-row.ts';
 import { Pager } from './pager.ts';
 import { QueueActions } from './queue-actions.ts';
+import { factsOf, queueLink } from './queue-facts.ts';
+import { ScheduleItem } from './schedule-item.ts';
 import { currentRate, MAX_SAMPLES, ratesOf, sampleThroughput } from './throughput.ts';
 import { drawBars } from './traffic.ts';
 
@@ -18,7 +20,7 @@ const STATES = [
   'completed',
   'cancelled',
 ] as const satisfies JobState[];
-const JOB_ID = /^\d{1,16}-\d{1,9}$/;
+const JOB_ID = /^\d{1,16}-\d{1,10}$/;
 
 const tabs = new Map(STATES.map((state) => [state, make('a')]));
 byId('job-states').append(...tabs.values());
@@ -26,6 +28,8 @@ const pager = new Pager<JobListing>('queue-view', show);
 /** The encoded name of the queue, and the selection: either the job state that is listed, or the id of the single job that is shown. */
 let place = { name: '', selection: '' };
 let items = new Map<string, JobItem>();
+const declared = new ScheduleItem(null);
+byId('declared-schedule').append(declared.element);
 
 byId('find-job').addEventListener('submit', (event) => {
   event.preventDefault();
@@ -33,11 +37,6 @@ byId('find-job').addEventListener('submit', (event) => {
   location.hash = queueLink({ encodedName: place.name }, input.value.trim());
   input.value = '';
 });
-
-/** Returns the address of a queue's page. @param selection a state, or the id of a job. */
-export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
-  return `#queues/${encodedName}/${selection}`;
-}
 
 /** Loads the page for the queue name and the selection in the URL. */
 export async function loadQueue(name: string, given: string): Promise<void> {
@@ -47,19 +46,26 @@ export async function loadQueue(name: string, given: string): Promise<void> {
     // The buttons of the previous page must not act while the new page loads.
     items.clear();
     byId('jobs').replaceChildren();
+    byId('queue-schedule').hidden = true;
     for (const id of ['queue-actions', 'jobs-actions']) showActions(byId(id), [], '');
   }
   place = { name, selection };
   await pager.load(`jobs?queue=${name}&${isJob ? 'id' : 'state'}=${selection}&`);
 }
 
-function show({ queue, jobs, time, next }: JobListing): void {
+function show({ queue, jobs, schedule, time, next }: JobListing): void {
   const state = STATES.find((each) => each === place.selection);
   const actions = new QueueActions(queue, () => pager.load());
   say(byId('queue-title'), shownName(queue));
   byId('queue-paused').hidden = !queue.paused;
   say(byId('queue-facts'), factsOf(queue, time).join(' · '));
   showActions(byId('queue-actions'), actions.ofQueue(), 'queue');
+  const stored = byId<HTMLAnchorElement>('queue-schedules');
+  stored.hidden = !queue.schedules;
+  stored.href = `#schedules/${queue.encodedName}`;
+  say(stored, counted(queue.schedules ?? 0, 'stored schedule'));
+  byId('queue-schedule').hidden = schedule == null;
+  if (schedule != null) declared.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
   for (const [each, tab] of tabs) {
     const size = sizeOf(queue, each);
@@ -90,22 +96,6 @@ function show({ queue, jobs, time, next }: JobListing): void {
 /** Returns null for the states whose jobs are not counted. */
 function sizeOf(queue: QueueSummary, state: JobState): number | null {
   return state === 'completed' || state === 'cancelled' ? null : queue[state];
-}
-
-function factsOf(
-  { oldestWaitingAt, rateLimit, keyConcurrency, bytes: size }: QueueSummary,
-  now: number,
-): string[] {
-  return [
-    oldestWaitingAt === null
-      ? 'No job is waiting'
-      : `The oldest job has waited ${duration(Math.max(0, now - oldestWaitingAt))}`,
-    `${bytes(size)} of memory`,
-    ...(rateLimit === null
-      ? []
-      : [`at most ${count(rateLimit.limit)} jobs in ${duration(rateLimit.windowMs)}`]),
-    ...(keyConcurrency === 1 ? [] : [`${count(keyConcurrency)} jobs at a time for each key`]),
-  ];
 }
 
 function showThroughput(queue: QueueSummary, time: number): void {

@@ -2,6 +2,7 @@ import { showKeys } from './data-view.ts';
 import { byId } from './dom.ts';
 import { lockPager, queuePager, schedulePager } from './list-views.ts';
 import { loadQueue } from './queue-view.ts';
+import { loadStoredSchedules } from './stored-view.ts';
 
 /** A page of the dashboard. */
 export interface Route {
@@ -29,6 +30,7 @@ function routeOf(name: string, [queue, selection = '']: readonly string[]): Rout
       if (queue === undefined) return { name, poll: () => queuePager.load('queues?') };
       return { name: 'queue', poll: () => loadQueue(queue, selection) };
     case 'schedules':
+      if (queue !== undefined) return { name: 'stored', poll: () => loadStoredSchedules(queue, selection) };
       return { name, poll: () => schedulePager.load('schedules?') };
     case 'locks':
       return { name, poll: () => lockPager.load('locks?') };

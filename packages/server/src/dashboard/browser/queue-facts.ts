@@ -1,0 +1,39 @@
+/** The address of a queue's page, and the texts that describe a queue on several pages. */
+import type { QueueSummary, Rate } from '@smalti/node/view';
+import { bytes, count, counted, dateTime, duration, exactDuration, relative } from './figures.ts';
+
+/** Returns the address of a queue's page. @param selection a state, or the id of a job. */
+export function queueLink({ encodedName }: Pick<QueueSummary, 'encodedName'>, selection = 'waiting'): string {
+  return `#queues/${encodedName}/${selection}`;
+}
+
+/** Returns an empty string for a queue that is not paused. */
+export function pauseOf({ paused, pausedUntil }: QueueSummary, now: number): string {
+  if (!paused) return '';
+  return pausedUntil == null ? 'paused' : `paused, resumes ${relative(Math.max(pausedUntil, now + 1), now)}`;
+}
+
+export function workersOf({ workers, mayHaveMoreWorkers }: QueueSummary): string {
+  return workers == null ? 'unknown' : `${mayHaveMoreWorkers ? 'at least ' : ''}${count(workers)}`;
+}
+
+export function factsOf(queue: QueueSummary, now: number): string[] {
+  const { oldestWaitingAt, pausedUntil, queueConcurrency, rateLimit, keyConcurrency, keyRateLimit } = queue;
+  const { maxJobs = null, maxAgeMs = null } = queue.keepDead ?? {};
+  const rate = ({ limit, windowMs }: Rate): string =>
+    `at most ${counted(limit, 'job')} in ${exactDuration(windowMs)}`;
+  return [
+    oldestWaitingAt === null
+      ? 'No job is waiting'
+      : `The oldest job has waited ${duration(Math.max(0, now - oldestWaitingAt))}`,
+    pausedUntil && `paused until ${dateTime(pausedUntil)}`,
+    `workers: ${workersOf(queue)}`,
+    `${bytes(queue.bytes)} of memory`,
+    queueConcurrency && `at most ${counted(queueConcurrency, 'job')} at a time`,
+    rateLimit && rate(rateLimit),
+    keyConcurrency !== 1 && `${count(keyConcurrency)} jobs at a time for each key`,
+    keyRateLimit && `${rate(keyRateLimit)} for each key`,
+    maxJobs !== null && `keeps at most ${counted(maxJobs, 'dead job')}`,
+    maxAgeMs !== null && `keeps dead jobs for ${exactDuration(maxAgeMs)}`,
+  ].filter((fact) => typeof fact === 'string');
+}

@@ -1,0 +1,42 @@
+import type { QueueView } from '@smalti/keyspace/wire';
+import { type ClusterWorkers, percentEncoded, storedText } from '@smalti/node/internal';
+import type { Named, QueueSummary, Rate } from '@smalti/node/view';
+
+/**
+ * Describes a queue.
+ * @param leadMs how far group time is ahead of calendar time.
+ * @param workers null if the members were not asked.
+ */
+export function queueSummary(view: QueueView, leadMs: number, workers: ClusterWorkers | null): QueueSummary {
+  const { name, waiting, delayed, running, dead, oldestWaitingAt, bytes, settings } = view;
+  const maxAgeMs = settings.deadMaxAgeMs || null;
+  const maxJobs = settings.deadMaxJobs === -1 ? null : (settings.deadMaxJobs ?? null);
+  return {
+    ...named(name),
+    waiting,
+    delayed,
+    running,
+    dead,
+    oldestWaitingAt: oldestWaitingAt === null ? null : oldestWaitingAt - leadMs,
+    bytes,
+    totals: view.counters,
+    paused: settings.isPaused,
+    pausedUntil: settings.pausedUntil ? settings.pausedUntil - leadMs : null,
+    rateLimit: rateOf(settings.rateLimit, settings.rateWindowMs),
+    keyConcurrency: settings.keyConcurrency,
+    queueConcurrency: settings.queueConcurrency || null,
+    keyRateLimit: rateOf(settings.keyRateLimit, settings.keyRateWindowMs),
+    keepDead: maxAgeMs === null && maxJobs === null ? null : { maxAgeMs, maxJobs },
+    schedules: view.schedules ?? 0,
+    workers: workers?.counts.get(name) ?? null,
+    mayHaveMoreWorkers: workers === null || workers.unreported.length > 0,
+  };
+}
+
+export function named(stored: string): Named {
+  return { name: storedText(stored), encodedName: percentEncoded(stored) };
+}
+
+function rateOf(limit = 0, windowMs = 0): Rate | null {
+  return limit === 0 ? null : { limit, windowMs };
+}

@@ -1,0 +1,48 @@
+import { type RunView, type ScheduleRecord, shownId, type WithRuns } from '@smalti/keyspace/wire';
+import { storedText } from '@smalti/node/internal';
+import type { RunSummary, ScheduleFacts } from '@smalti/node/view';
+import { objectIn, stringOr } from './job-summary.ts';
+import { named } from './queue-summary.ts';
+
+/** A schedule is overdue when its next occurrence is this late. */
+const OVERDUE_MS = 60_000;
+
+/**
+ * Describes a declared or a stored schedule.
+ * @param time the current calendar time.
+ * @param leadMs how far group time is ahead of calendar time.
+ */
+export function scheduleFacts(
+  name: string,
+  { spec, next, last, runs = [] }: WithRuns<ScheduleRecord>,
+  time: number,
+  leadMs: number,
+): ScheduleFacts {
+  const { expression, timeZone, overlap } = objectIn(spec);
+  const nextAt = next?.[0] ?? null;
+  return {
+    ...named(name),
+    expression: stringOr(expression),
+    timeZone: stringOr(timeZone),
+    nextAt,
+    lastAt: last,
+    overdue: nextAt !== null && time - nextAt > OVERDUE_MS,
+    overlap: stringOr(overlap, 'queue'),
+    runs: runs.map((run) => runSummary(run, leadMs)),
+  };
+}
+
+function runSummary(
+  { outcome, first, time, jobId, reason, count, isCapped }: RunView,
+  leadMs: number,
+): RunSummary {
+  return {
+    outcome,
+    scheduledAt: first,
+    endedAt: time - leadMs,
+    jobId: jobId === '' ? null : shownId(jobId),
+    reason: reason === '' ? null : storedText(reason),
+    count,
+    isAtLeast: isCapped,
+  };
+}
