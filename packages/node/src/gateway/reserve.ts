@@ -6,7 +6,7 @@ import {
   type KvTransaction,
   lighten,
 } from '@smalti/keyspace';
-import type { KvMemory } from '../service/index.ts';
+import { type KvMemory, UNSHARED_FRACTION } from '../service/index.ts';
 
 /**
  * While a voter is out of memory, operations that must keep working may still grow the state by this fraction of the limit, and by at least
@@ -66,13 +66,19 @@ export class Reserve {
   /** Returns the bytes that a command of this kind may add. They are negative if its share is overdrawn. */
   leftFor(kind: Kind, { isLimited, freeBytes }: Caller): number {
     const memory = this.#memory();
-    const size = Math.max((memory?.tightest?.limit ?? 0) * RESERVE_SHARE, MIN_RESERVE_BYTES);
+    const { bytes: belowLimit = 0, limit = 0 } = memory?.tightest ?? {};
+    // What a completing transaction adds is lasting, and each restart forgets the measured growth. So only the smallest reserve is granted
+    // to a group that is already a whole reserve beyond its limit.
+    const isSpent = kind === 'completing' && belowLimit < -limit * RESERVE_SHARE;
+    const size = Math.max(isSpent ? 0 : limit * RESERVE_SHARE, MIN_RESERVE_BYTES);
     const share = size * SHARES[kind] * (isLimited ? TICKET_FRACTION : 1);
     const isTransaction = kind === 'completing' || kind === 'shrinking';
     const inFlight = this.#inFlight.operation + (isTransaction ? this.#inFlight.transaction : 0);
     // A program that does not measure its growth could not bound transactions or ticket holders, so they get no share.
-    const used = usedOf(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
-    return freeBytes + share - inFlight - used;
+    const grown = usedOf(memory, isTransaction, isLimited && kind !== 'draining') ?? share;
+    // Every delete of a member refills a measured share, so the lasting data of ticket holders would displace that of members bit by bit.
+    const trespass = isLimited && kind === 'completing' ? limit * UNSHARED_FRACTION - belowLimit : 0;
+    return freeBytes + share - inFlight - Math.max(grown, trespass);
   }
 
   /**

@@ -300,6 +300,19 @@ describe('a transaction that completes a job', () => {
     expect(take()).toBeDefined();
   });
 
+  it.each([
+    [-32, null],
+    [-65, 'memory'],
+  ])(
+    'gets only the smallest reserve after restarts have spent a whole one (%i MiB free)',
+    (free, refused) => {
+      const { gateway, memory, take } = fullAfter(backlog(2, 10));
+      memory.tightest = { voter: 'n1', bytes: free * MIB, limit: 1_024 * MIB };
+      expect(gateway.admit(completing(take(), store('a', 1_000))).refused).toBeNull();
+      expect(gateway.admit(completing(take(), store('a', 2 * MIB))).refused).toBe(refused);
+    },
+  );
+
   it('drops its result instead of drawing on the reserve for it', () => {
     const { gateway, take } = fullAfter(jobs);
     const lease = take() as Lease;
@@ -314,6 +327,20 @@ describe('a limited caller', () => {
   it('takes at most a quarter of the reserve for locks', () => {
     expect(fullAfter().exhaust((at) => lock(String(at)), true)).toBeLessThanOrEqual(RESERVE / 4);
   });
+
+  it.each([
+    [7.5, null],
+    [6.5, 'memory'],
+  ])(
+    'adds lasting data only just beyond its part, whoever has deleted (%d of 64 MiB free)',
+    (free, refused) => {
+      const { gateway, memory, take } = fullAfter(backlog(3, 1_000));
+      Object.assign(memory, { full: [], tightest: { voter: 'n1', bytes: free * MIB, limit: 64 * MIB } });
+      expect(gateway.admit(completing(take(), store('a', 10_000)), true).refused).toBe(refused);
+      expect(gateway.admit(completing(take(), store('a', 500)), true).refused).toBeNull();
+      expect(gateway.admit(lock('a'), true).refused).toBeNull();
+    },
+  );
 
   const write: KvCommand = { op: 'set', key: 'k', value: 'v', when: 'always', expiry: 'never', get: false };
   const takeJob: KvCommand = { op: 'takejobs', name: 'q', terms: TERMS, count: 1, suspect: false };
