@@ -5,10 +5,16 @@ it.each([
   ['member', 'set', 'UNKNOWN_OUTCOME'],
   ['member', 'get', 'TIMEOUT'],
   ['client', 'get', 'TIMEOUT'],
-])('a job on a %s keeps its only attempt when a %s finds no quorum', async (where, call, code) => {
+  ['client', 'publish', 'LINK_LOST'],
+] as const)('a job on a %s keeps its only attempt when a %s finds no quorum', async (where, call, code) => {
   const cluster = await testCluster({ nodes: 3 });
   const smalti = where === 'member' ? cluster.node('n1') : await cluster.connect();
   const [queue, cell] = [smalti.queue('q', { attempts: 1, leaseMs: 120_000 }), smalti.cell('c')];
+  const calls = {
+    set: () => cell.set(1),
+    get: () => cell.get(),
+    publish: () => smalti.topic('t').publish(1),
+  };
   await queue.put('x');
   const codes: string[] = [];
   let start = (): void => {};
@@ -17,7 +23,7 @@ it.each([
   });
   void queue.work(async () => {
     await started;
-    await (call === 'set' ? cell.set(1) : cell.get()).catch((error) => {
+    await calls[call]().catch((error) => {
       codes.push(error.code);
       throw error;
     });

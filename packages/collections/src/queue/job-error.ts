@@ -33,8 +33,8 @@ const MAX_STACK_LENGTH = 2_000;
 const MAX_NAME_LENGTH = 100;
 const MAX_NESTED_ERRORS = 7;
 
-/** The errors of a call that found no leader, or whose leader lost its majority. */
-const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME'];
+/** The errors of a call that found no leader, or whose leader lost its majority. A client drops its link to a node without a leader. */
+const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_OUTCOME', 'LINK_LOST'];
 
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
 export function failureOf(thrown: unknown): Failure {

@@ -26,6 +26,7 @@ describe('a refusal by the group', () => {
     new SmaltiError('OFFLINE', 'no leader'),
     new SmaltiError('OVERTAKEN', 'a new leader'),
     new SmaltiError('UNKNOWN_OUTCOME', 'no commit'),
+    new SmaltiError('LINK_LOST', 'the node has no leader'),
     new SmaltiError('TIMEOUT', 'no confirmation', { details: { reason: 'unanswered' } }),
   ])('costs no attempt: %s', async (error) => {
     expect(await failThrice(() => Promise.reject(error))).toEqual(FREE);
