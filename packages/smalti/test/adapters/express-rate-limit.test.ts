@@ -106,6 +106,14 @@ it.each([
   expect(Math.round((resetTime.getTime() - Date.now()) / MINUTE)).toBe(15);
 });
 
+it('takes a window from an environment variable for the number that it holds', async () => {
+  const store = new SmaltiRateLimitStore(sides[0][1], { name: randomUUID() });
+  store.init({ windowMs: `${MINUTE}` as never });
+  store.init({ windowMs: MINUTE });
+  const { resetTime } = await store.increment('ada');
+  expect(Math.round((resetTime.getTime() - Date.now()) / MINUTE)).toBe(1);
+});
+
 it('fails a request that Smalti cannot count', async () => {
   expect(await (await start(await closedSmalti(), 'closed')).statuses(1)).toEqual([500]);
 });
