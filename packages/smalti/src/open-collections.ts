@@ -66,9 +66,9 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
     async *pages(query, consistency, options) {
       const read = () => calls.read(() => machine.read(query), consistency, options);
       const { result } = await (tracer === null ? read() : tracer.ofProgram(query.op, read));
-      yield* pagesOf(result, clock);
+      yield* pagesOf(result, clock, calls.ended);
     },
-    peekPages: (query) => pagesOf(machine.read(query), clock),
+    peekPages: (query) => pagesOf(machine.read(query), clock, calls.ended),
     conditionOn: (key, member) => machine.conditionOn(key, member),
     holds: (condition) => machine.holds(condition),
     get changes() {
@@ -93,13 +93,18 @@ export function clientOf(member: ClientDeps, { clock, random, logger }: Collecti
 }
 
 /** Yields the pages of a result, and lets the event loop run after each time slice. Merely awaiting a promise would not let it run. */
-async function* pagesOf(result: ReturnType<KvMachine['read']>, clock: Clock): AsyncIterable<KvResult> {
+async function* pagesOf(
+  result: ReturnType<KvMachine['read']>,
+  clock: Clock,
+  ended: AbortSignal,
+): AsyncIterable<KvResult> {
   if (result.kind !== 'stream') return yield result;
   try {
     let end = clock.now() + SLICE_MS;
     for (const page of result.pages()) {
       yield page;
-      if (clock.now() < end) continue;
+      // The timers of a closed member need not fire.
+      if (clock.now() < end || ended.aborted) continue;
       await new Promise<void>((resolve) => clock.setTimer(0, resolve));
       end = clock.now() + SLICE_MS;
     }

@@ -80,6 +80,7 @@ async function fill(smalti: Collections): Promise<void> {
   const values = Array.from({ length: 3_000 }, (_, at) => `${at}`.padEnd(500, '.'));
   await smalti.map('map').extend(values.map((value, at) => [`${at}`, value]));
   await smalti.set('set').add(values);
+  await smalti.set('small').add(['a', 'b']);
   await smalti.vec('vec').extend(values);
   await smalti
     .priorityQueue('sorted')
@@ -147,19 +148,22 @@ describe.each([
   );
 });
 
-it('closing a client or a member ends all its iterators, and a read throws', async () => {
+it('closing a client or a member ends all its iterators, and an unfinished read throws', async () => {
   for (const smalti of [client, cluster.node('n1')]) {
     const { signal } = new AbortController();
     const start = (table: typeof EVENTS) =>
       Promise.all(Object.values(table).map((openIt) => iteratorOf(openIt, smalti, signal)));
     const pending = (await start(EVENTS)).map((iterator) => iterator.next());
-    const reads = await start(READS);
-    await cluster.run(Promise.all(reads.map((iterator) => iterator.next())));
+    const { queues, schedules, ...long } = READS;
+    const reads = await start(long);
+    const complete = await iteratorOf(() => smalti.set('small').values({ signal }), smalti, signal);
+    await cluster.run(Promise.all([complete, ...reads].map((iterator) => iterator.next())));
     expect(open.size).toBeGreaterThan(0);
     await smalti.close();
     await cluster.advance(10);
     expect(await Promise.all(pending)).toEqual(pending.map(() => DONE));
     expect(connection.subscriptions.size).toBe(0);
+    await drain(complete);
     for (const iterator of reads) {
       await expect(drain(iterator)).rejects.toMatchObject({
         code: expect.stringMatching(/GROUP_CLOSED|STOPPED/),

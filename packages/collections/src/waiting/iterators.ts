@@ -60,9 +60,19 @@ export function readIterator<T, Options extends CallOptions>(
         if (!closed.aborted) iterator.fail(error());
       });
     failAt(options.signal, abortedError);
-    // A listener that stayed between pages would keep an iterator alive that a program has dropped after its first value.
-    const whileWaiting = () => failAt(client.ended, () => endedError(client));
-    return new PageReader(generate({ ...options, signal: closed }), whileWaiting);
+    const pages = generate({ ...options, signal: closed })[Symbol.asyncIterator]();
+    const nextPage = async (): Promise<IteratorResult<Iterable<T>>> => {
+      if (client.ended.aborted) {
+        // A loop that has seen all values is complete, although this process has closed meanwhile.
+        const last = await pages.next().catch(() => null);
+        if (last?.done === true) return last;
+        throw endedError(client);
+      }
+      // A listener that stayed between pages would keep an iterator alive that a program has dropped after its first value.
+      const stopListening = failAt(client.ended, () => endedError(client));
+      return await pages.next().finally(stopListening);
+    };
+    return new PageReader(pages, nextPage);
   });
 }
 
@@ -75,26 +85,24 @@ function endedError(client: Ending): SmaltiError {
 /** Returns the values of pages one by one. That takes fewer microtasks for each value than a generator's `yield*`. */
 class PageReader<T> implements IteratorSource<T> {
   readonly #pages: AsyncIterator<Iterable<T>>;
-  readonly #whileWaiting: () => () => void;
+  readonly #nextPage: () => Promise<IteratorResult<Iterable<T>>>;
   #page: Iterator<T> | undefined;
   /** The request for the next page, which concurrent calls of `next` share. */
   #request: Promise<IteratorResult<Iterable<T>>> | null = null;
 
-  /** @param whileWaiting is called before each wait for a page, and the function that it returns after the wait. */
-  constructor(pages: Pages<T>, whileWaiting: () => () => void) {
-    this.#whileWaiting = whileWaiting;
-    this.#pages = pages[Symbol.asyncIterator]();
+  /** @param nextPage advances `pages`. */
+  constructor(pages: AsyncIterator<Iterable<T>>, nextPage: () => Promise<IteratorResult<Iterable<T>>>) {
+    this.#pages = pages;
+    this.#nextPage = nextPage;
   }
 
   async next(): Promise<IteratorResult<T>> {
     for (;;) {
       const item = this.#page?.next();
       if (item !== undefined && item.done !== true) return item;
-      const stopWaiting = this.#whileWaiting();
-      this.#request ??= this.#pages.next();
+      this.#request ??= this.#nextPage();
       const request = this.#request;
       const page = await request;
-      stopWaiting();
       if (page.done === true) return page;
       if (this.#request !== request) continue;
       this.#request = null;
