@@ -2,18 +2,35 @@ import type { Occurrence } from '@smalti/keyspace/wire';
 import { Cron } from 'croner';
 
 const DAY_MS = 86_400_000;
-/** Names of time zones ignore case, so their number is not bounded otherwise. */
 const MAX_CACHED_FORMATS = 1_000;
+/** A parsed pattern takes about 80 kB. */
+const MAX_CACHED_PATTERNS = 100;
 
-/** A format is expensive to create and to keep, so all calendars of a time zone share one. */
+/* Formats and patterns are expensive to create and to keep, so calendars share them. */
 const formats = new Map<string, Intl.DateTimeFormat>();
+const patterns = new Map<string, Cron>();
 
-function formatOf(timeZone: string): Intl.DateTimeFormat {
-  if (formats.size === MAX_CACHED_FORMATS) formats.clear();
-  const format =
-    formats.get(timeZone) ?? new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
-  formats.set(timeZone, format);
-  return format;
+function cached<Value>(cache: Map<string, Value>, most: number, key: string, create: () => Value): Value {
+  const value = cache.get(key) ?? create();
+  if (cache.size === most && !cache.has(key)) cache.clear();
+  cache.set(key, value);
+  return value;
+}
+
+/**
+ * Splits an expression with one time of day into a pattern for midnight and that time in milliseconds. The daily schedules of many users then
+ * share one pattern. Any other expression is its own pattern.
+ */
+function splitTimeOfDay(
+  expression: string,
+  fields: readonly string[],
+): readonly [pattern: string, ms: number] {
+  const clock = fields.slice(0, -3).reverse();
+  const [hour = 24, minute = 0, second = 0] = clock.map((field) =>
+    /^\d\d?$/.test(field) ? Number(field) : 60,
+  );
+  if (hour >= 24 || minute >= 60 || second >= 60) return [expression, 0];
+  return [`0 0 0 ${fields.slice(-3).join(' ')}`, ((hour * 60 + minute) * 60 + second) * 1_000];
 }
 
 /**
@@ -25,6 +42,8 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
  */
 export class Calendar {
   readonly #cron: Cron;
+  /** Is added to each match of the pattern. */
+  readonly #timeOfDayMs: number;
   readonly #format: Intl.DateTimeFormat;
   readonly #hasFixedHours: boolean;
   /** The last call of `next`. Stored schedules with the same expression repeat it. */
@@ -38,9 +57,16 @@ export class Calendar {
     const fields = expression.trim().split(/\s+/);
     if (fields.length !== 1 && fields.length !== 5 && fields.length !== 6)
       throw new TypeError(`it has ${fields.length} fields, but must have five, or six with seconds first`);
-    this.#cron = new Cron(expression, { utcOffset: 0 });
+    const [pattern, timeOfDayMs] = splitTimeOfDay(expression, fields);
+    this.#cron = cached(patterns, MAX_CACHED_PATTERNS, pattern, () => new Cron(pattern, { utcOffset: 0 }));
+    this.#timeOfDayMs = timeOfDayMs;
     if (this.#cron.nextRun(new Date(0)) === null) throw new RangeError('no date matches it');
-    this.#format = formatOf(timeZone);
+    this.#format = cached(
+      formats,
+      MAX_CACHED_FORMATS,
+      timeZone,
+      () => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' }),
+    );
     const hour = fields.length === 1 ? fields[0] : fields[fields.length === 5 ? 1 : 2];
     this.#hasFixedHours = !/^(\*|\?|@hourly)/i.test(hour ?? '');
   }
@@ -75,8 +101,9 @@ export class Calendar {
     let [since, offset] = [after, this.#offsetAt(after)];
     let afterLocal = this.#hasFixedHours ? Math.max(this.#latestLocal(after), lastLocal) : after + offset;
     for (;;) {
-      const local = this.#cron.nextRun(new Date(afterLocal))?.getTime();
-      if (local === undefined) return null;
+      const match = this.#cron.nextRun(new Date(afterLocal - this.#timeOfDayMs));
+      if (match === null) return null;
+      const local = match.getTime() + this.#timeOfDayMs;
       const change = this.#changeBetween(since, local - offset, offset);
       if (change === null) {
         // The search may have crossed two changes of the UTC offset. In that case it has found the second pass through a repeated local

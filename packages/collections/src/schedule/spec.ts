@@ -12,7 +12,8 @@ import type { Spec, TimingOptions } from './types.ts';
 export const CRON_SINCE = 5;
 const DEFAULT_GRACE_MS = 60_000;
 const MIN_GRACE_MS = 1_000;
-const MAX_CACHED_TIMINGS = 2_000;
+/** Each timing may keep a parsed pattern of its own alive. */
+const MAX_CACHED_TIMINGS = 250;
 
 export const TIMING_OPTIONS: OptionNames<TimingOptions> = {
   timeZone: true,

@@ -1,3 +1,4 @@
+import { Cron } from 'croner';
 import { describe, expect, it } from 'vitest';
 import { Calendar } from '../../src/schedule/calendar.ts';
 
@@ -98,4 +99,21 @@ describe('a calendar', () => {
       Date.parse('2027-01-11T02:00Z'),
     );
   });
+});
+
+it.each([
+  '0 0 * * *',
+  '59 59 23 * * *',
+  '7 05 3 * * 1-5',
+  '30 2 L * *',
+  '0 12 29 2 *',
+  '15 9 13 * FRI',
+  '0 8 * * MON#2',
+])('the shared pattern for %s has the matches of the whole expression', (expression) => {
+  const [calendar, whole] = [new Calendar(expression, 'UTC'), new Cron(expression, { utcOffset: 0 })];
+  for (let [after, step] = [0, 0]; step < 20; step++) {
+    const expected = Number(whole.nextRun(new Date(after)));
+    expect([calendar.next(after)?.[0], calendar.next(expected - 1)?.[0]]).toEqual([expected, expected]);
+    after = expected + (step % 3) * 40_000_500;
+  }
 });

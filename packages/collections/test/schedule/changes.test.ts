@@ -63,7 +63,6 @@ describe('a deploy', () => {
       old.node.kill();
       await group.until(at);
       group.start(...after);
-      group.start(...after);
       await group.until(END);
       return group.runs;
     };

@@ -17,8 +17,9 @@ import { type KvHandle, type NodeService, usesKeyspace } from '../service/index.
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;
 const MAX_BATCH_BYTES = 256 * 1024;
-/** A batch is closed when computing its occurrences has taken this long. */
-const MAX_PLANNING_MS = 10;
+/** A batch is closed when computing its occurrences has taken this long, unless it would be too small to keep up on a busy machine. */
+const MAX_PLANNING_MS = 20;
+const MIN_PLANNED_SCHEDULES = 20;
 /** The longest sleep while schedules are stored, because the calendar can jump. */
 const MAX_SLEEP_MS = 1_000;
 /** The pause after a batch that was not full, which also collects the schedules that are being set. */
@@ -141,7 +142,7 @@ export class ScheduleService {
     const plans: Firing[] = [];
     const end = clock.now() + MAX_PLANNING_MS;
     let bytes = 0;
-    for (const schedule of due) {
+    for (const [place, schedule] of due.entries()) {
       const { name, id, record } = schedule;
       const named = { name, id, revision: record?.revision ?? 0 };
       const plan = record === null ? null : this.#planOne(whereOf(schedule), record, leadMs, time);
@@ -161,7 +162,7 @@ export class ScheduleService {
         plans.push(plan);
         bytes += schedule.bytes;
       }
-      if (clock.now() > end) break;
+      if (place >= MIN_PLANNED_SCHEDULES && clock.now() > end) break;
     }
     return { batch: { op: 'fireschedules', leadMs, moves, firings, delays, bytes }, plans };
   }
