@@ -23,7 +23,7 @@ type Kind = NonNullable<Demands['reserve']>['kind'] | 'completing' | 'shrinking'
 
 /** The share of the reserve that each kind of command may use. */
 const SHARES: Readonly<Record<Kind, number>> = {
-  bulk: 1 / 4,
+  bulk: /* mark: bulk-share */ 1 / 4,
   counting: 1 / 4,
   limited: 1 / 2,
   draining: 1,

@@ -40,7 +40,7 @@ try {
   };
   const setAll = async (
     timingOf: (user: number) => { expression: string; timeZone?: string },
-  ): Promise<void> => {
+  ): Promise<number> => {
     const start = performance.now();
     await queue.schedules.setAll(
       Array.from({ length: count }, (_, user) => ({
@@ -49,7 +49,15 @@ try {
         ...timingOf(user),
       })),
     );
-    print(`setAll of ${count} schedules: ${((performance.now() - start) / 1_000).toFixed(1)} s`);
+    // The leader takes the schedules in order, so it has computed all their occurrences when this one fires.
+    const marker = client.queue('marker');
+    await marker.schedules.set('last', '* * * * * *', 0, { overlap: 'skip' });
+    const job = await marker.take();
+    await marker.schedules.delete('last');
+    await job?.done();
+    const ms = performance.now() - start;
+    print(`setting ${count} schedules: ${(ms / 1_000).toFixed(1)} s`);
+    return ms;
   };
   const termOf = async (): Promise<number> => {
     const status = await fetch(`http://127.0.0.1:${members.httpPort}/status?digest=none`);
@@ -58,7 +66,7 @@ try {
 
   const term = await termOf();
   await measure('without schedules', seconds / 4);
-  await setAll((user) => ({
+  const settingMs = await setAll((user) => ({
     expression: dailyAt(Math.floor((user * DAY_SECONDS) / count)),
     timeZone: ZONES[user % ZONES.length] as string,
   }));
@@ -66,7 +74,7 @@ try {
 
   // New schedules, because a change would make up for the runs that it moves into the past.
   await queue.schedules.delete(Array.from({ length: count }, (_, user) => `user-${user}`));
-  const dueAt = Math.ceil(Date.now() / 1_000 + 10 + count / 5_000) * 1_000;
+  const dueAt = Math.ceil((Date.now() + 1.5 * settingMs) / 1_000 + 5) * 1_000;
   await setAll(() => ({ expression: dailyAt((dueAt / 1_000) % DAY_SECONDS) }));
   await sleep(Math.max(0, dueAt - Date.now()));
   const writesMs: number[] = [];

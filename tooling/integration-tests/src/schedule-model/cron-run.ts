@@ -26,6 +26,7 @@ const GRACE_MS = 30_000;
 /** The schedules by id, with their queues. The one with the empty id is declared. */
 const QUEUES: Readonly<Record<string, string>> = { '': 'schedule:d', a: 'q', b: 'q' };
 const IDS = Object.keys(QUEUES);
+const DISTURBANCES = ['ahead', 'back', 'far back', 'checkpoint'] as const;
 const RANDOM = 'rand';
 
 type AnyRecord = WithRuns<ScheduleRecord & Partial<StoredScheduleRecord>>;
@@ -71,11 +72,13 @@ export class CronRun {
     for (let step = 0; step < STEPS; step++) {
       this.#time += random.below(6_000);
       if (random.chance(0.15)) this.#operate(random.pick(IDS));
-      if (random.chance(0.03)) this.#disturb();
+      if (random.chance(0.03)) this.#disturb(random.pick(DISTURBANCES));
       if (random.chance(0.25)) this.#work(random.pick(IDS));
       this.#sent.push(random.chance(0.5) ? this.#batch() : this.#declaredCommand());
       if (random.chance(0.8)) this.#apply(random.pick(this.#sent.slice(random.chance(0.7) ? -2 : -30)));
     }
+    this.#checkProgress();
+    this.#disturb('far back');
     this.#checkProgress();
     return this.#reached;
   }
@@ -123,9 +126,8 @@ export class CronRun {
     }
   }
 
-  #disturb(): void {
+  #disturb(kind: (typeof DISTURBANCES)[number]): void {
     const random = this.#random;
-    const kind = random.pick(['ahead', 'back', 'far back', 'checkpoint']);
     if (kind === 'checkpoint') this.#machine = this.#machine.fork();
     else if (kind === 'ahead') this.#time += random.below(10 * MINUTE_MS);
     else {
@@ -237,6 +239,9 @@ export class CronRun {
       this.#machine.memory - memory <= (demandsOf(command).reserve?.bytes ?? 0) + 10_000,
       'more memory was used than reserved',
     );
+    const replaced = before.get('');
+    if (command.op === 'calendardeclare' && replaced && replaced.spec !== this.#recordOf('')?.spec)
+      equal(command.replaces?.[1], replaced.next?.[0], 'a change was planned for another pending occurrence');
     let accepted: Accepted[] = [];
     if (command.op === 'fireschedules')
       accepted = command.firings.filter((_, place) => (result as (Fired | null)[])[place]);

@@ -39,6 +39,7 @@ export const BUGS: readonly Bug[] = [
     },
     'change-of-other-record': {
       what: 'A late change replaces a record that has moved on',
+      seed: 2,
       marks: { 'replaces-other-record': 'false' },
     },
     'skip-overlaps': {
@@ -63,6 +64,7 @@ export const BUGS: readonly Bug[] = [
     },
     'stored-fires-old-spec': {
       what: 'A late batch fires a schedule that has changed',
+      seed: 7,
       marks: { 'stored-is-changed': 'revision' },
     },
     'stored-set-restarts': {
@@ -71,11 +73,12 @@ export const BUGS: readonly Bug[] = [
     },
     'batch-exceeds-reserve': {
       what: 'A batch copies more than it has reserved',
+      seed: 16,
       marks: { 'copies-too-much': '0' },
     },
     'stored-stay-ahead': {
       what: 'Stored schedules stall after a correction',
-      marks: { 'sweeps-corrections': 'leadMs' },
+      marks: { 'sweeps-corrections': 'false' },
     },
   }),
 ];

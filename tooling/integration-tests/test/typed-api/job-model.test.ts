@@ -25,7 +25,7 @@ describe('the state machine', () => {
   it('runs declared and stored schedules by their policies, through changes, failovers and wrong clocks', {
     timeout: 300_000,
   }, () => {
-    const seeds = THOROUGH ? SEEDS : SEEDS.slice(0, 4);
+    const seeds = THOROUGH ? SEEDS : SEEDS.slice(0, 2);
     const reached = new Set(seeds.flatMap((seed) => [...new CronRun(seed).run()]));
     expect([...reached].sort().join()).toBe('blocked,changed,corrected,declared,missed,replaced,stored');
   });

@@ -70,6 +70,32 @@ export const BUGS: readonly Bug[] = [
     symptom: /^schedules-follow-clocks:/,
   },
   {
+    id: 'stored-schedules-stay-ahead',
+    seed: 35,
+    ...seedsWith(
+      ({ workloads, faults }) => workloads.includes('schedules') && faults.includes('wrong-clock'),
+    ),
+    what: 'stored schedules stall after wrong clocks were corrected',
+    marks: { 'sweeps-corrections': 'false' },
+    symptom: /^schedules-follow-clocks:/,
+  },
+  {
+    id: 'latest-replaces-run-by-hand',
+    seed: 11,
+    ...seedsWith(({ workloads }) => workloads.includes('schedules')),
+    what: "overlap: 'latest' cancels a run that was requested by hand",
+    marks: { 'run-is-occurrence': 'OCCURRENCE' },
+    symptom: /^one-job-per-occurrence:/,
+  },
+  {
+    id: 'stored-schedules-need-memory',
+    seed: 39,
+    ...seedsWith(({ workloads, shape }) => workloads.includes('schedules') && shape.hasMemoryLimit === true),
+    what: 'stored schedules put no jobs while memory is full',
+    marks: { 'bulk-share': '0' },
+    symptom: /^full-memory-drains:/,
+  },
+  {
     id: 'client-stays-without-leader',
     seed: 19,
     ...seedsWith(({ shape }) => shape.hasBalancer === true),

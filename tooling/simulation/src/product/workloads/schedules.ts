@@ -47,7 +47,8 @@ export const workload: Workload = {
         async ({ id, value, schedule }) => {
           if (schedule?.id !== value)
             world.fail('one-job-per-occurrence', `a job of ${schedule?.id} has the value ${value}`);
-          else if (value === 'by hand') ran.add(id);
+          // A run that outlasts the period makes the next one wait, where `latest` could replace it.
+          else if (value === 'by hand') await app.sleep(PERIOD_MS).then(() => ran.add(id));
           else await run(app, value, id, schedule.scheduledAt);
         },
         { concurrency: 3 },
@@ -80,6 +81,27 @@ export const workload: Workload = {
       return null;
     };
 
+    /** A schedule that is declared while memory is full must run, and so must one that was stored before. */
+    const runWhileFull = async (app: App): Promise<void> => {
+      const cleanups = app.smalti.queue(`${prefix}cleanups`);
+      const waiting = new Set(['declared', 'stored']);
+      await cleanups.schedules.set('stored', EXPRESSION, 0);
+      const free = cluster.fillMemory([world.random.pick(cluster.durable)]);
+      await world.sleep(2_000);
+      const since = world.wallNow;
+      void app.attempt(
+        app.smalti.schedule(`${prefix}cleanup`, EXPRESSION, () => void waiting.delete('declared')),
+      );
+      void app.attempt(
+        cleanups.work(({ schedule }) => Number(schedule?.scheduledAt) > since && waiting.delete('stored')),
+      );
+      await world.demand('full-memory-drains', 30_000, () =>
+        waiting.size === 0 ? null : `the ${[...waiting].join(' and the ')} schedule has not run`,
+      );
+      free();
+      await world.sleep(2_000);
+    };
+
     return {
       run: (app) =>
         Promise.all([
@@ -109,6 +131,7 @@ export const workload: Workload = {
         await world.demand('schedules-follow-clocks', 60_000, () =>
           errorMs !== null && Math.abs(errorMs) < 2_000 ? null : `a new schedule runs ${errorMs} ms early`,
         );
+        if (version >= 5 && cluster.shape.hasMemoryLimit) await runWhileFull(app);
         if (!isStored) return;
         await world.demand('schedules-follow-clocks', 60_000, async () => {
           const nextAt = (await app.attempt(digestsOf(app).schedules.get('stored')))?.nextAt;
