@@ -83,6 +83,5 @@ export {
   type StoredSchedulePage,
   type StoredScheduleRecord,
   type Stretch,
-  type WithRuns,
 } from './types/schedules/views.ts';
 export { kept, scored } from './types/sorted-sets/member.ts';

@@ -1,14 +1,11 @@
-import { type RunView, type ScheduleRecord, shownId, type WithRuns } from '@smalti/keyspace/wire';
+import { type RunView, type ScheduleRecord, shownId } from '@smalti/keyspace/wire';
 import { storedJson } from '../queue/job-info.ts';
 import { dateOf } from '../typed/keyspace-client.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { toText } from '../typed/texts.ts';
 import type { RecentRun, ScheduleState, Spec } from './types.ts';
 
-export function stateOf(
-  client: Backend,
-  { spec, next, last, runs = [] }: WithRuns<ScheduleRecord>,
-): ScheduleState {
+export function stateOf(client: Backend, { spec, next, last, runs = [] }: ScheduleRecord): ScheduleState {
   return {
     overlap: 'queue',
     ...(storedJson(spec) as Omit<Spec, 'overlap'>),

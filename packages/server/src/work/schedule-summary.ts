@@ -1,4 +1,4 @@
-import { type RunView, type ScheduleRecord, shownId, type WithRuns } from '@smalti/keyspace/wire';
+import { type RunView, type ScheduleRecord, shownId } from '@smalti/keyspace/wire';
 import { storedText } from '@smalti/node/internal';
 import type { RunSummary, ScheduleFacts } from '@smalti/node/view';
 import { objectIn, stringOr } from './job-summary.ts';
@@ -14,7 +14,7 @@ const OVERDUE_MS = 60_000;
  */
 export function scheduleFacts(
   name: string,
-  { spec, next, last, runs = [] }: WithRuns<ScheduleRecord>,
+  { spec, next, last, runs = [] }: ScheduleRecord,
   time: number,
   leadMs: number,
 ): ScheduleFacts {

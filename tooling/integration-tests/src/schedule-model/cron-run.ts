@@ -15,7 +15,6 @@ import {
   type ScheduleView,
   type StoredSchedulePage,
   type StoredScheduleRecord,
-  type WithRuns,
 } from '@smalti/keyspace/wire';
 import { type SimRandom, Simulation } from '@smalti/simulator';
 
@@ -29,7 +28,7 @@ const IDS = Object.keys(QUEUES);
 const DISTURBANCES = ['ahead', 'back', 'far back', 'checkpoint'] as const;
 const RANDOM = 'rand';
 
-type AnyRecord = WithRuns<ScheduleRecord & Partial<StoredScheduleRecord>>;
+type AnyRecord = ScheduleRecord & Partial<StoredScheduleRecord>;
 
 /** A job that has not ended. */
 interface Run {

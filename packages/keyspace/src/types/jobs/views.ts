@@ -1,4 +1,4 @@
-import type { ScheduleRecord, WithRuns } from '../schedules/views.ts';
+import type { ScheduleRecord } from '../schedules/views.ts';
 
 /* The queries on queues answer with these objects as JSON. Their texts are latin1, like all stored texts, and their times are group time.
  * Only the occurrences of schedules are dates, in calendar time. */
@@ -97,7 +97,7 @@ export interface QueueView {
   readonly bytes: number;
   readonly counters: QueueCounters;
   readonly settings: QueueSettings;
-  readonly schedule: WithRuns<ScheduleRecord> | null;
+  readonly schedule: ScheduleRecord | null;
   /** The number of stored schedules; absent if there is none. */
   readonly schedules?: number | undefined;
 }

@@ -22,7 +22,6 @@ import {
   OVERLAPS,
   type ScheduleRecord,
   type ScheduleView,
-  type WithRuns,
 } from './views.ts';
 
 /*
@@ -45,7 +44,7 @@ export function scheduleRecordOf(queue: StoredQueue): ScheduleRecord | null {
   return JSON.parse(queue.part('schedule').text(RECORD_FIELD) ?? 'null');
 }
 
-export function scheduleWithRuns(queue: StoredQueue): WithRuns<ScheduleRecord> | null {
+export function scheduleWithRuns(queue: StoredQueue): ScheduleRecord | null {
   const record = scheduleRecordOf(queue);
   const runs = record === null ? [] : queue.runs.recent(DECLARED);
   return record && { ...record, runs: runs.length === 0 ? undefined : runs };

@@ -25,6 +25,8 @@ export interface ScheduleRecord {
   readonly sharedAt?: number | undefined;
   /** The latest occurrence that had run when the schedule started again after a large correction. */
   readonly ranUntil?: number | undefined;
+  /** The recent runs, newest first. They are stored apart from the record, and only listings add them. */
+  readonly runs?: readonly RunView[] | undefined;
 }
 
 /** The record of a stored schedule. Its `revision` changes with its `spec`. */
@@ -74,13 +76,10 @@ export interface RunView {
   readonly reason: string;
 }
 
-/** A schedule's record with its recent runs, newest first. A schedule has no `runs` before machine version 5. */
-export type WithRuns<Record> = Record & { readonly runs?: readonly RunView[] | undefined };
-
 export interface StoredSchedulePage {
   readonly time: number;
   readonly leadMs: number;
-  readonly schedules: readonly WithRuns<StoredScheduleRecord & { readonly id: string }>[];
+  readonly schedules: readonly (StoredScheduleRecord & { readonly id: string })[];
   /** The id at which the next page starts; null after the last. */
   readonly next: string | null;
 }
