@@ -59,8 +59,8 @@ export interface JobStatus<R = unknown> {
   readonly error?: JobError;
   /** The last ten failed attempts of a live or dead job that were followed by a retry, oldest first. */
   readonly errors?: readonly FailedAttempt[];
-  /** Set for a running job that was cancelled, until its handler has ended. */
-  readonly cancelling?: true;
+  /** True for a running job that was cancelled, until its handler has ended. */
+  readonly cancelling?: boolean;
 }
 
 /** The state of a job, with its data. */

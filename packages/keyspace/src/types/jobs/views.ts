@@ -31,7 +31,7 @@ export interface JobView {
   /** The last failed attempts that were followed by a retry. */
   readonly errors?: readonly FailedAttemptView[];
   /** Set for a running job that was cancelled. */
-  readonly isCancelling?: true;
+  readonly isCancelling?: boolean;
 }
 
 export interface JobPage {
