@@ -75,19 +75,18 @@ async function* generateEvents(
   onAbort([closed], () => observation.close());
   const last = await lastSequence;
   if (start !== undefined && start > last) yield { type: 'lagged', missed: last };
-  let observedLast = 0;
+  let observed: JobEventPage = { last: 0, events: [] };
   for (let after = /* mark: first-event */ Math.min(start ?? last, last); !closed.aborted; ) {
     const current = observation.current();
-    const newest = current === undefined ? observedLast : jsonIn<JobEventPage>(current).last;
-    const wasDestroyed = newest < observedLast;
-    observedLast = newest;
-    if (wasDestroyed) {
+    const before = observed;
+    if (current !== undefined) observed = jsonIn<JobEventPage>(current);
+    if (wasDestroyed(before, observed)) {
       await recordEvents(at, closed);
       after = 0;
       yield { type: 'lagged', missed: 0 };
       continue;
     }
-    if (newest <= after) {
+    if (observed.last <= after) {
       await firstOf(client.clock, Number.POSITIVE_INFINITY, observation.changed, ending);
       continue;
     }
@@ -99,6 +98,11 @@ async function* generateEvents(
       yield { ...event, id: shownId(id), reason: toText(reason), time: dateOf(client, time) };
     }
   }
+}
+
+/** Returns true if the queue was deleted between two observations. A queue whose recording began before machine version 5 has no `since`. */
+function wasDestroyed(before: JobEventPage, after: JobEventPage): boolean {
+  return after.last < before.last || (before.since !== undefined && after.since !== before.since);
 }
 
 /** Reads the events after the sequence number `after`. Returns an empty list if the caller should repeat the read. */

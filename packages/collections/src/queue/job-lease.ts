@@ -1,4 +1,4 @@
-import { type Clock, SmaltiError, type Timer } from '@smalti/core';
+import { SmaltiError, type Timer } from '@smalti/core';
 import {
   type JobTerms,
   type KvPlainCommand,
@@ -14,11 +14,10 @@ import { clientFailure, integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
 import { onAbort } from '../waiting/abort.ts';
-import { continuous } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';
-import { type Failure, failureOf, refusalIn } from './job-error.ts';
+import { type Failure, failureOf } from './job-error.ts';
 import { noteRefusal } from './refusals.ts';
 import { hasVersion5 } from './state.ts';
 
@@ -87,7 +86,7 @@ export class JobLease {
       onAbort([/* mark: aborts-job */ shutdown.timedOut], (reason) => {
         this.#renewal?.cancel();
         this.#lostReason ??= reason;
-        this.#abort(reason);
+        this.abort(reason);
       }),
     ];
     // The listener runs at once if the client has already failed, and then needs the list.
@@ -146,49 +145,15 @@ export class JobLease {
     }
   }
 
-  /**
-   * Runs a handler, and fails if it takes longer than `limitMs`. The signal aborts at the limit. The failure waits for the handler to return,
-   * but for one lease at most, so that the next attempt does not start beside a handler that is still cleaning up.
-   *
-   * @param onAbandoned is called if the failure stops waiting. Its argument resolves when the handler has ended.
-   */
-  withinTimeLimit(
-    limitMs: number,
-    handler: () => unknown,
-    onAbandoned: (ended: Promise<void>) => void,
-  ): Promise<unknown> {
-    const clock = continuous(this.at.client.clock);
-    return new Promise((resolve, reject) => {
-      let overdue: SmaltiError | undefined;
-      const expire = (): void => {
-        const text = `${this.at.where}: job ${this.id} timed out after its time limit of ${limitMs} ms`;
-        overdue ??= new SmaltiError('TIMEOUT', text);
-        this.#abort(overdue);
-      };
-      let timer = clock.setTimer(limitMs, () => {
-        timer = clock.setTimer(this.terms.leaseMs, () => {
-          onAbandoned(ended);
-          reject(overdue);
-        });
-        expire();
-      });
-      // If `close` gives up waiting for the handler, the timer must not keep the process alive, and `work` must still resolve.
-      this.#unregister.push(() => {
-        timer.cancel();
-        reject(this.#lostReason);
-      });
-      const ended = timed(clock, handler).then(({ outcome, elapsedMs }) => {
-        timer.cancel();
-        // Synchronous work keeps the timer from firing.
-        if (elapsedMs > limitMs) expire();
-        if (/* mark: is-overdue */ overdue === undefined) return resolve(outcome);
-        // Waiting for a quorum may be what took the time.
-        outcome.then(
-          () => reject(overdue),
-          (thrown) => reject(refusalIn(thrown) ?? overdue),
-        );
-      });
-    });
+  /** Aborts the signal. Only the first reason counts. */
+  abort(reason: unknown): void {
+    this.#abortReason ??= reason;
+    this.#controller?.abort(reason);
+  }
+
+  /** Calls `listener` when this process no longer follows the job: its attempt has ended, or `close()` has timed out. */
+  onDisposed(listener: () => void): void {
+    this.#unregister.push(listener);
   }
 
   done(options: CallOptions, result?: unknown): Promise<void> {
@@ -382,18 +347,13 @@ export class JobLease {
   #cancel(): void {
     this.#isCancelled = true;
     const text = `${this.at.where}: job ${this.id} was cancelled`;
-    this.#abort(new SmaltiError('ABORTED', text, { details: { reason: 'cancelled' } }));
+    this.abort(new SmaltiError('ABORTED', text, { details: { reason: 'cancelled' } }));
   }
 
   #lose(error: SmaltiError): void {
     this.#warn(error);
     this.#lostReason ??= error;
-    this.#abort(error);
-  }
-
-  #abort(reason: unknown): void {
-    this.#abortReason ??= reason;
-    this.#controller?.abort(reason);
+    this.abort(error);
   }
 
   #warn({ message }: SmaltiError): void {
@@ -422,29 +382,4 @@ export class JobLease {
     this.#stopTimers();
     for (const unregister of this.#unregister) unregister();
   }
-}
-
-/**
- * Runs a handler, and resolves with its settled promise and its duration. A handler that is done when it returns is measured at that moment,
- * because the other handlers of its batch start before any promise callback runs.
- */
-function timed(
-  clock: Clock,
-  handler: () => unknown,
-): Promise<{ readonly outcome: Promise<unknown>; readonly elapsedMs: number }> {
-  const startedAt = clock.now();
-  let outcome: Promise<unknown>;
-  try {
-    outcome = Promise.resolve(handler());
-  } catch (error) {
-    outcome = Promise.reject(error);
-  }
-  let endedAt: number | null = clock.now();
-  const measure = () => ({ outcome, elapsedMs: (endedAt ?? clock.now()) - startedAt });
-  const measured = outcome.then(measure, measure);
-  // This callback runs after `measure` only if the promise is already settled.
-  void Promise.resolve().then(() => {
-    endedAt = null;
-  });
-  return measured;
 }

@@ -105,7 +105,7 @@ export function putCommand<V>(
       at,
       'batch',
       () =>
-        `dedupKey returned the same key for all ${values.length} values of a putAll, so at most the first is added`,
+        `dedupKey returned the same key for all ${values.length} values of a putAll, so at most the ${replaces ? 'last' : 'first'} is added`,
     );
   warnOfTimestamp(at, common.delay);
   warnOfCappedBackoff(at, options.backoff ?? defaults.backoff, extras.backoff, common.terms);

@@ -165,8 +165,9 @@ export class Taker {
     // Once this process has left the group, stop waiting. The request that follows then fails with the reason.
     for (let min = minWaitMs; !client.ended.aborted; min = 0) {
       if (interrupt?.holds() === true) return false;
-      if (this.#isJobExpected) break;
       const { due, suspectDue, time } = this.#state;
+      // Asking early would take each slot of `queueConcurrency` as it becomes free, and leave none for a suspect.
+      if (this.#isJobExpected && suspectDue === null) break;
       const now = client.time() ?? time;
       // If the worker is not allowed to take a suspect (a job to be run in isolation) right now, it needs no timer for a suspect that is
       // already due. `interrupt.changed` wakes the worker instead.

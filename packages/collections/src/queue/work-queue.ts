@@ -141,8 +141,7 @@ export class WorkQueue<V, R = unknown> {
 
   /**
    * Takes a job that the caller then ends itself, with {@link Job.done} or {@link Job.retry}; `close()` waits until the job has ended.
-   * `take` waits until there
-   * is a job, or returns undefined after `timeoutMs`.
+   * `take` waits until there is a job, or returns undefined after `timeoutMs`.
    *
    * @example
    * ```ts
@@ -184,7 +183,10 @@ export class WorkQueue<V, R = unknown> {
     );
   }
 
-  /** Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that holds that key, or else the one that has released it by starting. */
+  /**
+   * Returns a job with its data; undefined if it does not exist, or has ended without `keepResultMs`. `{ dedupKey }` finds the job that holds
+   * that key, or else the one that has released it by starting.
+   */
   async get(id: JobReference, options: ReadOptions = {}): Promise<JobInfo<V, R> | undefined> {
     const {
       jobs: [job],

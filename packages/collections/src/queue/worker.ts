@@ -13,6 +13,7 @@ import { DEFAULT_BACKOFF, MAX_COUNT } from './options.ts';
 import type { ResultWaiters } from './result-waiters.ts';
 import { QUEUE_LIMITS, type QueueLimits, sendUntilApplied, settingsCommands } from './settings.ts';
 import { RETRY_MS, type Taker } from './taker.ts';
+import { withinTimeLimit } from './time-limit.ts';
 
 /** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
 export interface WorkOptions extends QueueLimits {
@@ -227,7 +228,7 @@ export class Worker<V> {
     try {
       const result = await (limitMs === 0
         ? run()
-        : lease.withinTimeLimit(limitMs, run, (ended) => this.#overran(ended, lease)));
+        : withinTimeLimit(lease, limitMs, run, (ended) => this.#overran(ended, lease)));
       // A handler that returns after the close timeout may have returned early because of its signal.
       return timedOut.aborted
         ? () => lease.giveBack()

@@ -102,7 +102,7 @@ export async function transact(
           check(result.results, written);
           attempt.applied();
           hasCommitted = true;
-          const jobIds = jobIdsOf(result.results, written);
+          const jobIds = /* mark: job-ids */ jobIdsOf(result.results, written);
           return { at: at.index, applied: true, ...(jobIds.length > 0 && { jobIds }) };
         }
         // Retry only for conflicts on the transaction's own reads. If any other condition has failed, the transaction ends.

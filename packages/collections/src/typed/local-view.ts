@@ -57,7 +57,7 @@ const OBSERVED_PARTS: Partial<Record<KvQuery['op'], readonly QueuePart[]>> = {
   jobs: ['jobs', 'suspects', /* mark: wakes-workers */ 'settings'],
   getjobs: [/* mark: wakes-producers */ 'outcomes', 'progress', 'dead'],
   jobevents: ['events'],
-  cancelledjobs: ['cancelling'],
+  cancelledjobs: [/* mark: wakes-handlers */ 'cancelling'],
 } satisfies Record<Exclude<ObservedQuery['op'], 'lockturn' | 'schedule'>, readonly QueuePart[]>;
 
 /** Returns the keys of the system database on which the result of a query depends; none if the query cannot be observed. */

@@ -184,6 +184,17 @@ describe('the limits of a queue', () => {
     expect(await sim.complete(queue.stats())).not.toHaveProperty('queueConcurrency');
   });
 
+  it('leave a slot for a job that must run on its own, although a backlog wants them all', async () => {
+    const { sim, b, c, queue } = group();
+    await sim.complete(queue.put('suspect'));
+    for (let lost = 0; lost < 2; lost++) await sim.complete(queueOf(c, { leaseMs: 100 }).take());
+    await sim.runFor(200);
+    await sim.complete(queue.putAll(Array(20).fill('backlog'), { key: 'busy' }));
+    const starts = timedWorker(b, 100, { queueConcurrency: 1 });
+    await sim.runFor(500);
+    expect(starts.slice(0, 3).map(([value]) => value)).toEqual(['backlog', 'suspect', 'backlog']);
+  });
+
   it('keep each key within its rate and in order, while other keys run', async () => {
     const { sim, bench, b, queue } = group();
     await sim.complete(
@@ -243,6 +254,23 @@ describe('emptying a queue', () => {
     await sim.complete(queue.put('new').then(({ id }) => queue.cancel(id)));
     await sim.runFor(100);
     expect(events).toEqual(['cancelled', 'lagged', 'cancelled']);
+  });
+
+  it('does not silence a reader that has had no event yet, unlike events: false', async () => {
+    const { sim, b, queue } = group();
+    const events: string[] = [];
+    const read = async () => {
+      for await (const { type } of queueOf(b).events()) events.push(type);
+    };
+    void later(read());
+    const disable = () => queue.configure({ events: false });
+    for (const change of [disable, () => queue.destroy(), disable]) {
+      await sim.runFor(100);
+      await sim.complete(change());
+      await sim.runFor(100);
+      await sim.complete(queue.put('job').then(({ id }) => queue.cancel(id)));
+    }
+    expect(events).toEqual(['lagged', 'cancelled']);
   });
 });
 

@@ -265,8 +265,8 @@ export class ClientViews {
 
   #query(query: KvQuery): KvResult {
     const result = this.#machine.query(query);
-    if (query.op === 'getjobs' && !query.values && this.#tenant.isLimited)
-      this.#tenant.delay(unknownIds(query.ids, result) * UNKNOWN_JOB_MS);
+    if ((query.op === 'getjobs' || query.op === 'findjob') && !query.values && this.#tenant.isLimited)
+      this.#tenant.delay(unknownIds('ids' in query ? query.ids : [query.dedupKey], result) * UNKNOWN_JOB_MS);
     return result;
   }
 
@@ -408,7 +408,7 @@ function bytesOf(text: string | null): Uint8Array | null {
   return text === null ? null : Buffer.from(text, 'latin1');
 }
 
-/** Returns how many of the ids that `getjobs` has looked up name no job. */
+/** Returns how many of the ids or deduplication keys that a query has looked up name no job. */
 function unknownIds(ids: readonly string[], result: KvResult): number {
   const page = result.kind === 'results' ? result.results[0] : undefined;
   if (page?.kind !== 'value' || page.value === null) return 0;

@@ -8,6 +8,7 @@ import type { KvCommand } from '@smalti/keyspace';
 import { brokerOf, gatewayOf } from '@smalti/node/internal';
 import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { routesOf } from '../../src/http/http-server.ts';
+import { UNKNOWN_JOB_MS } from '../../src/shares/costs.ts';
 import { type ShareLimits, Shares } from '../../src/shares/shares.ts';
 import { Tenant } from '../../src/shares/tenant.ts';
 import {
@@ -356,6 +357,15 @@ describe('time', () => {
       expect([tenantOf('ada').isInDebt, tenantOf('bob').hasTime]).toEqual([true, true]);
     },
   );
+
+  it('is taken from a subject that looks up unknown deduplication keys', async () => {
+    const page = await sharedEndpoint().connect('ada', { put: ['mail'] });
+    const query = encodePlain({ op: 'findjob', name: 'mail', dedupKey: 'guess', values: false });
+    const delay = vi.spyOn(Tenant.prototype, 'delay');
+    onTestFinished(() => delay.mockRestore());
+    await page.ask({ read: { query } });
+    expect(delay).toHaveBeenCalledWith(UNKNOWN_JOB_MS);
+  });
 
   it('goes to a light user first when all subjects together have used their part', () => {
     const { tenantOf } = sharedEndpoint();

@@ -20,18 +20,18 @@ export const BUGS: readonly Bug[] = [
     'counters-at-version-3': { what: 'Every job is counted', seed: 3, marks: { 'skips-counters': 'false' } },
     'dead-keeps-slot': {
       what: 'A job that dies keeps its slot',
-      seed: 6,
+      seed: 3,
       marks: { 'buried-job': '{ ...job, header: { ...job.header, hasSlot: false } }' },
     },
     'take-ignores-pause': { what: 'A take ignores the pause', marks: { 'queue-is-paused': 'false' } },
     'backoff-frees-slot': {
       what: 'A job in backoff is overtaken',
-      seed: 5,
+      seed: 22,
       marks: { 'ordered-concurrency': '-1' },
     },
     'hand-back-frees-slot': {
       what: 'A job that is handed back frees its slot',
-      seed: 3,
+      seed: 2,
       file: QUEUE,
       find: '{ ...this.#endLease(job), attempt',
       replace: '{ ...this.#releaseSlot(this.#endLease(job)), attempt',
@@ -71,10 +71,7 @@ export const BUGS: readonly Bug[] = [
     },
     'revives-a-duplicate': {
       what: 'A dead job is requeued without its deduplication key',
-      seed: 3,
-      file: QUEUE,
-      find: 'this.dedup.claim(header.dedupKey, id, null) !== id',
-      replace: 'false',
+      marks: { 'revived-key': 'id' },
     },
     'result-without-token': {
       what: 'A worker that has lost its lease stores a result',
@@ -85,10 +82,12 @@ export const BUGS: readonly Bug[] = [
     'alarm-at-version-4': { what: 'Alarms are set at every version', marks: { 'sets-no-alarm': '5' } },
     'refresh-overlaps': {
       what: 'A job runs beside the started job with its deduplication key',
+      seed: 5,
       marks: { 'waits-for-started': 'false' },
     },
     'cancelled-job-returns': {
       what: 'A running job that was cancelled is retried',
+      seed: 4,
       marks: { 'stays-cancelled': 'false' },
     },
     'debounce-keeps-slot': {
@@ -103,8 +102,12 @@ export const BUGS: readonly Bug[] = [
       what: 'A take ignores the concurrency of the queue',
       marks: { 'queue-slots': 'count' },
     },
-    'date-in-group-time': { what: 'A date is taken for a group time', marks: { 'job-date': 'at' } },
-    'drains-running-jobs': { what: 'Draining removes running jobs', marks: { 'drain-spares': 'false' } },
+    'date-in-group-time': { what: 'A date is taken for a group time', seed: 2, marks: { 'job-date': 'at' } },
+    'drains-running-jobs': {
+      what: 'Draining removes running jobs',
+      seed: 2,
+      marks: { 'drain-spares': 'false' },
+    },
     'pause-is-shortened': { what: 'A short pause ends a longer one', marks: { 'longest-pause': 'pauseEnd' } },
     'polls-for-suspects': {
       what: 'Workers poll for a suspect that may not start',

@@ -99,6 +99,13 @@ export class QueueModel {
     return Math.max(this.time, this.pausedUntil, slot);
   }
 
+  get suspectDue(): number {
+    if (this.isPaused || this.in('suspect').length === 0) return Number.POSITIVE_INFINITY;
+    if (this.freeSlots > 0) return this.nextStart;
+    const leaseEnds = this.in('running').flatMap(({ isTracked, at }) => (isTracked ? at : []));
+    return Math.max(this.time, this.pausedUntil, Math.min(...leaseEnds));
+  }
+
   /** The earliest time at which `take` has something to do, but not earlier than now. */
   get due(): number | null {
     const { nextStart } = this;

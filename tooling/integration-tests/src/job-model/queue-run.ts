@@ -17,6 +17,7 @@ import {
   type QueueView,
 } from '@smalti/keyspace/wire';
 import { Simulation } from '@smalti/simulator';
+import { QueueInvariants } from './queue-invariants.ts';
 import { LIVE, type ModelJob, QueueModel, RATE_WINDOW_MS } from './queue-model.ts';
 
 const name = 'q';
@@ -42,6 +43,7 @@ function jsonOf<T>(result: KvResult | undefined): T {
 export class QueueRun {
   readonly #random: Simulation['random'];
   readonly #model = new QueueModel();
+  readonly #invariants = new QueueInvariants(name);
   /** With long payloads the collections are stored as trees. With short ones they stay in their packed encoding. */
   readonly #payload: string;
   readonly #leases: { readonly job: ModelJob; readonly token: number }[] = [];
@@ -98,8 +100,10 @@ export class QueueRun {
   #apply(command: KvCommand): KvResult {
     const { commands } = this.#machine;
     const context = { time: this.#model.time, version: this.#model.version };
-    return kvResults.decode(
-      kvResults.encode(this.#machine.apply(commands.decode(commands.encode(command)), context)),
+    return this.#invariants.check(this.#machine, command, context, () =>
+      kvResults.decode(
+        kvResults.encode(this.#machine.apply(commands.decode(commands.encode(command)), context)),
+      ),
     );
   }
 
@@ -444,8 +448,7 @@ export class QueueRun {
     const timeOf = (found: KvResult | undefined): number | null =>
       found?.kind === 'expiry' && found.at !== null ? Math.max(Number(found.at), model.time) : null;
     deepStrictEqual(timeOf(next), model.due, 'the due time differs');
-    const suspectDue = model.in('suspect').length > 0 ? model.nextStart : Infinity;
-    deepStrictEqual(timeOf(suspect) ?? Infinity, suspectDue, 'the due time of suspects differs');
+    deepStrictEqual(timeOf(suspect) ?? Infinity, model.suspectDue, 'the due time of suspects differs');
     const tickAt = this.#machine.nextDeadline(model.version) ?? Infinity;
     ok(model.version < 5 || tickAt <= model.nextChange + MAX_TICK_DELAY_MS, 'no tick will show a change');
     deepStrictEqual(

@@ -144,7 +144,7 @@ export function addJobs(system: Database, command: Addition, run = ''): KvResult
     const until = dedupMs === null ? null : system.time + dedupMs;
     const id = dedupKey === '' ? newId : queue.dedup.claim(dedupKey, newId, until);
     // A holder that would release its key by starting has not started.
-    const holder = id !== newId && replaces && dedupMs === null ? queue.find(id) : null;
+    const holder = id !== newId && /* mark: debounces */ replaces && dedupMs === null ? queue.find(id) : null;
     const replaced = holder?.header.dedupEndsAtStart ? holder : null;
     if (id !== newId && replaced?.header.dedupKey !== dedupKey) return { member: id, score: 0, value: null };
     const header = {

@@ -30,10 +30,10 @@ const deadjobs = defineCommand({
       return { work: ids.length * WRITE_WORK.zset + bytes / BYTES_PER_WORK, temporaryBytes: bytes };
     }),
   run({ system }, { name, ids, how }) {
-    const queue = new StoredQueue(system, name);
+    const { deadLetters } = new StoredQueue(system, name);
     // Ids sort in the order in which the jobs were put. Sort the ids, so that requeued jobs get their concurrency slots in that order
     // too.
-    const found = ids.toSorted().filter((id) => queue.removeDead(id, how === 'revive'));
+    const found = ids.toSorted().filter((id) => deadLetters[how](id));
     return { kind: 'integer', value: found.length };
   },
 });
@@ -50,7 +50,7 @@ const changejob = defineCommand({
   run({ system }, { name, id, how }) {
     const queue = new StoredQueue(system, name);
     const found = liveJob(queue, id);
-    if (found === null) return how === 'retry' && queue.removeDead(id, true) ? YES : NO;
+    if (found === null) return how === 'retry' && queue.deadLetters.revive(id) ? YES : NO;
     // Until version 5, a job whose lease had expired counted as running.
     const isRunning = system.version < 5 ? found.job.token !== 0 : found.state === 'running';
     if (how === 'cancel' && !isRunning) queue.cancel(found.job);
@@ -144,10 +144,10 @@ const deletequeue = defineCommand({
     const queue = new StoredQueue(system, name);
     const parts = (Object.keys(QUEUE_PARTS) as QueuePart[]).map((part) => queue.part(part));
     if (parts.every(({ size }) => size === 0)) return NO;
-    // Callers that await a result, and running jobs, observe these collections. They must be woken although both may be absent.
-    for (const part of ['progress', 'cancelling'] as const) queue.part(part).set('', '');
+    // Callers that await a result observe this collection, and removing an absent collection would not wake them.
+    queue.part('progress').set('', '');
     if (queue.part('timetable').size > 0) restartSweep(system);
-    for (const part of parts) part.clear();
+    for (const part of /* mark: deleted-parts */ parts) part.clear();
     setAlarm(system, name, Number.POSITIVE_INFINITY);
     return YES;
   },

@@ -229,7 +229,7 @@ const jobevents = defineQuery({
   run({ system }, { name, after, count }) {
     const { history } = new StoredQueue(system, name);
     const events = history.eventsAfter(after, Math.min(count, MAX_JOBS_PER_ENTRY));
-    return json({ last: history.lastSequence, events } satisfies JobEventPage);
+    return json({ last: history.lastSequence, since: history.eventsSince, events } satisfies JobEventPage);
   },
 });
 
@@ -349,8 +349,6 @@ const jobs = defineQuery({
   run({ system, time }, { name, after, dead }) {
     const queue = new StoredQueue(system, name);
     const suspects = queue.part('suspects').size;
-    const suspectDue =
-      suspects === 0 || queue.nextStart === PARKED ? null : /* mark: suspect-due */ queue.nextStart;
     return {
       kind: 'results',
       results: [
@@ -358,7 +356,7 @@ const jobs = defineQuery({
         { kind: 'integer', value: queue.jobs.size + suspects },
         { kind: 'integer', value: queue.part('dead').size },
         deadJobsAfter(system, queue, after, dead),
-        { kind: 'expiry', at: suspectDue, time },
+        { kind: 'expiry', at: queue.suspectDue, time },
       ],
     };
   },

@@ -16,6 +16,8 @@ const MAX_OUTCOME_BYTES = 64 * 1024 * 1024;
 const MAX_EVICTED_BY_OUTCOME = 1_000;
 const MAX_EVENTS = 10_000;
 const MAX_EVENT_REASON_BYTES = 200;
+/** Sequence numbers start at 1. The field of number 0 holds {@link QueueHistory.eventsSince}. */
+const SINCE_FIELD = expiryText(0);
 
 /** The counters of a queue expire one to two days after its last job, so that a queue which is no longer used takes no memory. */
 const DAY_MS = 86_400_000;
@@ -71,6 +73,17 @@ export class QueueHistory {
     return last === undefined ? 0 : Number(expiryIn(last[0], 0));
   }
 
+  /** Identifies this series of sequence numbers, so that a reader notices a deletion of the queue even before its first event. */
+  get eventsSince(): number | undefined {
+    const text = this.#events.text(SINCE_FIELD);
+    return text === undefined ? undefined : Number(text);
+  }
+
+  /** Sets {@link eventsSince}, unless it is set. */
+  beginEvents(): void {
+    if (this.eventsSince === undefined) this.#events.set(SINCE_FIELD, String(this.#time));
+  }
+
   addEvent(type: JobEventView['type'], { id, attempt }: JobRecord, reason: string): void {
     const sequence = this.lastSequence + 1;
     // A slice would keep the whole reason in memory, so copy the characters.
@@ -80,16 +93,17 @@ export class QueueHistory {
         expiryText(sequence),
         packedText(JOB_EVENT_TYPES.indexOf(type), id, attempt, this.#time, shortReason),
       );
-      events.delete(expiryText(sequence - MAX_EVENTS));
+      if (sequence > MAX_EVENTS) events.delete(expiryText(sequence - MAX_EVENTS));
     });
   }
 
   /** Removes all events but the last, from which the sequence numbers continue. */
   trimEvents(): void {
-    const member = expiryText(this.lastSequence);
-    const last = this.#events.text(member);
+    const retained = [SINCE_FIELD, expiryText(this.lastSequence)].map(
+      (field) => [field, this.#events.text(field)] as const,
+    );
     this.#events.clear();
-    if (last !== undefined) this.#events.set(member, last);
+    for (const [field, text] of retained) if (text !== undefined) this.#events.set(field, text);
   }
 
   eventsAfter(sequence: number, count: number): JobEventView[] {

@@ -42,7 +42,7 @@ export function tickQueues(system: Database): void {
     const alarm = firstAlarm(system);
     if (alarm === null || alarm.at > system.time) return;
     const queue = new StoredQueue(system, alarm.name);
-    left -= queue.trimDead(left);
+    left -= queue.deadLetters.trim(left);
     setNextAlarm(system, queue);
   }
 }

@@ -104,7 +104,10 @@ const failjob = defineCommand({
   run: ({ system, time }, command) =>
     ifHeld(system, command, (queue, job) => {
       const { delay, reason } = command;
-      queue.setNotes(job.id, withError(queue.notesOf(job.id), { attempt: job.attempt, time, reason }));
+      queue.setNotes(
+        job.id,
+        withError(/* mark: earlier-errors */ queue.notesOf(job.id), { attempt: job.attempt, time, reason }),
+      );
       queue.retry(job, delay, reason);
     }),
 });

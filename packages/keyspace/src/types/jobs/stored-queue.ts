@@ -4,10 +4,11 @@ import { coarseExpiry } from '../../operation/system/coarse-expiry.ts';
 import { RunLog } from '../schedules/run-log.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { ALARM_STEP_MS, alarmOf, setAlarm } from './alarms.ts';
+import { DeadLetters } from './dead-letters.ts';
 import { DedupKeys } from './dedup-keys.ts';
 import { type JobNotes, notesIn, notesText } from './job-notes.ts';
 import { MAX_JOBS_PER_ENTRY } from './job-options.ts';
-import { createdAt, deadIn, deadText, type JobHeader, type JobRecord, jobIn, jobText } from './job-record.ts';
+import { createdAt, type JobHeader, type JobRecord, jobIn, jobText } from './job-record.ts';
 import { KeyRates } from './key-rates.ts';
 import { KeySlots } from './key-slots.ts';
 import { QueueHistory } from './queue-history.ts';
@@ -83,6 +84,10 @@ export class StoredQueue {
     return new DedupKeys(this.part('dedup'), this.part('started'));
   }
 
+  get deadLetters(): DeadLetters {
+    return new DeadLetters(this);
+  }
+
   get settings(): Settings {
     this.#settings ??= readSettings(this.part('settings'));
     return this.#settings;
@@ -91,11 +96,12 @@ export class StoredQueue {
   /** Stores the settings. Returns false if they are unchanged. */
   configure(settings: Settings): boolean {
     const before = this.settings;
+    if (settings.recordsEvents && this.#system.version >= 5) this.history.beginEvents();
     if (!writeSettings(this.part('settings'), before, settings)) return false;
     if (before.recordsEvents && !settings.recordsEvents) this.history.trimEvents();
     if (settings.rateLimit === 0) this.part('rate').clear();
     this.#settings = settings;
-    this.wakeAt(this.#nextTrim);
+    this.wakeAt(this.deadLetters.nextTrim);
     return true;
   }
 
@@ -109,6 +115,16 @@ export class StoredQueue {
   get nextStart(): number {
     const { isPaused, pausedUntil } = this.settings;
     return isPaused || this.freeSlots === 0 ? PARKED : Math.max(pausedUntil, this.rate.blockedUntil ?? 0);
+  }
+
+  /**
+   * The earliest time at which a worker should ask for a job in `suspects`; null if there is none, or if only a write can allow it. While the
+   * queue's concurrency is used up, that is the end of the first lease, so that workers still see that a suspect waits for a slot.
+   */
+  get suspectDue(): number | null {
+    if (this.settings.isPaused || this.part('suspects').size === 0) return null;
+    if (this.freeSlots > 0) return /* mark: suspect-due */ this.nextStart;
+    return Math.max(this.settings.pausedUntil, this.part('running').scoredAt(0)?.score ?? 0);
   }
 
   /**
@@ -129,7 +145,7 @@ export class StoredQueue {
   get nextChange(): number {
     const nextIn = (part: StoredPart): number =>
       part.scoredAt(part.countBelow(this.time + 1))?.score ?? PARKED;
-    return Math.min(nextIn(this.jobs), nextIn(this.part('delayed')), this.#nextTrim);
+    return Math.min(nextIn(this.jobs), nextIn(this.part('delayed')), this.deadLetters.nextTrim);
   }
 
   /** Makes sure that the group logs a tick at or soon after the group time `at`. */
@@ -218,7 +234,7 @@ export class StoredQueue {
     this.renew(leased, this.time + leaseMs);
     if (!hasSlot) return leased;
     this.#keyRates.leaveFront(key, job.id);
-    if (this.settings.keyRateLimit > 0) this.#keyRates.charge(key);
+    if (this.settings.keyRateLimit > 0) /* mark: charges-key */ this.#keyRates.charge(key);
     // The per-key concurrency limit may have been raised since the key's jobs were put.
     if (this.settings.keyConcurrency > 1) this.#admitWaiting(key, 0);
     return leased;
@@ -259,7 +275,10 @@ export class StoredQueue {
   /** Ends a lease without counting its attempt. The handler may still be running, so the job keeps its concurrency slot. */
   giveBack(job: JobRecord, delayMs: number): void {
     if (this.endIfCancelled(job)) return;
-    this.enqueue({ ...this.#endLease(job), attempt: job.attempt - 1 }, this.time + delayMs);
+    this.enqueue(
+      { ...this.#endLease(job), attempt: job.attempt - 1 },
+      this.time + /* mark: postponement */ delayMs,
+    );
   }
 
   /**
@@ -341,44 +360,9 @@ export class StoredQueue {
   /** Moves a job to the dead-letter queue. */
   bury(job: JobRecord, reason: string, error: string): void {
     if (this.endIfCancelled(job)) return;
-    const dead = deadText({ ...this.#remove(job), reason, error });
-    this.part('dead').set(job.id, kept(this.time, dead));
+    const dead = { ...this.#remove(job), reason, error };
     this.#record('dead', job, reason);
-    this.trimDead(1);
-    this.wakeAt(this.#nextTrim);
-  }
-
-  /** Removes a dead job, or requeues it with its counts reset. Returns false if there is none, or if another job has its deduplication key. */
-  removeDead(id: string, revives: boolean): boolean {
-    const dead = this.part('dead');
-    const found = dead.scored(id);
-    if (found === undefined) return false;
-    if (revives) {
-      const { header, payload } = deadIn(found.value ?? '');
-      if (header.dedupKey !== '' && this.dedup.claim(header.dedupKey, id, null) !== id) return false;
-      this.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, this.time);
-      this.setNotes(id, { ...this.notesOf(id), errors: [] });
-    } else {
-      this.part('notes').delete(id);
-    }
-    dead.delete(id);
-    return true;
-  }
-
-  /** Removes up to `most` of the dead jobs that the settings no longer retain, oldest first. Returns their number. */
-  trimDead(most: number): number {
-    let removed = 0;
-    for (; removed < most && this.#nextTrim <= this.time; removed++)
-      this.removeDead(this.part('dead').scoredAt(0)?.member ?? '', false);
-    return removed;
-  }
-
-  /** The time from which the oldest dead job is no longer retained, or infinity. */
-  get #nextTrim(): number {
-    const { deadMaxAgeMs, deadMaxJobs } = this.settings;
-    const dead = this.part('dead');
-    if (deadMaxJobs >= 0 && dead.size > deadMaxJobs) return this.time;
-    return deadMaxAgeMs === 0 ? PARKED : (dead.scoredAt(0)?.score ?? PARKED) + deadMaxAgeMs;
+    this.deadLetters.add(job.id, dead);
   }
 
   get #keyRates(): KeyRates {

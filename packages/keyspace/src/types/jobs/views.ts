@@ -54,6 +54,8 @@ export interface JobEventView {
 export interface JobEventPage {
   /** The sequence number of the newest event; 0 if there is none. */
   readonly last: number;
+  /** When the queue first recorded events at state machine version 5. It is absent or different after the queue was deleted. */
+  readonly since?: number | undefined;
   readonly events: readonly JobEventView[];
 }
 
