@@ -120,7 +120,8 @@ export class JobFeatureWorkload extends BaseWorkload implements Workload {
     if (step.op === 'finish') this.#ended(id, 'completed');
     if (step.op === 'bury') this.#ended(id, 'dead');
     if (step.op === 'changejob') this.#ended(id, 'cancelled');
-    if (step.op === 'settle' && step.how === 'again') this.#failed(id, step.reason);
+    if (step.op === 'failjob' || (step.op === 'settle' && step.how === 'again'))
+      this.#failed(id, step.reason);
   }
 
   #added(

@@ -183,12 +183,10 @@ export class JobWorkload extends BaseWorkload implements Workload {
     if (result?.kind === 'jobs') {
       const { jobs } = takenIn(step.op === 'take' ? result : { kind: 'results', results: [result] });
       for (const { id, value } of jobs) this.#leased(id, Number(value));
-    } else if (
-      (step.op === 'settle' || step.op === 'bury') &&
-      result?.kind === 'integer' &&
-      result.value === 1
-    ) {
-      this.#settled(step.id, step.op === 'bury' ? 'dead' : step.how);
+    } else if (result?.kind === 'integer' && result.value === 1) {
+      if (step.op === 'settle') this.#settled(step.id, step.how);
+      if (step.op === 'bury' || step.op === 'failjob')
+        this.#settled(step.id, step.op === 'bury' ? 'dead' : 'again');
     }
   }
 

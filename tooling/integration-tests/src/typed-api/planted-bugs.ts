@@ -125,6 +125,7 @@ export const BUGS: readonly Bug[] = [
     },
     'extensions-queue': {
       what: 'Extensions of job leases wait behind a burst',
+      seed: 4,
       file: 'packages/keyspace/src/machine/client-facts.ts',
       find: "  settle: { renews: { how: 'keep' } },\n",
       replace: '',
@@ -145,6 +146,7 @@ export const BUGS: readonly Bug[] = [
     },
     'close-acknowledges': {
       what: 'A job that the close timeout interrupts is acknowledged',
+      seed: 2,
       marks: { 'interrupted-job': 'lease.done({})' },
       symptom: /unfinished job was acknowledged/,
     },
@@ -208,6 +210,7 @@ export const BUGS: readonly Bug[] = [
     },
     'admitted-job-keeps-its-place': {
       what: "A key's next job is as old as its put, and overtakes other keys",
+      seed: 2,
       file: 'packages/keyspace/src/types/jobs/stored-queue.ts',
       find: 'as JobRecord, { hasSlot: true }), this.time)',
       replace: 'as JobRecord, { hasSlot: true }), createdAt(id))',
