@@ -26,6 +26,8 @@ export interface Shape {
   readonly hasGreedyHolder?: boolean;
   /** True if the nodes measure their memory, so that it can become full. */
   readonly hasMemoryLimit?: boolean;
+  /** True if the applications also postpone, cancel, debounce and limit jobs. */
+  readonly hasQueueControls?: boolean;
   /** Further options of every node. */
   readonly options?: TestNodeConfig['options'];
 }
@@ -108,6 +110,7 @@ export function drawPlan(seed: number): Plan {
     hasGreedyHolder,
     // A greedy holder's nodes report a memory of their own.
     hasMemoryLimit: seed % 8 === 7 && durable > 0 && !hasGreedyHolder,
+    hasQueueControls: seed % 3 === 1,
   };
   const workloads: string[] = [];
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;

@@ -1,19 +1,100 @@
 import type { Bug } from '../mutants/mutant.ts';
 import type { Plan } from './plan.ts';
+import type { PromiseName } from './promises.ts';
 
-/** Runs generated seeds as they are, but skips those whose plan cannot reach the bug. */
-function seedsWith(canReach: (plan: Plan) => boolean): Pick<Bug, 'run' | 'maxSeeds'> {
+/** Runs generated seeds, but skips those whose plan cannot reach the bug. @param changes replaces parts of each plan. */
+function seedsWith(
+  canReach: (plan: Plan) => boolean,
+  changes: Partial<Plan> = {},
+): Pick<Bug, 'run' | 'maxSeeds'> {
   const run = async (seed: number): Promise<string[]> => {
     const [{ drawPlan }, { runPlan }] = [await import('./plan.ts'), await import('./run.ts')];
-    const plan = drawPlan(seed);
+    const plan = { ...drawPlan(seed), ...changes };
     const violation = canReach(plan) ? (await runPlan(plan)).violation : null;
     return violation === null ? [] : [`${violation.promise}: ${violation.text}`];
   };
   return { run, maxSeeds: 1_000 };
 }
 
+/** Bugs in queues, by id: what goes wrong, the promise that it breaks, and the mark with its replacement. */
+const QUEUE_BUGS: Record<string, [what: string, PromiseName, marks: Record<string, string>, seed?: number]> =
+  {
+    'postponed-job-is-due': ['a postponed job runs at once', 'postponing-is-free', { postponement: '0' }],
+    'timed-pause-is-shortened': [
+      'a short pause ends a longer one',
+      'timed-pauses-hold',
+      { 'longest-pause': 'pauseEnd' },
+    ],
+    'cancelled-job-is-retried': [
+      'a cancelled job runs again',
+      'cancelled-jobs-stop',
+      { 'stays-cancelled': 'false' },
+    ],
+    'cancellation-wakes-nobody': [
+      'a handler never learns of a cancellation',
+      'cancelled-jobs-stop',
+      { 'wakes-handlers': "'dead'" },
+    ],
+    'date-ignores-calendar': [
+      'a date is taken for a group time',
+      'jobs-run-at-their-date',
+      { 'job-date': 'at' },
+    ],
+    'debounce-keeps-first-value': ['a debounced put is dropped', 'last-value-runs', { debounces: 'false' }],
+    'refreshes-overlap': [
+      'a job runs beside the started one',
+      'refreshes-never-overlap',
+      { 'waits-for-started': 'false' },
+    ],
+    'job-ids-are-reversed': [
+      'jobIds are in another order',
+      'transactions-name-jobs',
+      { 'job-ids': 'jobIdsOf(result.results, written).reverse()' },
+    ],
+    'queue-has-no-limit': [
+      'a take ignores queueConcurrency',
+      'queue-concurrency-holds',
+      { 'queue-slots': 'count' },
+      12,
+    ],
+    'key-is-not-charged': [
+      'starts do not count against the rate of their key',
+      'keys-keep-their-rate',
+      { 'charges-key': 'undefined' },
+    ],
+    'drain-takes-running-jobs': [
+      'a drain removes running jobs',
+      'drains-empty-queues',
+      { 'drain-spares': 'false' },
+    ],
+    'destroy-keeps-jobs': [
+      'a deleted queue keeps its jobs',
+      'destroyed-queues-are-gone',
+      { 'deleted-parts': 'parts.slice(1)' },
+    ],
+    'dead-jobs-stay': ['a job that dies displaces none', 'dead-jobs-are-trimmed', { 'trims-dead-jobs': '0' }],
+    'errors-are-overwritten': [
+      'a job has only its last error',
+      'jobs-keep-errors',
+      { 'earlier-errors': '{ ...queue.notesOf(job.id), errors: [] }' },
+    ],
+    'idle-counts-stand-still': ['queues set no alarms', 'counts-are-true', { 'sets-no-alarm': '0' }],
+  };
+
 /** Bugs that the whole-product simulation must find. */
 export const BUGS: readonly Bug[] = [
+  ...Object.entries(QUEUE_BUGS).map(([id, [what, promise, marks, seed = 10]]) => ({
+    id,
+    seed,
+    // Without other workloads the group becomes idle, and a run is shorter.
+    ...seedsWith(({ shape }) => shape.machineVersion === null, {
+      workloads: ['queue-controls'],
+      restores: false,
+    }),
+    what,
+    marks,
+    symptom: new RegExp(`^${promise}:`),
+  })),
   {
     id: 'votes-drift',
     seed: 3,

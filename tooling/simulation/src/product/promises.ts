@@ -13,6 +13,22 @@ export const PROMISES = {
   'jobs-keep-limits': 'The keys of a queue keep their order and take turns, and no rate is exceeded.',
   'jobs-keep-options':
     'Priorities, deduplication and time limits hold, and results and events match the jobs.',
+  'postponing-is-free': '`giveBack(delayMs)` postpones a job for that long, without using an attempt.',
+  'timed-pauses-hold': 'No job starts during `pause({ forMs })`, and a shorter pause does not end it.',
+  'cancelled-jobs-stop':
+    'The signal of a running job that is cancelled aborts, and the job does not run again.',
+  'jobs-run-at-their-date':
+    'A job that is put while the clocks are right runs at its `runAt`, even if they were once wrong.',
+  'last-value-runs': 'A debounced job runs with the value of its last put.',
+  'refreshes-never-overlap': 'The next job of a `dedupKey` waits until the started one has ended.',
+  'transactions-name-jobs': "A transaction's `jobIds` are the ids of its jobs, in call order.",
+  'queue-concurrency-holds': 'At most `queueConcurrency` jobs of a queue hold a lease at a time.',
+  'keys-keep-their-rate': 'At most `limit` jobs of a key start within any window of `keyRateLimit`.',
+  'drains-empty-queues': '`drain()` removes all waiting and delayed jobs, and no running one.',
+  'destroyed-queues-are-gone': '`destroy()` removes all jobs of a queue, and ends their leases.',
+  'dead-jobs-are-trimmed': 'The dead jobs beyond the limits of `keepDead` are deleted.',
+  'jobs-keep-errors': 'A job has the errors of its earlier attempts. Only full memory leaves some out.',
+  'counts-are-true': 'A due job and a job whose lease has expired count as waiting, also if nobody writes.',
   'refusals-cost-no-attempt': 'A refusal for lack of memory or of a quorum costs a job no attempt.',
   'full-memory-drains': 'While memory is full, jobs whose transactions free memory still complete.',
   'reserve-is-bounded': 'While memory is full, the state grows by no more than the reserve.',
