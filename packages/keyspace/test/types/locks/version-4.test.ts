@@ -52,7 +52,7 @@ function itemsOf(machine: KvMachine): string[][] {
 
 it('the lock and job operations of version 4 keep their bytes, and lead to the same checkpoint items', () => {
   const machine = new KvMachine();
-  for (const [i, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 200 * i });
+  for (const [i, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 200 * i, version: 4 });
   expect(SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
   expect(LOG.map((each) => hex(kvCommands.encode(each)))).toEqual(SAMPLE.log);
   expect(itemsOf(machine)).toEqual(SAMPLE.items);
