@@ -370,7 +370,8 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   calendarLead(version: number): number | null {
-    return version < 5 ? null : this.leadMs;
+    const hasCalendar = /* mark: has-calendar */ version >= 5;
+    return hasCalendar ? this.leadMs : null;
   }
 
   setCalendarLead(ms: number, { at, version }: KvContext & Pick<ApplyContext, 'version'>): void {

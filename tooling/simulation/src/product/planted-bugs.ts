@@ -142,12 +142,12 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'calendar-stays-ahead',
-    seed: 35,
+    seed: 90,
     ...seedsWith(
       ({ workloads, faults }) => workloads.includes('schedules') && faults.includes('wrong-clock'),
     ),
     what: 'schedules stay ahead after wrong clocks were corrected',
-    marks: { 'logged-lead': 'undefined' },
+    marks: { 'has-calendar': 'false' },
     symptom: /^schedules-follow-clocks:/,
   },
   {

@@ -11,7 +11,7 @@ const LEAD_FIELD = 'lead';
 
 /** Returns the lead in milliseconds, or null if none was ever logged. */
 export function loggedLead({ system }: Database): number | null {
-  const item = /* mark: logged-lead */ contentAt(system, CALENDAR_KEY, 'hash')?.get(LEAD_FIELD);
+  const item = contentAt(system, CALENDAR_KEY, 'hash')?.get(LEAD_FIELD);
   return item === undefined ? null : Number(textOf(item));
 }
 
