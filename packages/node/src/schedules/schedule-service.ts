@@ -20,6 +20,8 @@ const MAX_BATCH_BYTES = 256 * 1024;
 /** A batch is closed when computing its occurrences has taken this long, unless it would be too small to keep up on a busy machine. */
 const MAX_PLANNING_MS = 20;
 const MIN_PLANNED_SCHEDULES = 20;
+/** A smaller batch is closed after this long, because one rare or impossible date can take milliseconds. */
+const MAX_SLOW_PLANNING_MS = 100;
 /** The longest sleep while schedules are stored, because the calendar can jump. */
 const MAX_SLEEP_MS = 1_000;
 /** The pause after a batch that was not full, which also collects the schedules that are being set. */
@@ -30,6 +32,8 @@ const UNREADABLE_DELAY_MS = 600_000;
 const OUT_OF_MEMORY_DELAY_MS = 10_000;
 /** A warning of one kind is logged at most this often, however many schedules it applies to. */
 const WARNING_INTERVAL_MS = 60_000;
+/** The errors that a smaller batch may avoid. */
+const SIZE_REFUSALS: ReadonlySet<string> = new Set(['OUT_OF_MEMORY', 'COMMAND_TOO_LARGE']);
 
 type Batch = Extract<KvCommand, { readonly op: 'fireschedules' }>;
 type Firing = Extract<StoredPlan, { readonly kind: 'fire' }>;
@@ -56,7 +60,7 @@ export class ScheduleService {
   #isBusy = false;
   #isClosed = false;
   #wake: { readonly at: number; readonly timer: Timer } | null = null;
-  /** It shrinks while batches are refused for lack of memory. */
+  /** It shrinks while batches are refused for their size. */
   #batchSchedules = MAX_BATCH_SCHEDULES;
   /** For each kind of warning, the time until which it is held back, and how often it was. */
   readonly #warnings = new Map<string, { readonly until: number; held: number }>();
@@ -120,7 +124,7 @@ export class ScheduleService {
     try {
       result = await this.#deps.execute(batch);
     } catch (error) {
-      if (!(error instanceof SmaltiError) || error.code !== 'OUT_OF_MEMORY') throw error;
+      if (!(error instanceof SmaltiError) || !SIZE_REFUSALS.has(error.code)) throw error;
       return await this.#giveWay(batch, error);
     }
     this.#batchSchedules = Math.min(2 * this.#batchSchedules, MAX_BATCH_SCHEDULES);
@@ -140,7 +144,7 @@ export class ScheduleService {
     const firings: Batch['firings'][number][] = [];
     const delays: Batch['delays'][number][] = [];
     const plans: Firing[] = [];
-    const end = clock.now() + MAX_PLANNING_MS;
+    const start = clock.now();
     let bytes = 0;
     for (const [place, schedule] of due.entries()) {
       const { name, id, record } = schedule;
@@ -162,7 +166,8 @@ export class ScheduleService {
         plans.push(plan);
         bytes += schedule.bytes;
       }
-      if (place >= MIN_PLANNED_SCHEDULES && clock.now() > end) break;
+      if (clock.now() - start > (place < MIN_PLANNED_SCHEDULES ? MAX_SLOW_PLANNING_MS : MAX_PLANNING_MS))
+        break;
     }
     return { batch: { op: 'fireschedules', leadMs, moves, firings, delays, bytes }, plans };
   }

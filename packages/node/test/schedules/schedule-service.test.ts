@@ -17,6 +17,10 @@ class Leader {
   readonly service: ScheduleService;
   isLeader = true;
   reserveBytes = Number.POSITIVE_INFINITY;
+  maxCommandBytes = Number.POSITIVE_INFINITY;
+  /** The time that planning one firing takes, and the sum of those times. */
+  planningMs = 0;
+  #plannedMs = 0;
   timers = 0;
   aheadMs = 0;
 
@@ -29,19 +33,26 @@ class Leader {
       execute: async (command) => {
         if ((demandsOf(command).reserve?.bytes ?? 0) > this.reserveBytes)
           throw new SmaltiError('OUT_OF_MEMORY', 'full');
-        this.batches.push(command);
         const { commands } = this.machine;
-        return this.machine.apply(commands.decode(commands.encode(command)), { time: this.time });
+        const bytes = commands.encode(command);
+        if (bytes.length > this.maxCommandBytes) throw new SmaltiError('COMMAND_TOO_LARGE', 'too large');
+        this.batches.push(command);
+        return this.machine.apply(commands.decode(bytes), { time: this.time });
       },
       clock: {
-        now: () => clock.now(),
+        now: () => clock.now() + this.#plannedMs,
         wallNow: () => clock.wallNow(),
         setTimer: (ms, fire) => {
           this.timers++;
           return clock.setTimer(ms, fire);
         },
       },
-      random,
+      random: {
+        bytes: (count) => {
+          this.#plannedMs += this.planningMs;
+          return random.bytes(count);
+        },
+      },
       logger: { ...silentLogger, warn: (text) => void this.warnings.push(text) },
     });
   }
@@ -55,7 +66,7 @@ class Leader {
     return (JSON.parse(result.kind === 'value' ? `${result.value}` : '') as QueueView).waiting;
   }
 
-  set(ids: readonly string[], spec: object, payload = ''): void {
+  set(ids: readonly string[], spec: object, payload = '', name = 'q'): void {
     const shared = {
       spec: JSON.stringify(spec),
       skipAfterMs: null,
@@ -64,7 +75,7 @@ class Leader {
       payload,
     };
     this.machine.apply(
-      { op: 'setschedules', name: 'q', schedules: ids.map((id) => ({ id, ...shared })) },
+      { op: 'setschedules', name, schedules: ids.map((id) => ({ id, ...shared })) },
       { time: this.time },
     );
   }
@@ -142,6 +153,45 @@ describe('the service of stored schedules', () => {
     await leader.pass(0.5);
     expect(leader.waiting).toBe(101);
   });
+
+  it.each([
+    [2, 21],
+    [40, 3],
+  ])('closes a batch early if planning takes %i ms for each schedule', async (planningMs, largest) => {
+    const leader = new Leader();
+    leader.planningMs = planningMs;
+    leader.set(idsOf(50), AT_1);
+    await leader.pass(1);
+    const sizes = leader.batches.map((batch) => (batch.op === 'fireschedules' ? batch.firings.length : 0));
+    expect([leader.waiting, Math.max(...sizes)]).toEqual([50, largest]);
+  });
+
+  it('sends smaller batches if maxCommandBytes is low', async () => {
+    const leader = new Leader();
+    leader.maxCommandBytes = 1_024;
+    leader.set(idsOf(300), AT_1);
+    await leader.pass(1);
+    expect([leader.waiting, leader.warnings]).toEqual([300, []]);
+  });
+
+  it.each([
+    [1_000, false],
+    [1_001, true],
+  ])(
+    'forgets the %i schedules of a deleted queue, by a sweep over all queues: %s',
+    async (count, isSwept) => {
+      const leader = new Leader();
+      leader.set(['kept'], AT_1);
+      leader.set(idsOf(count).slice(1), AT_1, '', 'deleted');
+      leader.set(['last'], AT_1, '', 'deleted');
+      await leader.pass(0.1);
+      leader.batches.length = 0;
+      leader.machine.apply({ op: 'deletequeue', name: 'deleted' }, { time: leader.time });
+      await leader.pass(0.1);
+      const { due } = leader.machine.dueSchedules(Number.POSITIVE_INFINITY, 5);
+      expect([due.map(({ id }) => id), leader.batches.length > 0]).toEqual([['kept'], isSwept]);
+    },
+  );
 
   it('brings all schedules back after clocks that were a year ahead, also across a change of leader', async () => {
     const leader = new Leader();

@@ -5,7 +5,7 @@ import { type KvResult, NO, YES } from '../../operation/result.ts';
 import { needs } from '../../operation/touches.ts';
 import type { Content } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { restartSweep } from '../schedules/due-index.ts';
+import { removeFromIndex } from '../schedules/due-index.ts';
 import { setAlarm } from './alarms.ts';
 import { milliseconds, NAME_TOO_LONG } from './fields.ts';
 import { MAX_JOBS_PER_ENTRY, MAX_MOVED_BYTES } from './job-options.ts';
@@ -146,7 +146,7 @@ const deletequeue = defineCommand({
     if (parts.every(({ size }) => size === 0)) return NO;
     // Callers that await a result observe this collection, and removing an absent collection would not wake them.
     queue.part('progress').set('', '');
-    if (queue.part('timetable').size > 0) restartSweep(system);
+    removeFromIndex(system, name);
     for (const part of /* mark: deleted-parts */ parts) part.clear();
     setAlarm(system, name, Number.POSITIVE_INFINITY);
     return YES;

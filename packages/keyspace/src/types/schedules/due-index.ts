@@ -6,14 +6,14 @@ import { textOf } from '../../storage/values/item.ts';
 import { PackedReader, packedText } from '../jobs/packed-text.ts';
 import { StoredPart } from '../jobs/stored-part.ts';
 import { kept } from '../sorted-sets/member.ts';
-import type { DueSchedule, StoredScheduleRecord } from './views.ts';
+import { type DueSchedule, MAX_SCHEDULES_PER_ENTRY, type StoredScheduleRecord } from './views.ts';
 
 /*
  * One sorted set orders the stored schedules of all queues by the calendar time at which the leader must look at them. That is a schedule's next
  * occurrence, unless the occurrence has yet to be computed, or its firing was put off.
  *
  * After the calendar has moved back, the next occurrences may lie far ahead. So whenever the lead has changed, a sweep passes over the whole
- * set, a few members in each entry, and makes those due that may need a correction. It also removes the members of deleted queues.
+ * set, a few members in each entry, and makes those due that may need a correction. It also removes the members of large deleted queues.
  */
 
 const INDEX_KEY = '#schedules';
@@ -84,9 +84,14 @@ export function sweep(system: Database): void {
   storeSweep(system, members[SWEPT_BY_ENTRY]?.[0] ?? null);
 }
 
-/** Starts a sweep from the first member. */
-export function restartSweep(system: Database): void {
-  storeSweep(system, '');
+/**
+ * Removes the schedules of a queue that is about to be deleted. If they are too many for one entry, it starts a sweep instead, which reads the
+ * schedules of all queues.
+ */
+export function removeFromIndex(system: Database, name: string): void {
+  const { size, content } = new StoredPart(system, 'timetable', name);
+  if (size > MAX_SCHEDULES_PER_ENTRY) storeSweep(system, '');
+  else for (const [id] of content?.walk() ?? []) setDue(system, name, id, null);
 }
 
 /** Returns the member at which the sweep continues; null if none is needed. */
