@@ -14,6 +14,8 @@ import type { Spec } from './types.ts';
 export const PILED_UP_RUNS = 3;
 /** During a deploy, an older declaration is superseded for a short time without a warning. */
 const MAX_SUPERSEDED_MS = 120_000;
+/** Overlaps and piled-up runs that come and go are one condition, until they have been absent for this long. */
+const CALM_MS = 600_000;
 
 /** Describes the occurrences of a firing that got no job of their own. `count` must be at least 1. */
 export function missedText({ at, missed }: FiringPlan, count: number): string {
@@ -54,6 +56,9 @@ export class ScheduleWarnings {
   #firing: { readonly plan: FiringPlan; readonly isReported: boolean } | null = null;
   #warnedLeadMs = 0;
   #pileLimit = PILED_UP_RUNS;
+  /** The group times of the last firings that found piled-up runs, and an overlap. */
+  #piledAt = Number.NEGATIVE_INFINITY;
+  #overlappedAt = Number.NEGATIVE_INFINITY;
   #isOverlapping = false;
   #lacksVersion = false;
   /** The group time since which a newer declaration applies. It is infinite once that was logged. */
@@ -100,13 +105,16 @@ export class ScheduleWarnings {
     const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
     const missed = isReported ? (fired?.missed ?? 0) : expected;
     if (missed > 0) this.#warn(missedText(plan, missed));
-    if (fired !== undefined) this.#fired(fired);
+    if (fired !== undefined) this.#fired(fired, time);
   }
 
-  #fired({ overlapped, unfinished }: Fired): void {
-    if (overlapped > 0 && !this.#isOverlapping) this.#warn(overlapText(this.#spec.overlap));
-    this.#isOverlapping = overlapped > 0;
-    if (unfinished < PILED_UP_RUNS) this.#pileLimit = PILED_UP_RUNS;
+  #fired({ overlapped, unfinished }: Fired, time: number): void {
+    if (overlapped > 0) {
+      if (!this.#isOverlapping) this.#warn(overlapText(this.#spec.overlap));
+      [this.#isOverlapping, this.#overlappedAt] = [true, time];
+    } else if (time - this.#overlappedAt >= CALM_MS) this.#isOverlapping = false;
+    if (unfinished >= PILED_UP_RUNS) this.#piledAt = time;
+    else if (time - this.#piledAt >= CALM_MS) this.#pileLimit = PILED_UP_RUNS;
     if (unfinished < this.#pileLimit || this.#spec.overlap !== 'queue') return;
     this.#pileLimit = 10 * unfinished;
     this.#warn(pileUpText(unfinished));
