@@ -179,6 +179,16 @@ it('a recursive type that was renamed is compared by its structure', () => {
   expect(breaksBetween(module('Tree', 'string'), module('Forest', 'number'))).toHaveLength(1);
 });
 
+it('a promise may gain optional properties, but no required one, which a mock would lack', () => {
+  const module = (result: string, declared = '') =>
+    Surface.of(new Map([['m', `export { run }; declare function run(): ${result}; ${declared}`]]));
+  const breaksOf = (heritage: string) =>
+    breaksBetween(module('Promise<void>'), module('Running', `interface Running extends ${heritage}`));
+  expect(breaksOf('Promise<void> { ready?: boolean }')).toEqual([]);
+  expect(breaksOf('Promise<void> { ready: boolean }')).toHaveLength(1);
+  expect(breaksOf('Promise<string> { ready?: boolean }')).toHaveLength(1);
+});
+
 /** The interfaces that authors of plugins and platforms implement. */
 const CONTRACTS = [
   'Clock',

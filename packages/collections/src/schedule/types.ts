@@ -31,8 +31,11 @@ export interface ScheduleOptions extends TimingOptions, JobOptions, Pick<WorkOpt
 
 /** The promise of `schedule`, which resolves when this process has stopped running the schedule. */
 export interface RunningSchedule extends Promise<void> {
-  /** Resolves when the group holds this declaration, or a newer one. It rejects if the call fails or is stopped before that. */
-  readonly stored: Promise<void>;
+  /**
+   * Resolves when the group holds this declaration, or a newer one. It rejects if the call fails or is stopped before that. `schedule` always
+   * sets it. It is optional so that a mock or a subclass can return a plain promise.
+   */
+  readonly stored?: Promise<void>;
 }
 
 /** The value of a declared schedule's job. */

@@ -1,5 +1,5 @@
-import { beforeAll, describe, expect, it } from 'vitest';
-import type { RecentRun, ScheduleInfo } from '../../src/index.ts';
+import { beforeAll, describe, expect, expectTypeOf, it } from 'vitest';
+import type { RecentRun, RunningSchedule, ScheduleInfo } from '../../src/index.ts';
 import { type Process, pause, warningsOf } from '../locks/lock-bench.ts';
 import { allOf } from '../typed/support.ts';
 import { Group, HOUR_MS, loadCron, MIDNIGHT, MINUTE_MS, QUEUE } from './group.ts';
@@ -10,6 +10,10 @@ const minuteOf = (date: Date | null): number => (Number(date) - MIDNIGHT) / MINU
 
 async function infoOf(group: Group, { collections }: Process): Promise<ScheduleInfo> {
   return (await group.sim.complete(allOf(collections.schedules())))[0] as ScheduleInfo;
+}
+
+function untilStored(group: Group, { stored }: RunningSchedule): Promise<void> {
+  return group.sim.complete(stored ?? Promise.reject(new Error('the property stored is missing')));
 }
 
 function summaryOf({ outcome, scheduledAt, reason, skipped }: RecentRun): string {
@@ -52,6 +56,21 @@ describe('the option overlap', () => {
     await group.until(7.5);
     expect(starts).toEqual(expected);
   });
+
+  it.each(['skip', 'queue'] as const)(
+    '%s logs one warning while slow runs come and go, and another after a calm time',
+    async (overlap) => {
+      const group = new Group();
+      const process = group.process('a');
+      void process.collections.schedule('report', '* * * * *', { overlap }, async ({ value }) => {
+        if ([1, 6, 11, 26].includes(minuteOf(value.scheduledAt))) await pause(process, 2.4 * MINUTE_MS);
+      });
+      await group.until(25);
+      expect(warningsOf(process).split('\n')).toEqual([expect.stringContaining('overlap')]);
+      await group.until(29);
+      expect(warningsOf(process).split('\n')).toHaveLength(2);
+    },
+  );
 
   it('latest drops a backlog from before, but no run that was requested by hand', async () => {
     const group = new Group();
@@ -143,7 +162,10 @@ describe('the recent runs', () => {
     expect(minuteOf(later[0]?.endedAt ?? null)).toBeCloseTo(12.5);
     stop.abort();
     await group.sim.complete(collections.unschedule('report'));
-    await group.sim.complete(collections.schedule('report', '@daily', () => {}).stored);
+    await untilStored(
+      group,
+      collections.schedule('report', '@daily', () => {}),
+    );
     expect((await infoOf(group, process)).runs).toEqual([]);
   });
 
@@ -195,10 +217,17 @@ describe('the recent runs', () => {
 });
 
 describe('the property stored', () => {
+  it('is not required of a mock or a subclass that was written for release 0.3.0', () => {
+    expectTypeOf<() => Promise<void>>().toExtend<Process['collections']['schedule']>();
+  });
+
   it('resolves when the schedule outlives its process', async () => {
     const group = new Group();
     const process = group.process('a');
-    await group.sim.complete(process.collections.schedule('report', '1 0 * * *', () => {}).stored);
+    await untilStored(
+      group,
+      process.collections.schedule('report', '1 0 * * *', () => {}),
+    );
     process.node.kill();
     await group.until(5);
     group.start('1 0 * * *');
@@ -212,7 +241,10 @@ describe('the property stored', () => {
     group.start('@hourly');
     await group.pass(0.1);
     const process = group.process('a');
-    await group.sim.complete(process.collections.schedule('report', '@daily', () => {}).stored);
+    await untilStored(
+      group,
+      process.collections.schedule('report', '@daily', () => {}),
+    );
     expect((await infoOf(group, process)).expression).toBe('@hourly');
   });
 
@@ -224,7 +256,7 @@ describe('the property stored', () => {
     const group = new Group();
     const running = group.process('a').collections.schedule('report', '@daily', options as never, () => {});
     running.catch(() => {});
-    await expect(group.sim.complete(running.stored)).rejects.toThrow(message);
+    await expect(untilStored(group, running)).rejects.toThrow(message);
     await group.pass(0.1);
     expect(group.log).toEqual([]);
   });

@@ -143,7 +143,7 @@ class Comparison {
         (role.made && then.readonly && !now.readonly) || (role.taken && !then.readonly && now.readonly);
       if (narrower) this.breaks.add(`${where}: is ${now.readonly ? 'readonly now' : 'changed there now'}`);
       this.#shapes(then.of, now.of, role, `${where}[]`);
-    } else if (textOf(then) !== textOf(now)) {
+    } else if (textOf(then) !== textOf(now) && !onlyAddsOptions(fresh, then)) {
       this.breaks.add(`${where}: is ${textOf(now)} now, and was ${textOf(then)}`);
     }
   }
@@ -256,4 +256,10 @@ function isNothing(text: string): boolean {
 /** Returns true if a program can discriminate this member of a union. */
 function isTold(shape: Shape, key: string): boolean {
   return isLiteral(key) || (shape.kind !== 'text' && key.startsWith('{ '));
+}
+
+/** Returns true if `shape` extends only `base`, and only by optional members. Each of the two types is then assignable to the other. */
+function onlyAddsOptions(shape: ObjectShape | null, base: Shape): boolean {
+  if (shape === null || shape.bases.map(textOf).join() !== textOf(base)) return false;
+  return [...shape.members.values()].every(({ optional }) => optional);
 }
