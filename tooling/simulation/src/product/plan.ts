@@ -110,7 +110,8 @@ export function drawPlan(seed: number): Plan {
     hasGreedyHolder,
     // A greedy holder's nodes report a memory of their own.
     hasMemoryLimit: seed % 8 === 7 && durable > 0 && !hasGreedyHolder,
-    hasQueueControls: seed % 3 === 1,
+    // The many processes of the largest shapes would only lengthen the backlog.
+    hasQueueControls: seed % 3 === 1 && ephemeral < 4,
   };
   const workloads: string[] = [];
   const excludes = (a: string, b: string) => WORKLOADS.get(a)?.excludes?.includes(b) === true;

@@ -115,7 +115,8 @@ export const workload: Workload = {
         if (cluster.maxClockErrorMs < GRACE_MS / 2)
           for (const schedule of isStored ? ['tick', 'stored'] : ['tick'])
             await world.demand('one-job-per-occurrence', 60_000, () => missingIn(schedule, end));
-        await world.demand('one-job-per-occurrence', 60_000, () => {
+        // The runs that were requested by hand take a period each, one after another.
+        await world.demand('one-job-per-occurrence', 60_000 + requested.size * PERIOD_MS, () => {
           const lost = [...requested].find((id) => !ran.has(id));
           return lost === undefined ? null : `the run ${lost} was requested by hand, but has not run`;
         });
