@@ -66,6 +66,20 @@ it("each attempt runs in a span below the producer's, with its baggage, also aft
   ]);
 });
 
+it('a span is an error if its handler returns after the time limit, or after it has failed its job', async () => {
+  await using cluster = await testCluster({ nodes: 1 });
+  const queue = cluster.node('n1').queue('mails', { telemetry: api, attempts: 1, timeLimitMs: 100 });
+  void queue.work((job) =>
+    job.value === 'slow' ? cluster.sleep(200) : job.retry(0, { error: new RangeError('no') }),
+  );
+  await queue.putAll(['slow', 'failed']);
+  await cluster.advance(1_000);
+  expect(exporter.getFinishedSpans().map(({ attributes }) => attributes['error.type'])).toEqual([
+    'TIMEOUT',
+    'RangeError',
+  ]);
+});
+
 it('a context that is too large keeps its parent, and a queue needs the whole module', async () => {
   await using cluster = await testCluster({ nodes: 1 });
   const queue = cluster.node('n1').queue('mails', { telemetry: api });

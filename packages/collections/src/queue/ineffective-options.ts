@@ -44,6 +44,10 @@ const INEFFECTIVE = {
   timeLimitMs: 'timeLimitMs has no effect on a job from take(); use work(), or enforce the limit yourself',
   backoff:
     'job.retry() without a delay retries at once, and ignores backoff; pass the delay, or throw in work()',
+  negativeRetry:
+    'retryMs returned a negative number, which retries at once; to end a job without a retry, throw UnrecoverableError',
+  keepResultMs:
+    "the result of a job is dropped, because the job was put without keepResultMs; the option of the worker's queue does not apply, so set it for the producer",
   result: 'the result of a job is dropped, because the job was put without keepResultMs',
   limit: 'a limit is null, which leaves the stored limit as it is; pass false to remove the limit',
 };

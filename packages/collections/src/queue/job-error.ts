@@ -39,7 +39,10 @@ const NO_QUORUM_CODES: readonly ErrorCode[] = ['OFFLINE', 'OVERTAKEN', 'UNKNOWN_
 /** Describes any thrown value. It never throws, even for a revoked proxy, a throwing getter or a circular cause. */
 export function failureOf(thrown: unknown): Failure {
   const error = describe(thrown, 1, { left: MAX_NESTED_ERRORS });
-  const reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
+  let reason = isError(thrown) ? attempt(() => String(thrown), error.message) : error.message;
+  // Node.js reports a failed connection with an `AggregateError` that has no message of its own.
+  const inner = error.message === '' ? (error.errors?.[0] ?? error.cause) : undefined;
+  if (inner !== undefined) reason += `: ${inner.message}`;
   // Check the name too, to recognize errors that were created by another copy of this package.
   const isUnrecoverable =
     error.name === 'UnrecoverableError' || attempt(() => thrown instanceof UnrecoverableError, false);

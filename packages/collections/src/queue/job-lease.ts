@@ -39,6 +39,8 @@ export class JobLease {
   readonly id: string;
   /** The options that apply to this job. */
   readonly terms: JobTerms;
+  /** Why the attempt has failed, once {@link fail} was called. */
+  failure: Failure | undefined;
   readonly #shutdown: Shutdown;
   readonly #cancellations: Cancellations;
   readonly #takenAt: number;
@@ -195,6 +197,7 @@ export class JobLease {
   /** Retries the job after `delayMs`, or moves it to the dead-letter queue if that was its last attempt. A refusal costs no attempt. */
   fail(delayMs: number, failure: Failure, options: CallOptions): Promise<void> {
     const { refusal } = failure;
+    this.failure ??= failure;
     if (refusal !== undefined && /* mark: refusal-is-free */ !this.isEnded) {
       const back = this.command('back', Math.max(delayMs, noteRefusal(this.at, refusal, this.#takenAt)));
       return this.#settle(() => this.#send(back, options));
@@ -299,7 +302,9 @@ export class JobLease {
   }
 
   #refuse(): SmaltiError {
-    this.#refusal ??= this.#notMine('its lease expired, and another worker may have it');
+    this.#refusal ??= this.#notMine(
+      'either its lease expired, and another worker may have it, or its queue was deleted',
+    );
     this.#lose(this.#refusal);
     this.#settled();
     return this.#refusal;

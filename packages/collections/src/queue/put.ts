@@ -52,6 +52,8 @@ export interface PutDefaults {
 const EXCLUDED = { runAt: ['delayMs'], debounceMs: ['delayMs', 'runAt', 'dedupUntil'] } as const;
 /** A smaller `runAt` would be before 1973, so it is probably in seconds, or a delay. */
 const MIN_RUN_AT_MS = 1e11;
+/** A greater `runAt` would be after the year 5000, so it is probably in microseconds. */
+const MAX_RUN_AT_MS = 1e14;
 const ISO_DATE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i;
 
 const SHARED_KEY_EFFECTS = {
@@ -131,14 +133,19 @@ export function putCommand<V>(
 }
 
 function runAtOf(where: string, given: Date | number | string): number {
-  const ms =
-    typeof given === 'string' && ISO_DATE.test(given.trim()) ? Date.parse(given.trim()) : Number(given);
+  const text = typeof given === 'string' ? given.trim() : '';
+  const ms = ISO_DATE.test(text) ? parseDate(text) : Number(given);
   const isDate = typeof given === 'object' && !Array.isArray(given);
-  if (ms >= (isDate ? Number.NEGATIVE_INFINITY : MIN_RUN_AT_MS) && ms <= Number.MAX_SAFE_INTEGER)
-    return Math.max(0, Math.ceil(ms));
+  if ((isDate || ms >= MIN_RUN_AT_MS) && ms <= MAX_RUN_AT_MS) return Math.max(0, Math.ceil(ms));
   const expected =
-    'a valid Date, milliseconds since 1970, or a text with a time zone such as 2027-01-31T09:00:00Z; for a delay, use delayMs';
+    'a valid Date, milliseconds since 1970, or an existing date with a time zone such as 2027-01-31T09:00:00Z; for a delay, use delayMs';
   throw badOption(where, 'runAt', given, expected);
+}
+
+/** `Date.parse` would turn 31 April into 1 May. */
+function parseDate(text: string): number {
+  const day = text.slice(0, 10);
+  return new Date(day).toJSON()?.startsWith(day) ? Date.parse(text) : Number.NaN;
 }
 
 function keysOf<V>(

@@ -4,7 +4,8 @@ import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
 import { warnOnce } from '../typed/warnings.ts';
 import type { Job } from './job.ts';
-import { failureOf } from './job-error.ts';
+import { type Failure, failureOf } from './job-error.ts';
+import type { JobLease } from './job-lease.ts';
 
 /** The headers of a trace context, such as `traceparent`. */
 export type TraceContext = Readonly<Record<string, string>>;
@@ -73,7 +74,7 @@ export class JobTracing {
   }
 
   /** Runs an attempt in a span whose parent is the producer's. Like all spans of Smalti, it contains no keys or values. */
-  during(job: Job<unknown>, run: () => unknown): unknown {
+  during(job: Job<unknown>, lease: JobLease, run: () => unknown): unknown {
     const { ROOT_CONTEXT, propagation, trace } = this.#api;
     const queue = toText(this.#at.key);
     const attributes = {
@@ -84,23 +85,25 @@ export class JobTracing {
       'smalti.attempt': job.attempt,
     };
     const parent = propagation.extract(ROOT_CONTEXT, job.traceContext);
+    const inSpan = async (span: JobSpan): Promise<unknown> => {
+      let failure: Failure | undefined;
+      try {
+        const result = await run();
+        failure = lease.failure ?? (lease.lostReason === undefined ? undefined : failureOf(lease.lostReason));
+        return result;
+      } catch (thrown) {
+        failure = failureOf(thrown);
+        throw thrown;
+      } finally {
+        if (failure !== undefined) {
+          span.setAttribute('error.type', String(failure.error?.code ?? failure.error?.name ?? 'Error'));
+          span.setStatus({ code: FAILED });
+        }
+        span.end();
+      }
+    };
     return trace
       .getTracer('smalti')
-      .startActiveSpan(`process ${queue}`, { kind: CONSUMER, attributes }, parent, (span) => {
-        const fail = (thrown: unknown): void => {
-          span.setAttribute('error.type', failureOf(thrown).error?.name ?? 'Error');
-          span.setStatus({ code: FAILED });
-          span.end();
-        };
-        try {
-          // The handler's own result is returned, because a time limit measures a synchronous handler when it returns.
-          const result = run();
-          Promise.resolve(result).then(() => span.end(), fail);
-          return result;
-        } catch (thrown) {
-          fail(thrown);
-          throw thrown;
-        }
-      });
+      .startActiveSpan(`process ${queue}`, { kind: CONSUMER, attributes }, parent, inSpan);
   }
 }

@@ -126,8 +126,7 @@ export class WorkQueue<V, R = unknown> {
     checkFunction(this.#at.where, 'the handler', work);
     const read = this.#at.options(options, WORK_OPTIONS);
     const { terms, extras, backoff, tracing } = this.#defaults;
-    const checked = withValidation(this.#at, this.#values, read.validate, work);
-    const handler: Work<V> = tracing === null ? checked : (job) => tracing.during(job, () => checked(job));
+    const handler = withValidation(this.#at, this.#values, read.validate, work);
     if (read.retryMs === undefined) warnOfCappedBackoff(this.#at, backoff, extras.backoff, terms);
     else if (backoff !== undefined) warnOfIneffective(this.#at, 'retryMs');
     await withSignal([read.signal, this.#workers.shutdown.closing], (signal) => {
@@ -135,6 +134,7 @@ export class WorkQueue<V, R = unknown> {
         ...read,
         signal,
         defaults: extras,
+        tracing,
       }).run();
     });
   }

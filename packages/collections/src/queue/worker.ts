@@ -1,19 +1,23 @@
 import { type OptionNames, SmaltiError } from '@smalti/core';
-import { effectiveTerms, type JobBackoff, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
+import { effectiveTerms, type JobExtras, NO_TERMS } from '@smalti/keyspace/wire';
+import type { Schema } from '../typed/keyspace-client.ts';
 import { badOption, wholeNumber } from '../typed/options.ts';
 import { isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { aborting, firstOf, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
+import { warnOfIneffective } from './ineffective-options.ts';
 import { Job } from './job.ts';
 import { failureOf, isInterruption } from './job-error.ts';
 import type { JobLease } from './job-lease.ts';
-import { DEFAULT_BACKOFF, MAX_COUNT } from './options.ts';
+import { MAX_COUNT } from './options.ts';
 import type { ResultWaiters } from './result-waiters.ts';
+import { retryDelayMs } from './retry-delay.ts';
 import { QUEUE_LIMITS, type QueueLimits, sendUntilApplied, settingsCommands } from './settings.ts';
 import { RETRY_MS, type Taker } from './taker.ts';
 import { withinTimeLimit } from './time-limit.ts';
+import type { JobTracing } from './tracing.ts';
 
 /** The options of a worker. If queue limits are given, the worker stores them in the group before it takes its first job. */
 export interface WorkOptions extends QueueLimits {
@@ -32,10 +36,13 @@ export interface WorkOptions extends QueueLimits {
    */
   readonly onTimeLimit?: 'wait' | 'abandon';
   /**
-   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`, and `job.value` is the
-   * schema's output. By default such a job runs, and a warning is logged. `false` skips the check.
+   * With `true`, an attempt fails before its handler runs if the job's value does not match the queue's `schema`. By default such a job
+   * runs, and a warning is logged. `false` skips the check.
+   *
+   * A job holds what the producer's schema has returned. If that schema transforms its input, pass a schema of the stored value here;
+   * `job.value` is then the output of this one.
    */
-  readonly validate?: boolean;
+  readonly validate?: boolean | Schema<unknown>;
 }
 
 export const WORK_OPTIONS: OptionNames<WorkOptions> = {
@@ -49,9 +56,6 @@ export const WORK_OPTIONS: OptionNames<WorkOptions> = {
 
 /** Handles one job. What it returns is the job's result. */
 export type Work<V> = (job: Job<V>) => unknown;
-
-/** A longer delay from `retryMs`, such as Infinity, is capped at this value, a century. */
-const MAX_DELAY_MS = 100 * 365 * 86_400_000;
 
 /** The state that all queues and workers of a process share. */
 export class ProcessWorkers {
@@ -80,6 +84,7 @@ export class Worker<V> {
   readonly #retryMs: WorkOptions['retryMs'];
   readonly #abandonsHandlers: boolean;
   readonly #defaults: JobExtras;
+  readonly #tracing: JobTracing | null;
   readonly #limits: ReturnType<typeof settingsCommands>;
   readonly #stop: AbortSignal;
   readonly #jobEnded = new Notifier();
@@ -94,7 +99,11 @@ export class Worker<V> {
     values: Values<V>,
     process: ProcessWorkers,
     handler: Work<V>,
-    options: WorkOptions & { readonly signal: AbortSignal; readonly defaults: JobExtras },
+    options: WorkOptions & {
+      readonly signal: AbortSignal;
+      readonly defaults: JobExtras;
+      readonly tracing: JobTracing | null;
+    },
   ) {
     this.#taker = taker;
     this.#values = values;
@@ -107,6 +116,7 @@ export class Worker<V> {
       throw badOption(taker.at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
     this.#abandonsHandlers = onTimeLimit === 'abandon';
     this.#defaults = options.defaults;
+    this.#tracing = options.tracing;
     this.#limits = settingsCommands(taker.at, options);
     this.#stop = options.signal;
   }
@@ -224,11 +234,14 @@ export class Worker<V> {
   async #attempt(lease: JobLease): Promise<() => Promise<void>> {
     const { timedOut } = this.#process.shutdown;
     const limitMs = lease.job.extras.timeLimitMs || this.#defaults.timeLimitMs;
-    const run = (): unknown => this.#handler(new Job(lease, this.#values));
+    const job = new Job(lease, this.#values);
+    const run = (): unknown => this.#handler(job);
+    const attempt = (): unknown =>
+      limitMs === 0 ? run() : withinTimeLimit(lease, limitMs, run, (ended) => this.#overran(ended, lease));
     try {
-      const result = await (limitMs === 0
-        ? run()
-        : withinTimeLimit(lease, limitMs, run, (ended) => this.#overran(ended, lease)));
+      const result = await (this.#tracing === null ? attempt() : this.#tracing.during(job, lease, attempt));
+      if (result !== undefined && this.#defaults.keepResultMs > 0 && lease.job.extras.keepResultMs === 0)
+        warnOfIneffective(lease.at, 'keepResultMs');
       // A handler that returns after the close timeout may have returned early because of its signal.
       return timedOut.aborted
         ? () => lease.giveBack()
@@ -273,34 +286,11 @@ export class Worker<V> {
       reason,
       error,
     };
-    at.client.logger.warn(`${at.where}: a job has failed`, fields);
-    const backoff = job.extras.backoff ?? (this.#retryMs === undefined ? this.#defaults.backoff : null);
-    const delayMs =
-      backoff === null ? this.#retryDelayMs(job.attempt) : this.#backoffMs(backoff, lease.failures);
+    const what = lease.isEnded
+      ? 'a handler threw after it had ended its job, which changes nothing'
+      : 'a job has failed';
+    at.client.logger.warn(`${at.where}: ${what}`, fields);
+    const delayMs = retryDelayMs(lease, this.#retryMs, this.#defaults.backoff);
     return () => lease.fail(delayMs, failure, {});
-  }
-
-  #backoffMs({ delayMs, maxDelayMs, jitterPercent }: JobBackoff, doublings: number): number {
-    const fullMs = Math.min(delayMs * 2 ** Math.min(doublings, 53), maxDelayMs, MAX_DELAY_MS);
-    if (jitterPercent === 0) return fullMs;
-    const share = (Math.min(jitterPercent, 100) / 100) * this.#taker.at.client.random.next();
-    return Math.ceil(fullMs * (1 - share));
-  }
-
-  #retryDelayMs(attempt: number): number {
-    const backoffMs = this.#backoffMs(DEFAULT_BACKOFF, attempt - 1);
-    let problem: string;
-    try {
-      const ms = typeof this.#retryMs === 'function' ? this.#retryMs(attempt) : (this.#retryMs ?? backoffMs);
-      const isNumeric = typeof ms === 'number' || (typeof ms === 'string' && /\S/.test(ms));
-      if (isNumeric && !Number.isNaN(Number(ms)))
-        return Math.ceil(Math.min(Math.max(0, Number(ms)), MAX_DELAY_MS));
-      problem = `returned ${String(ms)}, which is not a number`;
-    } catch (error) {
-      problem = `threw ${failureOf(error).reason}`;
-    }
-    const { where, client } = this.#taker.at;
-    client.logger.warn(`${where}: retryMs ${problem}, so the job is retried after ${backoffMs} ms`);
-    return backoffMs;
   }
 }

@@ -42,10 +42,17 @@ export class Values<V> {
     return this.#written(this.#checked(result));
   }
 
-  /** Validates a value that was read, and returns the schema's output. It returns a promise only for an asynchronous schema. @throws SmaltiError `BAD_OPTION` */
-  validated(value: V): V | Promise<V> {
+  /**
+   * Validates a value that was read, and returns the schema's output. It returns a promise only for an asynchronous schema.
+   *
+   * @param advice is added to the error message.
+   * @throws SmaltiError `BAD_OPTION`
+   */
+  validated(value: V, advice = ''): V | Promise<V> {
     const result = this.#schema?.['~standard'].validate(value) ?? { value };
-    return result instanceof Promise ? result.then((each) => this.#checked(each)) : this.#checked(result);
+    return result instanceof Promise
+      ? result.then((each) => this.#checked(each, advice))
+      : this.#checked(result, advice);
   }
 
   get hasSchema(): boolean {
@@ -138,13 +145,13 @@ export class Values<V> {
     }
   }
 
-  #checked(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>): V {
+  #checked(result: Awaited<ReturnType<Schema<V>['~standard']['validate']>>, advice = ''): V {
     if (result.issues === undefined) return result.value;
     const texts = result.issues.map(({ message, path = [] }) => {
       const place = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.');
       return place === '' ? message : `${place}: ${message}`;
     });
-    const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}`;
+    const text = `a value for ${this.#where} does not match its schema: ${texts.join('; ')}${advice && `. ${advice}`}`;
     throw bad(text, { issues: result.issues });
   }
 }

@@ -42,6 +42,9 @@ describe('runAt', () => {
     [{ runAt: 1_800_000_000 }, 'milliseconds since 1970'],
     [{ runAt: '2027-01-31 09:00' }, 'with a time zone'],
     [{ runAt: new Date('never') }, 'a valid Date'],
+    [{ runAt: '2030-04-31T09:00:00Z' }, 'an existing date'],
+    [{ runAt: '2030-13-01T09:00:00Z' }, 'an existing date'],
+    [{ runAt: 1.8e15 }, 'milliseconds since 1970'],
     [{ runAt: true }, 'a valid Date'],
     [{ runAt: new Date(), delayMs: 5 }, 'delayMs is 5, but must be omitted if runAt'],
     [{ debounceMs: 5 }, 'given with debounceMs'],
@@ -207,6 +210,18 @@ describe('the limits of a queue', () => {
     expect(bench.log.length).toBeLessThan(20);
   });
 
+  it('report that a retry cannot start a job before the rate of its key allows it', async () => {
+    const { sim, b, queue } = group();
+    const { ids } = await sim.complete(queue.putAll(['a', 'b'], { key: 'one' }));
+    const starts = timedWorker(b, 0, { keyRateLimit: { limit: 1, windowMs: 60_000 } });
+    await sim.runFor(1_000);
+    expect((await sim.complete(queue.retry(ids?.[1] ?? ''))).changed).toBe(false);
+    await sim.complete(queue.configure({ keyRateLimit: false }));
+    expect((await sim.complete(queue.retry(ids?.[1] ?? ''))).changed).toBe(true);
+    await sim.runFor(100);
+    expect(starts).toHaveLength(2);
+  });
+
   it('retain only the newest dead jobs, for a time', async () => {
     const { sim, b, queue } = group();
     const keepDead = { maxJobs: 2, maxAgeMs: 5_000 };
@@ -289,6 +304,40 @@ it('a transaction returns the ids of its jobs, and of the job that a put duplica
   expect([jobs.map((job) => job?.value), jobIds[2]]).toEqual([['a', 'b', 'first', 'c'], id]);
 });
 
+it.each([
+  [
+    'retryMs is negative',
+    {},
+    { retryMs: () => -1 },
+    () => Promise.reject(new Error('no')),
+    'throw UnrecoverableError',
+  ],
+  ['only it has keepResultMs', { keepResultMs: 1_000 }, {}, () => 'result', 'set it for the producer'],
+  [
+    'its handler throws after the acknowledgement',
+    {},
+    {},
+    (job: Job<string>) => job.done().then(() => Promise.reject(new Error('no'))),
+    /^queue mails: a handler threw after it had ended its job, which changes nothing$/,
+  ],
+])('a worker names the cause if %s', async (_, ofQueue, options, handle, warning) => {
+  const { sim, b, queue } = group();
+  await sim.complete(queue.put('job'));
+  void later(queueOf(b, ofQueue).work(handle, options));
+  await sim.runFor(1_000);
+  expect(warningsOf(b)).toMatch(warning);
+});
+
+it('an error without a message is recorded with the first error in it', async () => {
+  const { sim, queue } = group();
+  const { id } = await sim.complete(queue.put('job'));
+  const error = new AggregateError([new Error('connect ECONNREFUSED')]);
+  await sim.complete(queue.take().then((job) => job?.retry(0, { error })));
+  expect((await sim.complete(queue.status(id)))?.errors?.[0]?.reason).toBe(
+    'AggregateError: connect ECONNREFUSED',
+  );
+});
+
 describe('a worker with a schema', () => {
   const check = (value: unknown) =>
     typeof value === 'string' ? { value: value.trim() } : { issues: [{ message: 'expected text' }] };
@@ -296,7 +345,8 @@ describe('a worker with a schema', () => {
   it.each([
     [undefined, [' a ', 7], 'runs although a value for queue mails does not match its schema: expected text'],
     [false, [' a ', 7], ''],
-    [true, ['a'], 'a job has failed'],
+    [true, [' a '], 'a job has failed'],
+    ['a schema', ['a'], 'a job has failed'],
   ])('and validate: %s runs %j', async (validate, expected, warning) => {
     for (const run of [check, async (value: unknown) => check(value)]) {
       const { sim, b, queue } = group();
@@ -304,7 +354,9 @@ describe('a worker with a schema', () => {
       const values: unknown[] = [];
       await sim.complete(queue.putAll([' a ', 7 as never], { attempts: 1 }));
       void later(
-        queueOf(b, { schema }).work((job) => values.push(job.value), { validate: validate as boolean }),
+        queueOf(b, { schema }).work((job) => values.push(job.value), {
+          validate: validate === 'a schema' ? schema : (validate as boolean),
+        }),
       );
       await sim.runFor(1_000);
       expect(values).toEqual(expected);

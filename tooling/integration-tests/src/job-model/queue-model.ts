@@ -209,13 +209,20 @@ export class QueueModel {
     return isCancelling;
   }
 
-  #throttle(job: ModelJob): boolean {
+  /** Returns 0 unless the job has a slot, and the rate of its key is used up. */
+  throttledUntil(job: ModelJob): number {
     const starts = this.keyStarts.filter(({ key, at }) => key === job.key && at > this.time - RATE_WINDOW_MS);
-    if (job.key === '' || this.keyRateLimit === 0 || starts.length < this.keyRateLimit) return false;
+    if (!job.hasSlot || this.keyRateLimit === 0 || starts.length < this.keyRateLimit) return 0;
+    return (starts.at(-this.keyRateLimit)?.at ?? 0) + RATE_WINDOW_MS;
+  }
+
+  #throttle(job: ModelJob): boolean {
+    const until = this.throttledUntil(job);
+    if (until === 0) return false;
     if ((this.fronts.get(job.key) ?? job) !== job) this.#returnToLine(job);
     else {
       this.fronts.set(job.key, job);
-      this.enqueue(job, (starts.at(-this.keyRateLimit)?.at ?? 0) + RATE_WINDOW_MS);
+      this.enqueue(job, until);
     }
     return true;
   }

@@ -319,8 +319,12 @@ export class QueueRun {
     const how = state === 'dead' || random.chance(0.4) ? 'retry' : 'cancel';
     const isDuplicate = state === 'dead' && model.dedup.has(job.dedupKey);
     const isLeased = job.state === 'running' && model.version < 5;
+    const isThrottled = how === 'retry' && state === 'delayed' && model.throttledUntil(job) >= job.at;
     const applies =
-      !isDuplicate && !isLeased && (state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting'));
+      !isDuplicate &&
+      !isLeased &&
+      !isThrottled &&
+      (state === 'delayed' || state === (how === 'retry' ? 'dead' : 'waiting'));
     const isOld = state === 'dead' && random.chance(0.5);
     const result = this.#apply(
       isOld

@@ -38,7 +38,7 @@ const deadjobs = defineCommand({
   },
 });
 
-/** `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready. The result is 1, or 0 for a job in any other state. */
+/** `cancel` removes a waiting or delayed job. `retry` makes a delayed or dead job ready, unless the rate of its key allows no earlier start. The result is 1, or 0 for any other job. */
 const changejob = defineCommand({
   op: 'changejob',
   number: 215,
@@ -54,7 +54,12 @@ const changejob = defineCommand({
     // Until version 5, a job whose lease had expired counted as running.
     const isRunning = system.version < 5 ? found.job.token !== 0 : found.state === 'running';
     if (how === 'cancel' && !isRunning) queue.cancel(found.job);
-    else if (how === 'retry' && found.state === 'delayed') queue.promote(found.job);
+    else if (
+      how === 'retry' &&
+      found.state === 'delayed' &&
+      (queue.throttledUntil(found.job) ?? 0) < found.due
+    )
+      queue.promote(found.job);
     else return NO;
     return YES;
   },

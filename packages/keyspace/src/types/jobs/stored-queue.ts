@@ -240,10 +240,14 @@ export class StoredQueue {
     return leased;
   }
 
+  /** Returns the time until which the rate of its key holds back a job that has a slot; null if it does not. */
+  throttledUntil({ header: { key, hasSlot } }: JobRecord): number | null {
+    return hasSlot && this.settings.keyRateLimit > 0 ? this.#keyRates.blockedUntil(key) : null;
+  }
+
   /** If the rate of a ready job's key is used up, delays the job or returns it to the key's wait queue, and returns true. */
   throttle(job: JobRecord): boolean {
-    const { key, hasSlot } = job.header;
-    const until = hasSlot && this.settings.keyRateLimit > 0 ? this.#keyRates.blockedUntil(key) : null;
+    const [{ key }, until] = [job.header, this.throttledUntil(job)];
     if (until === null) return false;
     if ((this.#keyRates.frontOf(key) ?? job.id) === job.id) {
       this.#keyRates.setFront(key, job.id);
