@@ -178,7 +178,7 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'client-stays-without-leader',
-    seed: 19,
+    seed: 58,
     ...seedsWith(({ shape }) => shape.hasBalancer === true),
     what: 'a client behind a balancer stays on a node without a leader',
     marks: { 'drops-leaderless-node': 'null' },
