@@ -5,7 +5,7 @@ import { badOption, checkFunction } from '../typed/options.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { withSignal } from '../waiting/abort.ts';
 import { Scheduler } from './scheduler.ts';
-import { TIMING_OPTIONS, type Timing, timingOf } from './spec.ts';
+import { TIMING_OPTIONS, type Timing, timingOf, warnOfMisleadingTiming } from './spec.ts';
 import type { ScheduleOptions } from './types.ts';
 
 const SCHEDULE_OPTIONS: OptionNames<ScheduleOptions> = {
@@ -54,6 +54,7 @@ export async function runDeclared(call: ScheduleCall, workers: ProcessWorkers): 
   if (onTimeLimit !== 'wait' && onTimeLimit !== 'abandon')
     throw badOption(at.where, 'onTimeLimit', onTimeLimit, "'wait' or 'abandon'");
   const timing = timingOf(`schedule ${name}`, expression, options);
+  warnOfMisleadingTiming(at, timing.spec);
   const work = call.workerOf(jobOptions);
   const calls = running.get(workers) ?? new Set();
   running.set(workers, calls);

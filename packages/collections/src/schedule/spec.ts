@@ -5,6 +5,7 @@ import { milliseconds } from '../queue/options.ts';
 import { badOption } from '../typed/options.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { toStored } from '../typed/texts.ts';
+import { type Subject, warnOnce } from '../typed/warnings.ts';
 import { Calendar } from './calendar.ts';
 import type { Spec, TimingOptions } from './types.ts';
 
@@ -72,9 +73,26 @@ function calendarOf(where: string, { expression, timeZone }: Spec): Calendar {
   try {
     return new Calendar(expression, timeZone);
   } catch (cause) {
-    const text = `${where}: invalid expression "${expression}" or time zone "${timeZone}": ${(cause as Error).message}`;
+    const { message } = cause as Error;
+    const what = /time zone/i.test(message) ? `time zone "${timeZone}"` : `expression "${expression}"`;
+    const text = `${where}: invalid ${what}: ${message}`;
     throw new SmaltiError('BAD_OPTION', text, { outcome: 'not-applied', cause });
   }
+}
+
+/** Warns of an expression or a time zone that is valid, but probably means something else to its author. */
+export function warnOfMisleadingTiming(at: Subject, { expression, timeZone }: Spec): void {
+  if (/^(?!UTC|UCT|GMT|[CEMW]ET)[a-z]{3}$/i.test(timeZone))
+    warnOnce(at, 'timeZone', () => {
+      const { timeZone: resolved } = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions();
+      return `the time zone "${timeZone}" is ambiguous, and is read as ${resolved}; use an IANA name such as Europe/London`;
+    });
+  if (/\?\s+\S+\s+\d\S*\s*$/.test(expression))
+    warnOnce(
+      at,
+      'weekday',
+      () => `in "${expression}", weekday 1 is Monday, not Sunday as in Quartz; use names such as MON`,
+    );
 }
 
 export function hasCronVersion(client: Backend): boolean {

@@ -25,7 +25,7 @@ import { type Name, toStored, toText } from '../typed/texts.ts';
 import type { Values } from '../typed/values.ts';
 import { planStored } from './plans.ts';
 import { stateOf } from './schedule-state.ts';
-import { CRON_SINCE, hasCronVersion, TIMING_OPTIONS, timingOf } from './spec.ts';
+import { CRON_SINCE, hasCronVersion, TIMING_OPTIONS, timingOf, warnOfMisleadingTiming } from './spec.ts';
 import type {
   SetScheduleOptions,
   StoredScheduleEntry,
@@ -105,7 +105,8 @@ function settingOf<V>(
   const id = storedId(at, givenId);
   const where = whereOf(at, id);
   const options = readOptions(where, given, STORED_OPTIONS);
-  const { text: spec, skipAfterMs } = timingOf(where, expression, options);
+  const { text: spec, skipAfterMs, spec: timing } = timingOf(where, expression, options);
+  warnOfMisleadingTiming(at, timing);
   const terms = jobTermsOf(where, options, defaults.terms);
   const extras = jobExtrasOf(where, options, defaults.extras);
   const withPayload = (payload: string): Setting => {

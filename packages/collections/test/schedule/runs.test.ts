@@ -273,3 +273,33 @@ it("onTimeLimit: 'abandon' lets later occurrences run beside a handler that hang
   await group.until(3.5);
   expect(starts).toEqual([1, 2, 3]);
 });
+
+it('a dead run that is requeued holds back the next occurrence if overlap is skip', async () => {
+  const group = new Group();
+  const [process, starts] = [group.process('a'), [] as number[]];
+  void process.collections.schedule(
+    'report',
+    '* * * * *',
+    { overlap: 'skip', attempts: 1 },
+    async ({ value }) => {
+      if (starts.push(minuteOf(value.scheduledAt)) === 1) throw new Error('no');
+      if (starts.length === 2) await pause(process, 80_000);
+    },
+  );
+  await group.until(1.3);
+  const [{ jobId = '' } = {}] = (await infoOf(group, process)).runs;
+  await group.sim.complete(process.collections.queue(QUEUE).retry(jobId));
+  await group.until(3.5);
+  expect(starts).toEqual([1, 1, 3]);
+});
+
+it.each([
+  ['0 9 * * *', 'BST', 'is read as Asia/Dhaka'],
+  ['0 0 12 ? * 6#3', 'UTC', 'not Sunday as in Quartz'],
+  ['0 0 12 ? * FRI', 'CET', /^$/],
+])('warns of %s in %s only if that is misleading', async (expression, timeZone, warning) => {
+  const group = new Group();
+  const process = group.start(expression, { timeZone });
+  await group.pass(0.1);
+  expect(warningsOf(process)).toMatch(warning);
+});

@@ -156,7 +156,7 @@ describe('a schedule', () => {
     ['2027-01-01T00:00:00', {}, 'a date is not a cron expression'],
     ['0 0 30 2 *', {}, 'no date matches it'],
     ['0 0 0 1 1 * 2030', {}, 'it has 7 fields'],
-    ['@daily', { timeZone: 'Mars/Olympus' }, 'Mars/Olympus'],
+    ['@daily', { timeZone: 'Mars/Olympus' }, 'invalid time zone "Mars/Olympus"'],
     ['@daily', { missed: 'all' }, 'missed is the string all'],
   ])('rejects %s with %j', async (expression, options, message) => {
     await expect(run(three().a, [], expression, options as never)).rejects.toThrow(message);

@@ -1,7 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { type KvCommand, type KvResult, latin1Of, needsVersion } from '@smalti/keyspace';
 import { RANDOM_ID_BYTES, SCHEDULE_QUEUE_PREFIX, shownId } from '@smalti/keyspace/wire';
-import { gatewayOf, guardedHandle, type KvService, percentEncoded } from '@smalti/node/internal';
+import {
+  gatewayOf,
+  guardedHandle,
+  type KvService,
+  percentEncoded,
+  showCommand,
+  storedText,
+} from '@smalti/node/internal';
 import type { JobsChanged } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { askerOf, checkToken } from '../http/admin-token.ts';
@@ -12,7 +19,7 @@ import { timeoutOf } from '../http/query.ts';
 import { type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { cancelCommand, type JobAction, JobChanges, STATES_OF_ACTION } from './job-changes.ts';
 import { queueView } from './listings.ts';
-import { badRequest, idsOf, nameOf, pauseMsOf, stateOf } from './parameters.ts';
+import { badRequest, idsOf, nameOf, notFoundText, pauseMsOf, stateOf } from './parameters.ts';
 
 /** The admin routes that change queues, jobs and schedules. Each needs the admin token, and is recorded in the audit log. */
 export function changeRoutes(service: KvService, token: string | null): Hono<HttpEnv> {
@@ -180,7 +187,8 @@ function storedSchedule(context: Context<HttpEnv>): NamedSchedule {
     id,
     description: `schedule ${percentEncoded(id)} of queue ${percentEncoded(name)}`,
     deletion: { op: 'deleteschedules', name, ids: [id] },
-    absence: () => notFound('schedule', id, `smalti schedules --queue ${percentEncoded(name.slice(0, 100))}`),
+    absence: () =>
+      notFound('schedule', id, showCommand(['smalti', 'schedules', '--queue', storedText(name)])),
   };
 }
 
@@ -220,8 +228,14 @@ function checkQueueExists({ machine }: KvService, name: string): void {
 }
 
 function notFound(kind: 'queue' | 'schedule', name: string, command = `smalti ${kind}s`): HttpError {
-  const text = `${kind} ${percentEncoded(name.slice(0, 100))} not found: ${command} lists the names`;
-  return new HttpError(404, 'NOT_FOUND', text, 'not-applied', null, `no-${kind}`);
+  return new HttpError(
+    404,
+    'NOT_FOUND',
+    notFoundText(kind, name, command),
+    'not-applied',
+    null,
+    `no-${kind}`,
+  );
 }
 
 function jobCount(count: number): string {

@@ -14,11 +14,12 @@ import {
   type Page,
   type PageSource,
   queuePage,
+  queueView,
   schedulePage,
   singleJobPage,
   storedSchedulePage,
 } from './listings.ts';
-import { idsOf, nameOf, stateOf } from './parameters.ts';
+import { idsOf, nameOf, notFoundText, stateOf } from './parameters.ts';
 
 const DEFAULT_ROWS_PER_PAGE = 20;
 const MAX_ROWS_PER_PAGE = 100;
@@ -54,6 +55,10 @@ export function listingRoutes(service: KvService, access: Access, token: string 
         notices.push(
           `The group runs at machine version ${version} until all members are upgraded: ${limitation}.`,
         );
+      // An empty listing would hide a mistyped name.
+      const queue = bytesOf(context, 'queue');
+      if (queue !== null && queueView(machine, queue).bytes === 0)
+        notices.push(notFoundText('queue', queue, 'smalti queues'));
       const workers: PageSource['workers'] = async (queues) => {
         const found = await askForWorkers(
           service,

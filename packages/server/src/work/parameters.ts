@@ -1,5 +1,5 @@
 import { idOf } from '@smalti/keyspace/wire';
-import { checks } from '@smalti/node/internal';
+import { checks, percentEncoded, storedText } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError } from '../http/http-error.ts';
 import { bytesOf } from '../http/query.ts';
@@ -16,6 +16,14 @@ export function nameOf(context: Context<HttpEnv>, parameter: 'queue' | 'schedule
   const name = bytesOf(context, parameter);
   if (name === null) throw badRequest(`the parameter ${parameter} is missing: add ?${parameter}=NAME`);
   return name;
+}
+
+/** Describes a name that does not exist. @param command lists the names. */
+export function notFoundText(kind: 'queue' | 'schedule', name: string, command: string): string {
+  const text = storedText(name.slice(0, 100));
+  const shown = /[\p{C}\uFFFD]/u.test(text) ? percentEncoded(name.slice(0, 100)) : text;
+  const hint = name.includes('+') ? '. In a URL, write a space as %20, because + is not decoded' : '';
+  return `${kind} ${shown} not found: ${command} lists the names${hint}`;
 }
 
 /** Returns the stored form of the comma-separated job ids in `id`; null if the parameter is absent. */

@@ -390,6 +390,8 @@ describe('the changes', () => {
     ['/admin/schedules/run?schedule=typo', 404, 'schedule typo not found'],
     ['/admin/stored-schedules/run?queue=schedule:nightly&schedule=', 400, 'is empty'],
     ['/admin/stored-schedules/delete?queue=mails&schedule=typo', 404, 'smalti schedules --queue mails'],
+    ['/admin/stored-schedules/delete?queue=a%2Fb%20c&schedule=typo', 404, "--queue 'a/b c' lists"],
+    ['/admin/queues/pause?queue=daily+mails', 404, 'write a space as %20'],
     ['/admin/schedules/delete?schedule=typo', 404, 'schedule typo not found'],
   ])('refuse %s', async (path, status, message) => {
     await using work = await new WorkFixture().listen();
@@ -455,4 +457,10 @@ describe('access', () => {
     ).toEqual([403]);
     expect(await statuses(work, LISTINGS, { host, ...ADMIN })).toEqual([200]);
   });
+});
+
+it.each(['jobs', 'stored-schedules'])('/%s has a notice if its queue does not exist', async (route) => {
+  await using work = await new WorkFixture().listen();
+  const { body } = await call(work, `/${route}?queue=typo`);
+  expect(body.notices).toEqual(['queue typo not found: smalti queues lists the names']);
 });

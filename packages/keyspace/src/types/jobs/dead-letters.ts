@@ -1,3 +1,4 @@
+import { runNoteIn } from '../schedules/run-note.ts';
 import { kept } from '../sorted-sets/member.ts';
 import { type DeadRecord, deadIn, deadText } from './job-record.ts';
 import type { StoredPart } from './stored-part.ts';
@@ -44,7 +45,10 @@ export class DeadLetters {
     if (header.dedupKey !== '' && /* mark: revived-key */ queue.dedup.claim(header.dedupKey, id, null) !== id)
       return false;
     queue.enqueue({ id, token: 0, attempt: 0, header: { ...header, lostLeases: 0 }, payload }, queue.time);
-    queue.setNotes(id, { ...queue.notesOf(id), errors: [] });
+    const notes = queue.notesOf(id);
+    queue.setNotes(id, { ...notes, errors: [] });
+    // A run that is requeued counts as requested by hand: it holds back later runs, and is not replaced by them.
+    if (notes.run !== '') queue.runs.added(runNoteIn(notes.run).id, id, true);
     this.#dead.delete(id);
     return true;
   }
