@@ -2,9 +2,11 @@ import { Collections, type KeyspaceClient, type KvMachine, type KvResult } from 
 import type { Clock, Random } from '@smalti/core';
 import type { KvGroup, KvTracer, Member, OpenTelemetryTracer } from '@smalti/node';
 import {
+  broadcastEvents,
   brokerOf,
   CommandTracer,
   gatewayOf,
+  serveSchedules,
   TypedCalls,
   typedTopics,
   workerCountsOf,
@@ -24,6 +26,8 @@ export interface CollectionsPlatform {
 /**
  * Returns the typed API for a group that the program has joined itself with `createNode`. `machine` must be the `KvMachine` that the
  * program joined with. Most programs use `openSmalti` instead.
+ *
+ * Stored schedules fire while the leader is a process that has made this call, so make it on every voter.
  */
 export function openCollections(
   group: KvGroup,
@@ -33,7 +37,10 @@ export function openCollections(
   machine.keepRecentChanges();
   const { tracer } = platform;
   const spans = tracer == null ? null : new CommandTracer(tracer, null, group.status().id);
-  const calls = new TypedCalls(group, gatewayOf({ group, machine, ports: platform }), platform.clock);
+  const node = { group, machine, ports: platform };
+  const calls = new TypedCalls(group, gatewayOf(node), platform.clock);
+  const schedules = serveSchedules(node, { ...platform, logger: toLogger(platform.logger) });
+  if (schedules !== null) void broadcastEvents(group.events(), [schedules]).finally(() => schedules.close());
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }
 

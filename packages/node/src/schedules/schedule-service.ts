@@ -11,8 +11,8 @@ import { type Clock, type Logger, type Random, SmaltiError, type Timer } from '@
 import { type KvCommand, type KvMachine, type KvResult, latin1Of } from '@smalti/keyspace';
 import { type DueSchedule, type Fired, RANDOM_ID_BYTES } from '@smalti/keyspace/wire';
 import type { GroupEvent, Platform } from '@smalti/raft';
-import { gatewayOf, guardedHandle } from '../gateway/index.ts';
-import { type KvHandle, type NodeService, usesKeyspace } from '../service/index.ts';
+import { type GatewayDeps, gatewayOf, guardedHandle } from '../gateway/index.ts';
+import { isKeyspace, type KvGroup, type KvHandle } from '../service/index.ts';
 
 /** One entry handles at most this many schedules, and copies at most this many bytes after its first job. */
 const MAX_BATCH_SCHEDULES = 200;
@@ -80,6 +80,7 @@ export class ScheduleService {
 
   close(): void {
     this.#isClosed = true;
+    this.#deps.machine.onSchedulesSet = null;
     this.#wake?.timer.cancel();
   }
 
@@ -227,13 +228,17 @@ export class ScheduleService {
   }
 }
 
-/** Starts the service for a node whose group exists. Returns null if the node runs a custom machine. */
+/**
+ * Starts the service for a node whose group exists. The caller must pass the group's events to it, and close it. Returns null if the node runs a
+ * custom machine, or already has the service.
+ */
 export function serveSchedules(
-  node: NodeService,
-  { clock, random, logger }: Platform,
+  node: GatewayDeps,
+  { clock, random, logger }: Pick<Platform, 'clock' | 'random' | 'logger'>,
 ): ScheduleService | null {
-  if (!usesKeyspace(node) || node.group === null) return null;
-  const { group, machine } = node;
+  const { machine } = node;
+  const group = node.group as KvGroup | null;
+  if (!isKeyspace(machine) || group === null || machine.onSchedulesSet !== null) return null;
   let handle: KvHandle | undefined;
   return new ScheduleService({
     machine,

@@ -1,4 +1,5 @@
 import { type KvCommand, KvMachine, type KvQuery, type KvResult } from '@smalti/collections';
+import { preloadCron } from '@smalti/collections/cron';
 import type { SmaltiError } from '@smalti/core';
 import { gatewayOf, guardedGroup, TypedCalls } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
@@ -224,4 +225,14 @@ describe('when another voter is out of memory', () => {
     // These writes all overwrite one key, so they fit in memory if each waits for the previous one.
     expect(await ends(times(20, () => calls.execute(set('key 0', value))))).toEqual(times(20, () => 'done'));
   });
+});
+
+it('stored schedules fire in a group that the program has joined itself', async () => {
+  const { sim, leader, member } = await start({ version: 5 });
+  preloadCron();
+  collectionsOf(leader);
+  const digests = collectionsOf(member).queue('digests');
+  await sim.complete(digests.schedules.set('ada', '* * * * * *', 'value'));
+  await sim.runFor(3_500);
+  expect(await sim.complete(digests.size())).toBeGreaterThanOrEqual(3);
 });
