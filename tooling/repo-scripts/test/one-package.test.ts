@@ -78,7 +78,8 @@ it.each(['esm', 'cjs'] as const)(
 it('bundles smalti/client for browsers, with no imports left', () => {
   const program = `import { build } from 'rolldown';
     const { output } = await build({ input: './dist/esm/client.js', platform: 'browser', write: false });
-    console.log(JSON.stringify(output[0].imports));`;
+    const chunks = output.map(({ fileName }) => fileName);
+    console.log(JSON.stringify(output.flatMap(({ imports = [] }) => imports).filter((name) => !chunks.includes(name))));`;
   expect(run(root, '--input-type=module', '-e', program)).toBe('[]');
 });
 

@@ -28,10 +28,10 @@ const RIGHTS: Readonly<Record<string, readonly ('read' | 'write')[]>> = {
   copy: ['read', 'write'],
 };
 /**
- * The system keys of the fencing token counter, the guards (change detectors for watched keys) and the calendar. They hold no data that
- * belongs to a named key.
+ * The system keys of the fencing token counter, the guards (change detectors for watched keys), the calendar, and the indexes of
+ * alarms and stored schedules. No result shows their data.
  */
-const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY];
+const SHARED_SYSTEM_KEYS = ['t', 'w', CALENDAR_KEY, '#alarms', '#schedules', '#schedulesweep'];
 
 function recording(database: Database, uses: Use[], isSystem = false): Database {
   return new Proxy(database, {
@@ -68,7 +68,7 @@ const UNSCOPED = operations.filter(({ op }) => op === 'effects');
 const ROWS = operations.filter((row) => !UNSCOPED.includes(row));
 
 it.each(ROWS)('$op uses only the names that its row declares', (row) => {
-  const drawn = drawOperations(row, 20, [...NAMES, 'k*', '1', '2', '3']).filter(
+  const drawn = drawOperations(row, 20, [...NAMES, 'k*', '1', '2', '3', 'four', 'five', 'nine']).filter(
     (each) => touchesOf(each) !== 'all',
   );
   const uses: Use[] = [];

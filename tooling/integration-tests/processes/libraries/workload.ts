@@ -38,7 +38,8 @@ export class Setup {
   }
 
   nodeRedis(socket: Address) {
-    return this.track(createClient({ socket }), (client) => client.destroy()).connect();
+    // A library may not await its last commands. `destroy` would reject them, and nothing would handle that.
+    return this.track(createClient({ socket }), (client) => client.close()).connect();
   }
 
   async close(): Promise<void> {

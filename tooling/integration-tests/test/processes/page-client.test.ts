@@ -52,7 +52,12 @@ it('a page with a read-only ticket shows a live map through a leader kill, and a
   timeout: 180_000,
 }, async () => {
   const input = fileURLToPath(import.meta.resolve('smalti/client'));
-  const { output } = await build({ input, platform: 'browser', write: false, output: { minify: true } });
+  const { output } = await build({
+    input,
+    platform: 'browser',
+    write: false,
+    output: { minify: true, codeSplitting: false },
+  });
   const [allowed, foreign] = [await serveApplication(output[0].code), await serveApplication(output[0].code)];
   await using cluster = await Cluster.plan({
     flags: ['--allowed-origins', allowed],
