@@ -1,3 +1,4 @@
+import { join, relative } from 'node:path';
 import type { LoadFigures } from '../load/load-task.ts';
 import { Embedded, loadThrough } from '../systems/embedded.ts';
 import type { JobTask } from '../systems/job-load.ts';
@@ -5,7 +6,7 @@ import { programPath, withProgram } from '../systems/program.ts';
 import { type Server, startRedis } from '../systems/server.ts';
 import { ROOT, SmaltiMembers } from '../systems/smalti.ts';
 import { REDIS } from './peers.ts';
-import type { Contender, Measured, Row, Size } from './row.ts';
+import type { Build, Contender, Measured, Row, Size } from './row.ts';
 import { rateOf } from './throughput.ts';
 
 type Tasks = Readonly<Record<string, JobTask>>;
@@ -45,16 +46,20 @@ async function measureAll(
   return measured;
 }
 
-function member(tasks: Tasks): Contender {
+/** @param other another checkout, whose own load program is then run. */
+function member(tasks: Tasks, other?: Build): Contender {
+  const root = other?.root ?? ROOT;
+  const program = join(root, relative(ROOT, programPath(PROGRAM)));
   const measure: Contender['measure'] = async (size) => {
-    const embedded = await Embedded.start([process.execPath, programPath(PROGRAM), 'member'], ROOT);
+    const embedded = await Embedded.start([process.execPath, program, 'member'], root);
     try {
       return await measureAll(tasks, size, false, (task) => embedded.load(task));
     } finally {
       await embedded.close();
     }
   };
-  return { name: 'openSmalti', about: "the worker runs in the leader's process", needs: [], measure };
+  const { name, about } = other ?? { name: 'openSmalti', about: "the worker runs in the leader's process" };
+  return { name, about, needs: [], measure };
 }
 
 /** Measures a worker in a process of its own. */
@@ -69,7 +74,7 @@ function apart<S extends Server>(
     });
 }
 
-export function jobsRow(): Row {
+export function jobsRow([, ...others]: readonly Build[]): Row {
   const client = apart(
     () => SmaltiMembers.start(),
     ({ httpPort }) => ['client', httpPort],
@@ -83,6 +88,7 @@ export function jobsRow(): Row {
     lines: Object.keys(CONCURRENCIES),
     contenders: [
       member(CONCURRENCIES),
+      ...others.map((build) => member(CONCURRENCIES, build)),
       { name: 'connectSmalti', about: 'the worker is a client of the leader', needs: [], measure: client },
       { ...REDIS, name: 'BullMQ on redis', measure: bullmq },
     ],
