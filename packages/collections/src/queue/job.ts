@@ -72,8 +72,8 @@ export class Job<V> {
     this.maxAttempts = lease.terms.attempts;
     this.lostLeases = job.lostLeases;
     this.key = job.key === '' ? undefined : toText(job.key);
-    const run = runNoteIn(notesIn(job.notes).run);
-    this.schedule = run.id === '' ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
+    const run = job.notes ? runNoteIn(notesIn(job.notes).run) : null;
+    this.schedule = !run?.id ? undefined : { id: toText(run.id), scheduledAt: new Date(run.at) };
     this.held = { key: jobsKey(at.key), member: job.id, token: job.token };
     this.#lease = lease;
     this.#values = values;

@@ -22,6 +22,9 @@ export const PRIORITY_STEP = 2 ** 42;
 /** The score in `jobs` of a job that cannot be taken yet, because it is in `delayed` or waits for another job. */
 export const PARKED = Number.POSITIVE_INFINITY;
 
+/** The collections that every state transition reads or changes. */
+const BATCH_PARTS: readonly QueuePart[] = ['progress', 'cancelling', 'notes', 'slots', 'running', 'jobs'];
+
 /**
  * The state transitions of a queue's jobs, which all operations use. An instance serves one operation. The scores of `jobs` order the jobs
  * for taking:
@@ -62,9 +65,8 @@ export class StoredQueue {
 
   /** Runs the state transitions of many jobs. The collections that every transition changes are opened only once for the whole batch. */
   batch(work: () => void): void {
-    this.history.countingOnce(() =>
-      this.jobs.change(() => this.part('running').change(() => this.part('slots').change(work))),
-    );
+    const within = (inner: () => void, part: QueuePart) => () => this.part(part).change(inner);
+    this.history.countingOnce(BATCH_PARTS.reduce(within, work));
   }
 
   get history(): QueueHistory {
