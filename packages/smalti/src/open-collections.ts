@@ -39,7 +39,8 @@ export function openCollections(
   const spans = tracer == null ? null : new CommandTracer(tracer, null, group.status().id);
   const node = { group, machine, ports: platform };
   const calls = new TypedCalls(group, gatewayOf(node), platform.clock);
-  const schedules = serveSchedules(node, { ...platform, logger: toLogger(platform.logger) });
+  const { clock, random, logger } = platform;
+  const schedules = serveSchedules(node, { clock, random, logger: toLogger(logger) });
   if (schedules !== null) void broadcastEvents(group.events(), [schedules]).finally(() => schedules.close());
   return new Collections(clientOf({ group, machine, calls, tracer: spans }, platform));
 }
