@@ -87,6 +87,7 @@ describe('the queue operations of version 5', () => {
     add({ payloads: ['behind'], dedupKeys: ['d'], replaces: true }),
     { op: 'canceljob', name, by: 'id', id: first(3), running: true },
     limits({ pauseMs: 2_000 }),
+    { op: 'configure', name, paused: null, events: true, keyConcurrency: null, rate: null },
   ];
 
   it('keep their bytes, and lead to the same checkpoint items', () => {
@@ -97,7 +98,9 @@ describe('the queue operations of version 5', () => {
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
     expect({ log: LOG.map((each) => hex(kvCommands.encode(each))), items }).toEqual(QUEUES_SAMPLE);
     expect(QUEUES_SAMPLE.log.map((each) => kvCommands.decode(bytesOf(each)))).toEqual(LOG);
-    expect(LOG.filter(({ op }) => op !== 'takejobs').map(needsVersion)).toEqual(many(9, () => 5));
+    expect(LOG.filter(({ op }) => op !== 'takejobs' && op !== 'configure').map(needsVersion)).toEqual(
+      many(9, () => 5),
+    );
   });
 
   it('continue from a stored checkpoint', () => {
