@@ -126,8 +126,9 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'watch-resumes-in-other-history',
-    seed: 296,
-    ...seedsWith(({ workloads, restores }) => workloads.includes('watches') && restores),
+    seed: 34,
+    // Few runs reach this bug. Without other workloads they are short, and stay the same when those workloads change.
+    ...seedsWith(({ restores }) => restores, { workloads: ['watches'] }),
     what: 'a watch resumes after a restore at a position of the old cluster',
     marks: { 'position-is-foreign': 'false' },
     symptom: /^watches-miss-nothing:/,
