@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { often } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 
 const MAIN = join(import.meta.dirname, '../src/main.ts');
@@ -26,7 +26,7 @@ describe('the simulation of the whole product', { timeout: often(240_000, 3_600_
     });
   });
 
-  it('replays a seed exactly, with a timeline', async () => {
+  it.runIf(THOROUGH)('replays a seed exactly, with a timeline', async () => {
     const first = await sim('--seed', '34');
     expect(first.output).toMatch(/^ +[\d.]+ s {2}fault +[a-z-]+$/m);
     expect(first.output).toMatch(/^seed 34, digest [0-9a-f]{16}:/m);

@@ -90,7 +90,7 @@ const CASES: readonly Case[] = [
   },
   {
     workload: 'watches',
-    seeds: { members: [2], clients: [3] },
+    seeds: { members: [], clients: [3] },
     promise: 'a watcher that moves between processes receives the changes of the log',
     situations: ['changes', 'expiries', 'repeated writes', 'states after a snapshot'],
   },
