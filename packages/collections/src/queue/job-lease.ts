@@ -23,7 +23,7 @@ import { hasVersion5 } from './state.ts';
 
 type How = Extract<KvPlainCommand, { readonly op: 'settle' }>['how'];
 
-/** What the leases of one queue share in this process. */
+/** The dependencies that the leases of one queue share in this process. */
 export interface LeaseContext {
   readonly at: StoredKey;
   readonly shutdown: Shutdown;

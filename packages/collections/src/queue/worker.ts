@@ -31,7 +31,7 @@ export interface WorkOptions extends QueueLimits {
    */
   readonly retryMs?: number | ((attempt: number) => number);
   /**
-   * What happens to a handler that ignores `job.signal` after its time limit. With `wait`, the default, it counts against `concurrency` until
+   * The policy for a handler that ignores `job.signal` after its time limit. With `wait`, the default, it counts against `concurrency` until
    * it ends. With `abandon`, the worker stops counting it when its attempt has failed, so any number of such handlers can pile up.
    */
   readonly onTimeLimit?: 'wait' | 'abandon';

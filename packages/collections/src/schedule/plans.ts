@@ -95,7 +95,7 @@ export function planChange(
   return moved === null ? upcoming : (overdue ?? moved);
 }
 
-/** What the leader does with a stored schedule that is due. */
+/** The leader's decision about a stored schedule that is due. */
 export type StoredPlan =
   | { readonly kind: 'move'; readonly next: Occurrence | null; readonly correction: Correction }
   | (FiringPlan & { readonly kind: 'fire'; readonly overlap: Overlap });

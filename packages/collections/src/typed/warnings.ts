@@ -2,7 +2,7 @@ import type { Logger } from '@smalti/core';
 
 /** The maximum number of warnings, per logger, that are logged and remembered. */
 const MAX_WARNINGS = 1_000;
-/** What a template literal or `String` makes of a missing value or of an object. */
+/** Matches the text that a template literal or `String` produces for a missing value or an object. */
 const ACCIDENTAL_TEXT = /\b(?:undefined|null|NaN)\b|\[object \w+\]/;
 
 const warned = new WeakMap<Logger, Set<string>>();

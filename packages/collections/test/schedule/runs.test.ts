@@ -104,7 +104,7 @@ describe('the option overlap', () => {
 });
 
 describe('a run by hand', () => {
-  it.each(['runSchedule', 'put'])('by %s waits for the run under way, on any process', async (how) => {
+  it.each(['runSchedule', 'put'])('by %s waits for the active run, on any process', async (how) => {
     const group = new Group();
     const [a, b, starts] = [group.process('a'), group.process('b'), [] as number[]];
     for (const process of [a, b])

@@ -36,7 +36,7 @@ const TICKET_FRACTION = 1 / 2;
 const MAX_DRY_RUN_WORK = 20_000;
 const DRY_RUN_SPARE_BYTES = 16 * 1024 * 1024;
 
-/** What a command in flight may take from the reserve. */
+/** The bytes that a command in flight may take from the reserve. */
 export interface Draw {
   readonly bytes: number;
   readonly by: 'operation' | 'transaction';

@@ -22,7 +22,7 @@ const SWEEP_KEY = '#schedulesweep';
 const [LEAD_FIELD, CURSOR_FIELD] = ['lead', 'from'];
 const SWEPT_BY_ENTRY = 200;
 
-/** What the leader needs to know about the stored schedules. */
+/** The stored schedules that are due, and the time of the next one. */
 export interface DueSchedules {
   readonly due: readonly DueSchedule[];
   /** The calendar time of the first schedule that is not among `due`; Infinity if there is none. */

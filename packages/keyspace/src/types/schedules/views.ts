@@ -37,7 +37,7 @@ export interface StoredScheduleRecord extends ScheduleRecord {
   readonly changedAt?: number | undefined;
 }
 
-/** What happens to an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
+/** The policy for an occurrence while an earlier run has not ended: it waits, it gets no job, or it replaces the runs that wait. */
 export const OVERLAPS = ['queue', 'skip', 'latest'] as const;
 
 export type Overlap = (typeof OVERLAPS)[number];

@@ -168,7 +168,7 @@ describe('dead jobs', () => {
       for (const { id, token } of jobs) group.apply({ op: 'bury', name, id, token, reason: '', error: '' });
   };
 
-  it('are removed at their age, with their notes, although nobody writes', () => {
+  it('are removed at their age, with their notes, in an idle group', () => {
     const group = new Group();
     kill(group, 2);
     group.advance(30_000);

@@ -38,7 +38,8 @@ export const workload: Workload = {
   create(cluster) {
     const { world, prefix, shape } = cluster;
     const queueOf = <V>({ smalti }: App, name: string) => smalti.queue<V>(prefix + name, PERSISTENT);
-    const hasVersion5 = () => cluster.nodes.some((node) => statusOf(node)?.machineVersion.inForce === 5);
+    const hasVersion5 = () =>
+      cluster.nodes.some((node) => (statusOf(node)?.machineVersion.inForce ?? 0) >= 5);
     const verify = (promise: PromiseName, holds: boolean, text: string) => holds || world.fail(promise, text);
     const starts: { id: string; key: string | undefined; time: number; number: number }[] = [];
     const bans: Ban[] = [];
@@ -234,7 +235,8 @@ export const workload: Workload = {
         checkHistory();
         await checkIdle(queueOf(app, 'idle'));
         // The calendar follows clocks that were corrected within a minute.
-        await world.demand('jobs-run-at-their-date', 60_000, async () => {
+        const settleMs = world.counts.has('fault wrong-clock') ? 60_000 : 0;
+        await world.demand('jobs-run-at-their-date', settleMs, async () => {
           const [queue, runAt] = [queueOf(app, 'dated'), Math.ceil(world.wallNow) + DELAY_MS];
           await queue.drain();
           await queue.put(0, { runAt });
