@@ -1,5 +1,6 @@
 /** The `pnpm bench` command: see docs/benchmarks.md. */
 import { basename, join } from 'node:path';
+import { costTable, meterCosts } from './costs/meter.ts';
 import { type BenchOptions, NoRun, readOptions } from './options.ts';
 import { keepFigures } from './report/figures.ts';
 import { aboutMachine, hasNoDisk } from './report/machine.ts';
@@ -30,12 +31,14 @@ function progress(text: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
 }
 
-function chosen({ only, compare, list }: BenchOptions): Row[] {
-  const other =
-    compare === null
-      ? []
-      : [{ name: `smalti of ${basename(compare)}`, about: `the build in ${compare}`, root: compare }];
-  return allRows([THIS, ...other]).filter(({ name, apart = false }) =>
+function buildsOf({ compare }: BenchOptions): Build[] {
+  if (compare === null) return [THIS];
+  return [THIS, { name: `smalti of ${basename(compare)}`, about: `the build in ${compare}`, root: compare }];
+}
+
+function chosen(options: BenchOptions): Row[] {
+  const { only, list } = options;
+  return allRows(buildsOf(options)).filter(({ name, apart = false }) =>
     only === null ? list || !apart : only.includes(name),
   );
 }
@@ -87,6 +90,15 @@ async function run(options: BenchOptions): Promise<void> {
   if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
 }
 
+async function printCosts(options: BenchOptions): Promise<void> {
+  const { rounds, tiny, compare } = options;
+  print(aboutMachine(new Date()));
+  const readings = await meterCosts(buildsOf(options), rounds, (tiny ? TINY : FULL).share, progress);
+  progress('');
+  print(`\ncosts of one operation${compare === null ? '' : `; the other build is in ${compare}`}`);
+  print(costTable(readings));
+}
+
 // A closed pipe ends the run quietly, because a reader such as `head` closes the pipe when it has read enough.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
@@ -97,6 +109,7 @@ process.once('SIGTERM', () => process.exit(143));
 try {
   const options = readOptions(process.argv.slice(2), NAMES, APART);
   if (options.list) printRows(chosen(options));
+  else if (options.costs) await printCosts(options);
   else await run(options);
 } catch (error) {
   if (!(error instanceof NoRun)) throw error;

@@ -9,6 +9,8 @@ export interface BenchOptions {
   readonly only: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
+  /** If true, the cost meter runs instead of the rows. */
+  readonly costs: boolean;
   /** Another checkout to compare with, or null. */
   readonly compare: string | null;
   readonly tiny: boolean;
@@ -59,13 +61,17 @@ export function readOptions(
       compare = null,
       rounds,
       list = false,
+      costs = false,
       tiny = false,
       write = false,
     } = command.opts<Given>();
     if (write && (compare !== null || tiny)) {
       command.error('error: --write cannot be combined with --compare or --tiny');
     }
-    return { only, compare, rounds, list, tiny, write };
+    if (costs && (write || list || only !== null)) {
+      command.error('error: --costs cannot be combined with --only, --list or --write');
+    }
+    return { only, compare, rounds, list, costs, tiny, write };
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     throw new NoRun(error.exitCode === 0 ? 0 : 2, output);
@@ -90,6 +96,7 @@ function build(rows: readonly string[], apart: readonly string[]): Command {
       'another built checkout, whose Smalti is measured as one more system',
       checkoutOf,
     )
+    .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
     .option('--list', 'list the rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
     .option('--write', 'write the results into docs/benchmarks.md and its chart, row by row')

@@ -17,6 +17,7 @@ test('without arguments everything is measured in five rounds', () => {
     only: null,
     rounds: 5,
     list: false,
+    costs: false,
     compare: null,
     tiny: false,
     write: false,
@@ -33,6 +34,7 @@ test.each([
   [['--rounds', '1.5'], 'it must be a whole number from 1 to 99, such as 5'],
   [['--compare', '/nowhere'], "'/nowhere' is not a checkout of Smalti"],
   [['--write', '--tiny'], '--write cannot be combined'],
+  [['--costs', '--only', 'set'], '--costs cannot be combined'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],
 ])('%j is refused with the valid values', (args, text) => {

@@ -16,7 +16,7 @@ interface Column {
 }
 
 /** Formats a number with three significant digits. */
-function figure(value: number | null | undefined): string {
+export function figure(value: number | null | undefined): string {
   if (value == null) return '';
   if (!Number.isFinite(value)) return '–';
   const digits = value >= 100 ? 0 : value >= 10 ? 1 : value >= 1 ? 2 : 3;
@@ -90,10 +90,17 @@ function cellsOf(result: Result): Cells {
 /** Formats a result for a terminal. */
 export function textTable(result: Result): string {
   const { columns, head, rows } = cellsOf(result);
-  const all = [head, ...rows];
-  const widths = columns.map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
+  return alignedText([head, ...rows], (i) => columns[i]?.figures ?? false);
+}
+
+/** Aligns rows of cells in columns. Columns of figures are right-aligned. */
+export function alignedText(
+  all: readonly (readonly string[])[],
+  isFigures: (column: number) => boolean,
+): string {
+  const widths = (all[0] ?? []).map((_, i) => Math.max(...all.map((row) => row[i]?.length ?? 0)));
   const padded = (cell: string, i: number): string =>
-    columns[i]?.figures ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0);
+    isFigures(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0);
   return all.map((row) => `  ${row.map(padded).join('  ')}`.trimEnd()).join('\n');
 }
 

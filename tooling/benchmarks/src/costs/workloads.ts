@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto';
+import { createRequire } from 'node:module';
+
+/** A Redis request: the command's name and its arguments, as latin1 strings. */
+export type Words = readonly string[];
+
+/** The Redis requests whose cost the meter reports in one line. */
+export interface Workload {
+  readonly name: string;
+  /** The number of operations in one pass at full size. */
+  readonly operations: number;
+  /** Returns the requests that fill an empty state for a pass of `count` operations. They are not measured. */
+  setup(count: number): Words[];
+  /** Returns the requests of the operation with this number, counted from 0. */
+  requests(number: number): Words[];
+}
+
+/** The group time of the first log entry. Times are fixed, so that the counts repeat. */
+export const START_TIME = 1_800_000_000_000;
+const COMMANDS = 4_096;
+const JOBS = 256;
+/** The number of keys, members or jobs that exist before a pass. */
+const EXISTING = 1_000;
+const ACTIVE_JOBS = 100;
+
+function times<T>(count: number, item: (number: number) => T): T[] {
+  return Array.from({ length: count }, (_, number) => item(number));
+}
+
+function hset(key: string): Words {
+  const fields = {
+    name: 'mail',
+    data: '{"to":"ada"}',
+    opts: '{}',
+    time: `${START_TIME}`,
+    delay: '0',
+    runs: '0',
+  };
+  return ['HSET', key, ...Object.entries(fields).flat()];
+}
+
+function zadd(number: number): Words {
+  return ['ZADD', 'scores', `${(number * 7_919) % 100_003}`, `player:${number}`];
+}
+
+function command(
+  name: string,
+  request: (number: number) => Words,
+  setup: Workload['setup'] = () => [],
+): Workload {
+  return { name, operations: COMMANDS, setup, requests: (number) => [request(number)] };
+}
+
+/** Returns the scripts that BullMQ 6 runs to add a job, and to complete one job and take the next. */
+function bullmqJob(): Workload {
+  const loadForBullmq = createRequire(import.meta.resolve('bullmq'));
+  const { pack } = loadForBullmq('msgpackr') as { pack(value: unknown): Buffer };
+  const scripts = loadForBullmq('../cjs/scripts') as Record<string, { content: string }>;
+  const sourceOf = (script: string): string => Buffer.from(scripts[script]?.content ?? '').toString('latin1');
+  const shas = new Map(
+    ['addStandardJob', 'moveToActive', 'moveToFinished'].map((script) => [
+      script,
+      createHash('sha1').update(sourceOf(script), 'latin1').digest('hex'),
+    ]),
+  );
+  const [prefix, now] = ['bull:mail:', `${START_TIME}`];
+  const run = (script: string, names: string, ...args: (string | object)[]): Words => {
+    const keys = names.split(' ').map((name) => prefix + name);
+    const packed = args.map((arg) => (typeof arg === 'string' ? arg : pack(arg).toString('latin1')));
+    return ['EVALSHA', shas.get(script) ?? '', `${keys.length}`, ...keys, ...packed];
+  };
+  const add = run(
+    'addStandardJob',
+    'wait paused meta id completed delayed active events marker',
+    [prefix, '', 'job', START_TIME, null, null, null, null, null, null],
+    '{"to":"ada"}',
+    { removeOnComplete: true, attempts: 0 },
+  );
+  const lock = { token: '0b5c1f0e-7a52-4c1d-9f3e-2d6a8b4c7e19:1', lockDuration: 30_000 };
+  const queues = 'wait active prioritized events stalled limiter delayed paused meta pc';
+  const take = run('moveToActive', `${queues} marker`, prefix, now, lock);
+  const complete = (id: number): Words =>
+    run(
+      'moveToFinished',
+      `${queues} completed ${id} metrics:completed marker`,
+      ...[`${id}`, now, 'returnvalue', 'null', 'completed', '1', prefix],
+      { ...lock, keepJobs: { count: 0 }, attempts: 0, maxMetricsSize: '' },
+      '',
+    );
+  return {
+    name: 'BullMQ job',
+    operations: JOBS,
+    setup: () => [
+      ...[...shas.keys()].map((script) => ['SCRIPT', 'LOAD', sourceOf(script)]),
+      ...times(2 * ACTIVE_JOBS, () => add),
+      ...times(ACTIVE_JOBS, () => take),
+    ],
+    requests: (number) => [add, complete(number + 1)],
+  };
+}
+
+/** Returns all workloads, in the order of the report. */
+export function allWorkloads(): Workload[] {
+  return [
+    command('SET', (number) => ['SET', `key:${number}`, `${number}`.padEnd(112, '.')]),
+    command('HSET, 6 fields', (number) => hset(`job:${number}`)),
+    command(
+      'HINCRBY',
+      (number) => ['HINCRBY', `job:${number % EXISTING}`, 'runs', '1'],
+      () => times(EXISTING, (number) => hset(`job:${number}`)),
+    ),
+    command(
+      'RPOPLPUSH',
+      () => ['RPOPLPUSH', 'waiting', 'active'],
+      (count) => [['LPUSH', 'waiting', ...times(count + EXISTING, String)]],
+    ),
+    command(
+      'ZADD',
+      (number) => zadd(EXISTING + number),
+      () => times(EXISTING, zadd),
+    ),
+    command('XADD', (number) => ['XADD', 'events', '*', 'event', 'completed', 'jobId', `${number}`]),
+    command("EVAL 'return 1'", () => ['EVAL', 'return 1', '0']),
+    bullmqJob(),
+  ];
+}
