@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
+import { patchLua } from './lua-patch.ts';
 import { meterWasm } from './meter-wasm.ts';
 
 /** The generated module. The interpreter is embedded, rather than read from a file, so that a bundler can include it. */
@@ -12,9 +13,9 @@ export const LUA_MODULE_PATH = join(
 
 const dist = dirname(createRequire(import.meta.url).resolve('lua-redis-wasm'));
 
-/** Returns the WebAssembly module of lua-redis-wasm, with fuel metering added. */
+/** Returns the WebAssembly module of lua-redis-wasm, with 64-bit integers and fuel metering added. */
 export function luaBinary(): Uint8Array {
-  return meterWasm(readFileSync(join(dist, 'redis_lua.wasm')));
+  return meterWasm(patchLua(readFileSync(join(dist, 'redis_lua.wasm'))));
 }
 
 /** Returns the source of the generated module. */

@@ -11,7 +11,7 @@ const [LOOP, IF, END, CALL, GLOBAL_GET, GLOBAL_SET, I32_CONST] = [0x03, 0x04, 0x
 const [I32_LT_S, I32_SUB, I32_SHR_U, PREFIX, MEMORY_COPY, MEMORY_FILL] = [0x48, 0x6b, 0x76, 0xfc, 10, 11];
 const [I32, NO_RESULT, MUTABLE, GLOBAL_KIND, MINUS_ONE] = [0x7f, 0x40, 1, 3, 0x7f];
 
-class Reader {
+export class Reader {
   readonly bytes: Uint8Array;
   at = 0;
 
@@ -44,17 +44,17 @@ class Reader {
   }
 }
 
-function leb(value: number): number[] {
+export function leb(value: number): number[] {
   return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...leb(value >>> 7)];
 }
 
-function sized(bytes: Iterable<number>): number[] {
+export function sized(bytes: Iterable<number>): number[] {
   const all = [...bytes];
   return leb(all.length).concat(all);
 }
 
 /** Appends items to a section that is a vector. */
-function extended(section: Uint8Array, items: readonly number[][]): number[] {
+export function extended(section: Uint8Array, items: readonly number[][]): number[] {
   const reader = new Reader(section);
   return [...leb(reader.number() + items.length), ...section.subarray(reader.at), ...items.flat()];
 }
@@ -84,7 +84,7 @@ export function meterWasm(binary: Uint8Array): Uint8Array {
   return Uint8Array.from(metered);
 }
 
-function importedNames(section: Uint8Array): string[] {
+export function importedNames(section: Uint8Array): string[] {
   const reader = new Reader(section);
   return Array.from({ length: reader.number() }, () => {
     reader.sized();
