@@ -32,7 +32,7 @@ export { KvCapture } from './storage/capture.ts';
 export type { Change, Changes } from './storage/changes/changes.ts';
 export { Fifo } from './storage/changes/fifo.ts';
 export { isKeyType, redisEncodingOf } from './storage/data-types.ts';
-export { MAX_HASH } from './storage/scan-order.ts';
+export { MAX_HASH } from './storage/scans/scan-order.ts';
 export { type KvInteger, parseInteger } from './storage/values/integer.ts';
 export { expiryOf, type KvItem, textOf } from './storage/values/item.ts';
 export { Latin1Writer, latin1Of } from './storage/values/latin1-bytes.ts';

@@ -14,7 +14,8 @@ import { kvResults } from '../operation/result-codec.ts';
 import { loggedLead, storeLead } from '../operation/system/calendar.ts';
 import { KvCapture } from '../storage/capture.ts';
 import { CHANGE_LIMITS, type Changes, RECENT_CHANGE_LIMITS } from '../storage/changes/changes.ts';
-import type { ScanPage } from '../storage/scan-order.ts';
+import type { ScanPage } from '../storage/scans/scan-order.ts';
+import type { KvState } from '../storage/state.ts';
 import { queueDeadline, tickQueues } from '../types/jobs/queue-ticks.ts';
 import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
@@ -449,6 +450,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return new KvStream(listKeys(this.#live.at(db).capture(), matches, among));
   }
 
+  /** Returns true if the key holds a hash with a field that will expire. */
+  hasExpiringFields(key: string, db = 0): boolean {
+    return this.#live.at(db).read(key, 'hash', (found) => found?.nextExpiry != null) === true;
+  }
+
   /** Returns a transaction condition that the key, or the given member, still holds its current value. */
   conditionOn(key: string, member?: string, db = 0): KvCondition {
     return conditionOn(key, this.#databases, member, db);
@@ -480,6 +486,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#databases.at(db).scan(from, count);
   }
 
+  /** Returns the reads of a database whose results may differ between replicas. `MemberScans` wraps those of collections. */
+  scansAt(db = 0): Pick<KvState, 'prepareMemberScan' | 'scanMembers' | 'finishMemberScan' | 'randomKey'> {
+    return this.#databases.at(db);
+  }
+
   /**
    * Lets the machine use `bytes` of heap for strings that are overwritten while a snapshot of the state is held. The default is 0. With
    * less heap the machine copies more blocks, which makes V8 run full collections more often. The setting does not affect the state.
@@ -501,6 +512,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     const snapshot = this.createSnapshot();
     fork.installSnapshot(snapshot);
     snapshot.release();
+    for (const [db, state] of this.#databases.numbered) fork.#databases.at(db).borrowScanIndexes(state);
     return /* mark: forked-machine */ fork;
   }
 

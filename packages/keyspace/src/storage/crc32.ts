@@ -8,13 +8,14 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 /** Returns zlib's CRC-32 of the UTF-8 encoding of a latin1 string, as an unsigned 32-bit number. */
 export function crc32(text: string): number {
   let sum = -1;
-  const take = (byte: number): void => {
-    sum = (sum >>> 8) ^ (TABLE[(sum ^ byte) & 0xff] ?? 0);
-  };
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    if (code >= 0x80) take(0xc0 | (code >> 6));
-    take(code < 0x80 ? code : 0x80 | (code & 0x3f));
+    if (code >= 0x80) sum = withByte(sum, 0xc0 | (code >> 6));
+    sum = withByte(sum, code < 0x80 ? code : 0x80 | (code & 0x3f));
   }
   return (sum ^ -1) >>> 0;
+}
+
+function withByte(sum: number, byte: number): number {
+  return (sum >>> 8) ^ (TABLE[(sum ^ byte) & 0xff] as number);
 }

@@ -27,14 +27,5 @@ export function deadlineSet(): DeadlineSet {
   return new OrderedTree<Deadline, undefined>(timeOrder);
 }
 
-/** Maps a hash to the key, or the keys, that have that hash. */
-export type HashMap = OrderedTree<number, string | readonly string[]>;
-
-/** Creates an empty map of hashes. */
-export function hashMap(): HashMap {
-  return new OrderedTree<number, string | readonly string[]>(hashOrder);
-}
-
 // Numbers and bigints compare exactly.
 const timeOrder = orderBy<Deadline>((a, b) => a.at < b.at || (a.at === b.at && a.key < b.key));
-const hashOrder = orderBy<number>((a, b) => a < b);

@@ -5,7 +5,9 @@ import { isThere, type OpenCollection } from './entries/open-collection.ts';
 import type { Type } from './entries/types.ts';
 import { type DeadlineSet, deadlineSet } from './ordered-map.ts';
 import { PackedMap } from './packed/index.ts';
-import { ScanOrder, type ScanPage } from './scan-order.ts';
+import { KeyIndex } from './scans/key-index.ts';
+import { MemberIndexes } from './scans/member-indexes.ts';
+import { type ScanPage, scanPage } from './scans/scan-order.ts';
 import type { KvInteger } from './values/integer.ts';
 import { expiryOf, isLive, type KvItem, textOf } from './values/item.ts';
 
@@ -29,8 +31,6 @@ export function emptyState(): StateContent {
 
 /** The approximate limit on the bytes of keys in one page, because keys can be long. */
 const PAGE_BYTES = 1024 * 1024;
-/** How long the scan index is kept after the last scan, in milliseconds of group time. */
-const SCANS_KEPT_MS = 600_000;
 
 /**
  * One database: its keys, their strings and collections, and their expiries. Data that has expired by group time is hidden at once and
@@ -50,9 +50,15 @@ export class KvState {
   #time = 0;
   /** The state to restore if the current transaction is rolled back. */
   #before: StateContent | null = null;
-  /** The scan index exists only while clients scan, because it is costly to build and slows down adding and removing keys. */
-  #scans: ScanOrder | null = null;
-  #scannedAt = 0;
+  readonly #keyIndex = new KeyIndex({
+    from: (key) => this.#keysFrom(key),
+    has: (key) => this.#isStored(key),
+  });
+  readonly #memberIndexes = new MemberIndexes();
+  /** In a fork, the database whose member indexes it uses; otherwise this database. */
+  #origin: KvState = this;
+  /** True if this fork has scanned members. */
+  #hasScanned = false;
   readonly #onExpired: ((key: string) => void) | undefined;
 
   /** @param onExpired is called when an expired key is removed or overwritten. */
@@ -76,6 +82,8 @@ export class KvState {
   }
 
   #replaced(): void {
+    this.#keyIndex.reset();
+    this.#pruneMemberIndexes();
     this.#wasReplaced = true;
     this.#changes?.replaced();
   }
@@ -123,8 +131,11 @@ export class KvState {
 
   /** Advances group time, and removes up to `most` expired keys and fields, keys first. Returns `most` minus the number removed. */
   moveTo(time: number, most: number): number {
-    if (time > this.#time) this.#time = time;
-    if (this.#scans !== null && this.#time > this.#scannedAt + SCANS_KEPT_MS) this.#scans = null;
+    if (time > this.#time) {
+      this.#time = time;
+      this.#keyIndex.expire(time);
+      this.#memberIndexes.expire(time);
+    }
     let left = most;
     for (; left > 0; left--) {
       const first = this.#deadlines.minKey();
@@ -231,12 +242,14 @@ export class KvState {
     if (before === undefined) {
       // The key may still hold an expired string.
       this.#remove(key);
-      this.#scans?.add(key);
+      this.#keyIndex.add(key);
     } else if (before.at !== null) {
       this.#dropDeadline(before.at, key);
     }
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
     this.#collections.set(key, collection);
+    if (before !== undefined && collection.bytes < before.bytes)
+      this.#memberIndexes.resized(key, collection.bytes);
   }
 
   /** Removes the key. Returns false if it did not exist. */
@@ -253,7 +266,6 @@ export class KvState {
     this.#items = new PackedMap();
     this.#collections = new CollectionStore();
     this.#deadlines = deadlineSet();
-    this.#scans = null;
     this.#replaced();
   }
 
@@ -276,17 +288,56 @@ export class KvState {
 
   /** Adds up to `most` keys to the scan index. Returns true once the index is complete. */
   prepareScan(most: number): boolean {
-    this.#scans ??= new ScanOrder();
-    this.#scannedAt = this.#time;
-    if (!this.#scans.whole) this.#scans.grow((from) => this.#keysFrom(from), most);
-    return this.#scans.whole;
+    return this.#keyIndex.prepare(most, this.#time);
   }
 
   /** Examines `count` keys starting at the hash `from`, or fewer if they are long. Returns none until the index is complete. */
   scan(from: number, count: number): ScanPage {
-    if (this.#scans?.whole !== true) return { keys: [], next: from };
-    const { keys, next } = this.#scans.page(from, count, PAGE_BYTES);
-    return { keys: keys.filter((key) => this.has(key)), next };
+    const entries = this.#keyIndex.entries(from);
+    return entries === null
+      ? { keys: [], next: from }
+      : scanPage(entries, count, PAGE_BYTES, (key) => this.has(key));
+  }
+
+  /** Indexes up to `most` members of the collection at the key. Returns true once its scan index is up to date. */
+  prepareMemberScan(key: string, most: number): boolean {
+    this.#hasScanned = true;
+    return this.#origin.#memberIndexes.prepare(this, key, most);
+  }
+
+  /** Like {@link scan}, for the members of a collection. The page can contain expired fields. */
+  scanMembers(key: string, from: number, count: number, maxBytes: number): ScanPage {
+    return this.#origin.#memberIndexes.page(this, key, from, count, maxBytes);
+  }
+
+  /** Lets the database drop the index of a collection whose scan has ended. */
+  finishMemberScan(key: string): void {
+    this.#origin.#memberIndexes.finish(key);
+  }
+
+  /** Lets this state, a new fork of `origin`, use the scan indexes of `origin`. They then outlive the fork. */
+  borrowScanIndexes(origin: KvState): void {
+    this.#origin = origin.#origin;
+    this.#keyIndex.borrow(origin.#keyIndex);
+  }
+
+  /** Drops the indexes of data that the origin no longer has, or that only this fork had. */
+  #pruneMemberIndexes(): void {
+    if (this.#origin === this || this.#hasScanned) this.#origin.#memberIndexes.prune(this.#origin);
+  }
+
+  /** Returns the key that `chance`, from 0 to below 1, selects; null if there are no keys. All keys are about equally likely. */
+  randomKey(chance: number): string | null {
+    if (this.size === 0) return null;
+    const strings = this.#items.size;
+    const place = chance * (strings + this.#collections.size);
+    const start =
+      place < strings
+        ? this.#items.keyNear(place / strings)
+        : this.#collections.keyAt(Math.floor(place) - strings);
+    for (const from of [start ?? null, null])
+      for (const key of this.#keysFrom(from)) if (this.has(key)) return key;
+    return null;
   }
 
   /** Returns a copy of the content in O(1), unaffected by later changes. Writes are slower until the copy's strings are released. */
@@ -310,6 +361,7 @@ export class KvState {
   /** Begins a transaction. Its changes are kept and published only if {@link end} commits them. */
   begin(): void {
     this.#before = this.content();
+    this.#keyIndex.begin();
     this.#changes?.hold();
   }
 
@@ -318,6 +370,7 @@ export class KvState {
     if (!counts && this.#before !== null) this.#hold(this.#before);
     this.#before?.items.release();
     this.#before = null;
+    this.#keyIndex.end(counts);
     this.#changes?.release(counts);
   }
 
@@ -326,7 +379,6 @@ export class KvState {
     this.#items = items.clone();
     this.#deadlines = deadlines.clone();
     this.#collections = collections.clone();
-    this.#scans = null;
   }
 
   #removeFields(most: number): number {
@@ -353,7 +405,7 @@ export class KvState {
   #put(key: string, item: KvItem): void {
     const before = this.#items.set(key, item, this.spareHeap);
     if (before === undefined) {
-      if (this.#takeCollection(key) === undefined) this.#scans?.add(key);
+      if (this.#takeCollection(key) === undefined) this.#keyIndex.add(key);
     } else if (before !== null) {
       this.#dropDeadline(before, key);
     }
@@ -367,7 +419,7 @@ export class KvState {
     const collection = before === undefined ? this.#takeCollection(key) : undefined;
     if (before === undefined && collection === undefined) return false;
     if (before != null) this.#dropDeadline(before, key);
-    this.#scans?.remove(key);
+    this.#keyIndex.remove(key);
     if (collection !== undefined) return isThere(collection, this.#time);
     return before == null || before > this.#time;
   }
@@ -382,6 +434,7 @@ export class KvState {
     const found = this.#collections.size === 0 ? undefined : this.#collections.get(key);
     if (found === undefined) return undefined;
     this.#collections.set(key, null);
+    this.#memberIndexes.resized(key, 0);
     if (found.at !== null) this.#dropDeadline(found.at, key);
     return found;
   }

@@ -61,6 +61,11 @@ export class CollectionStore {
     return this.#records.keys(from);
   }
 
+  /** Returns the key at the zero-based `rank`. */
+  keyAt(rank: number): string | undefined {
+    return this.#records.at(rank)?.[0];
+  }
+
   /** Iterates over the collections, starting at `key` or at the first. */
   from(key?: string): IterableIterator<[string, Collection]> {
     return this.#records.entries(key);

@@ -1,5 +1,5 @@
 import type { SnapshotSpan } from '@smalti/core';
-import { leafSpans, OrderedTree, textOrder } from '../tree/index.ts';
+import { KeyDiff, leafSpans, OrderedTree, textOrder } from '../tree/index.ts';
 import type { KvItem } from '../values/item.ts';
 import type { Entries, Entry } from './types.ts';
 
@@ -49,6 +49,11 @@ export class Tree implements Entries {
 
   rank(member: string): number {
     return this.#items.rankOf(member);
+  }
+
+  /** Starts a comparison with the members of another tree; null stands for an empty one. Neither may be written afterwards. */
+  diffFrom(before: Tree | null): KeyDiff {
+    return new KeyDiff(before === null ? null : before.#items, this.#items);
   }
 
   /** Returns the snapshot spans of the entries: see `leafSpans`. */

@@ -148,6 +148,13 @@ export class PackedMap {
     return this.#walk(from, (key) => key);
   }
 
+  /** Returns a key that is about `share` of the way through the map, from 0 to below 1. Every key has some `share`. */
+  keyNear(share: number): string {
+    const place = share * this.#blocks.size;
+    const [from, block] = this.#blocks.at(Math.floor(place)) as [string, Block];
+    return block.size === 0 ? from : block.keyAt(Math.floor((place % 1) * block.size));
+  }
+
   /** Returns a reader of snapshot items that skips the first `skipped`. The map must not be written while the reader is in use. */
   reader(skipped = 0): ItemReader {
     return new ItemReader(this.#allBlocks(), skipped);

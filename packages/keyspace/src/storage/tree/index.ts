@@ -1,4 +1,5 @@
 export { Generation } from './generation.ts';
+export { KEY_BYTES_PER_STEP, KeyDiff } from './key-diff.ts';
 export { leafSpans, leavesOf } from './leaf-spans.ts';
 export { type Order, orderBy, textOrder } from './order.ts';
 export { OrderedTree } from './ordered-tree.ts';

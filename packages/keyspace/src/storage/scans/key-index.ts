@@ -1,0 +1,153 @@
+import { KEY_BYTES_PER_STEP } from '../tree/index.ts';
+import { compareHashed, type Hashed, ScanOrder } from './scan-order.ts';
+
+/** How long the index is kept after the last scan, in milliseconds of group time. */
+const KEPT_MS = 600_000;
+
+/** The keys of a database, including those that have expired and are not removed yet. */
+export interface StoredKeys {
+  /** Iterates in byte order, starting at `key` or at the first. */
+  from(key: string | null): Iterable<string>;
+  has(key: string): boolean;
+}
+
+/** The index of the database from which a fork was made. */
+interface Origin {
+  readonly index: KeyIndex;
+  /** The origin's count of changes when the fork was made. */
+  readonly changes: number;
+  /** The keys that the fork has added since its last scan. */
+  readonly added: Set<string>;
+}
+
+/**
+ * The scan index of a database's keys. It exists only while clients scan, because it is costly to build and slows down adding and removing
+ * keys. It is built incrementally, in key order. A fork indexes only the keys that it adds, and uses the origin's index for the others.
+ */
+export class KeyIndex {
+  readonly #stored: StoredKeys;
+  #order: ScanOrder | null = null;
+  /** The last key that {@link prepare} has indexed. Writes maintain the index only up to this key. */
+  #upTo: string | null = null;
+  #isWhole = false;
+  #usedAt = 0;
+  #changes = 0;
+  #origin: Origin | null = null;
+  /** The keys that the current transaction has added or removed; null if a rollback must drop the index. */
+  #undo: string[] | null = null;
+
+  constructor(stored: StoredKeys) {
+    this.#stored = stored;
+  }
+
+  /** Makes this the index of a new fork of the database that `index` belongs to. */
+  borrow(index: KeyIndex): void {
+    this.#origin = { index, changes: index.#changes, added: new Set() };
+  }
+
+  /** Records that a key was added. */
+  add(key: string): void {
+    this.#changes++;
+    if (this.#origin !== null) this.#origin.added.add(key);
+    else if (this.#reaches(key)) this.#order?.add(key);
+    this.#undo?.push(key);
+  }
+
+  /** Records that a key was removed. */
+  remove(key: string): void {
+    this.#changes++;
+    if (this.#reaches(key)) this.#order?.remove(key);
+    this.#undo?.push(key);
+  }
+
+  /** Records that all keys were replaced. */
+  reset(): void {
+    this.#changes++;
+    this.#drop();
+  }
+
+  /** Records the start of a transaction. */
+  begin(): void {
+    this.#undo = this.#order !== null && this.#origin === null ? [] : null;
+  }
+
+  /** Records the end of a transaction. After a rollback, the keys must have been restored already. */
+  end(isCommitted: boolean): void {
+    const undo = this.#undo;
+    this.#undo = null;
+    if (isCommitted) return;
+    if (undo === null) this.reset();
+    for (const key of undo ?? []) {
+      this.remove(key);
+      if (this.#stored.has(key)) this.add(key);
+    }
+  }
+
+  /** Drops the index if it has not been used for a while. */
+  expire(time: number): void {
+    if (this.#order !== null && time > this.#usedAt + KEPT_MS) this.#drop();
+  }
+
+  /** Indexes up to `most` more keys, or fewer if they are long. Returns true once the index is complete. */
+  prepare(most: number, time: number): boolean {
+    this.#usedAt = time;
+    const origin = this.#validOrigin();
+    if (origin !== null) return origin.index.prepare(most, time);
+    if (this.#isWhole) return true;
+    this.#order ??= new ScanOrder();
+    let left = most;
+    for (const key of this.#stored.from(this.#upTo)) {
+      if (key === this.#upTo) continue;
+      if (left <= 0) return false;
+      left -= 1 + Math.floor(key.length / KEY_BYTES_PER_STEP);
+      this.#upTo = key;
+      this.#order.add(key);
+    }
+    this.#isWhole = true;
+    return true;
+  }
+
+  /** Iterates from the hash `from`, or returns null if the index is not complete. A fork also yields keys that it has removed. */
+  entries(from: number): IterableIterator<Hashed> | null {
+    const origin = this.#validOrigin();
+    if (origin === null) return this.#isWhole ? (this.#order?.entries(from) ?? null) : null;
+    const inherited = origin.index.entries(from);
+    if (inherited === null) return null;
+    this.#order ??= new ScanOrder();
+    for (const key of origin.added) {
+      this.#order.remove(key);
+      this.#order.add(key);
+    }
+    origin.added.clear();
+    return union(inherited, this.#order.entries(from));
+  }
+
+  /** Once the origin has changed, its index may lack keys of the fork, which then needs an index of its own. */
+  #validOrigin(): Origin | null {
+    if (this.#origin !== null && this.#origin.changes !== this.#origin.index.#changes) this.#drop();
+    return this.#origin;
+  }
+
+  #reaches(key: string): boolean {
+    return this.#isWhole || (this.#upTo !== null && key <= this.#upTo);
+  }
+
+  #drop(): void {
+    this.#order = null;
+    this.#upTo = null;
+    this.#isWhole = false;
+    this.#origin = null;
+    this.#undo = null;
+  }
+}
+
+/** Merges two sorted iterators, and yields an entry that is in both only once. */
+function* union(a: Iterator<Hashed>, b: Iterator<Hashed>): IterableIterator<Hashed> {
+  let [first, second] = [a.next(), b.next()];
+  while (first.done !== true || second.done !== true) {
+    const order = first.done ? 1 : second.done ? -1 : compareHashed(first.value, second.value);
+    yield order <= 0 ? first.value : second.value;
+    if (order <= 0) first = a.next();
+    if (order >= 0) second = b.next();
+  }
+}

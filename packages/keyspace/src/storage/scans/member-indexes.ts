@@ -1,0 +1,104 @@
+import type { Collection } from '../entries/collection.ts';
+import { entriesOf } from '../entries/open-collection.ts';
+import { Tree } from '../entries/tree.ts';
+import type { KeyDiff } from '../tree/index.ts';
+import { ScanOrder, type ScanPage, scanPage } from './scan-order.ts';
+
+/** How long an index is kept after its last use, in milliseconds of group time. It keeps overwritten members in memory. */
+const KEPT_MS = 60_000;
+
+/** A database, or a fork of one. */
+export interface ScannedCollections {
+  readonly time: number;
+  collection(key: string): Collection | undefined;
+  freezeOpenCollections(): void;
+}
+
+/** The members of one frozen version of a collection, by hash. */
+class MemberIndex {
+  usedAt = 0;
+  /** The size of the indexed version, as in {@link Collection.bytes}. */
+  bytes = 0;
+  readonly #order = new ScanOrder();
+  #entries: Collection['entries'] | null = null;
+  #tree: Tree | null = null;
+  /** The changes that the index still lacks. */
+  #diff: KeyDiff | null = null;
+
+  /** Moves the index towards this version by up to `most` members. Returns true once the index has exactly its members. */
+  follow(collection: Collection, state: ScannedCollections, most: number): boolean {
+    if (!this.#advance(most)) return false;
+    if (collection.entries === this.#entries) return true;
+    state.freezeOpenCollections();
+    const entries = entriesOf(collection);
+    const tree = entries instanceof Tree ? entries : Tree.from(entries.walk(), {});
+    this.#diff = tree.diffFrom(this.#tree);
+    [this.#entries, this.#tree, this.bytes] = [collection.entries, tree, collection.bytes];
+    return this.#advance(most);
+  }
+
+  page(from: number, count: number, maxBytes: number): ScanPage {
+    return this.#diff === null
+      ? scanPage(this.#order.entries(from), count, maxBytes)
+      : { keys: [], next: from };
+  }
+
+  #advance(most: number): boolean {
+    if (this.#diff?.advance(most, this.#order)) this.#diff = null;
+    return this.#diff === null;
+  }
+}
+
+/**
+ * The scan indexes of a database's collections, which are not part of the replicated state. The database and its forks share them: an index
+ * moves to the version that is scanned by comparing the two trees, so writes do not have to maintain it.
+ */
+export class MemberIndexes {
+  /** The indexes by key, least recently used first. */
+  readonly #indexes = new Map<string, MemberIndex>();
+  /** The key whose scan ended last. */
+  #finished: string | null = null;
+
+  /** Indexes up to `most` more members of the collection that `state` has at the key. Returns true once the index is up to date. */
+  prepare(state: ScannedCollections, key: string, most: number): boolean {
+    const collection = state.collection(key);
+    const index = this.#indexes.get(key) ?? new MemberIndex();
+    this.#indexes.delete(key);
+    if (collection === undefined) return true;
+    if (key === this.#finished) this.#finished = null;
+    this.#indexes.set(key, index);
+    index.usedAt = state.time;
+    return index.follow(collection, state, most);
+  }
+
+  /** Returns members of the version that was prepared last, starting at the hash `from`. Returns none until the index is complete. */
+  page(state: ScannedCollections, key: string, from: number, count: number, maxBytes: number): ScanPage {
+    if (state.collection(key) === undefined) return { keys: [], next: null };
+    return this.#indexes.get(key)?.page(from, count, maxBytes) ?? { keys: [], next: from };
+  }
+
+  /** Records the end of a scan. Other clients may be scanning the key too, so its index stays until the scan of another key ends. */
+  finish(key: string): void {
+    if (this.#finished !== null && this.#finished !== key) this.#indexes.delete(this.#finished);
+    this.#finished = key;
+  }
+
+  /** Drops the key's index if the collection has shrunk to `bytes`, less than half, so that deleting data frees its memory. */
+  resized(key: string, bytes: number): void {
+    if (this.#indexes.size > 0 && 2 * bytes < (this.#indexes.get(key)?.bytes ?? 0)) this.#indexes.delete(key);
+  }
+
+  /** Calls {@link resized} for all indexes, after writes were discarded or the data was replaced. */
+  prune(state: ScannedCollections): void {
+    for (const key of this.#indexes.keys()) this.resized(key, state.collection(key)?.bytes ?? 0);
+  }
+
+  /** Drops the indexes that have not been used for a while. */
+  expire(time: number): void {
+    if (this.#indexes.size === 0) return;
+    for (const [key, { usedAt }] of this.#indexes) {
+      if (time <= usedAt + KEPT_MS) return;
+      this.#indexes.delete(key);
+    }
+  }
+}
