@@ -198,6 +198,11 @@ export class Gateway<Command = KvCommand> {
     return machine.workOf(operation as KvCommand, limits);
   }
 
+  /** True if no caller may grow the state, except by drawing on the reserve. */
+  get isFull(): boolean {
+    return this.#freeBytes(false) === 0;
+  }
+
   /** True if limited callers may not grow the state. */
   get isShortOfMemory(): boolean {
     return this.#freeBytes(true) === 0;

@@ -105,6 +105,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   readonly machine: Machine;
   readonly electionMinMs: number | undefined;
   readonly notifyKeyspaceEvents: string | undefined;
+  readonly sentinelNames: readonly string[] | undefined;
   group: GroupOf<Machine> | null = null;
   readonly scheduler = new NodeScheduler();
   checkpoints: KvService['checkpoints'] = null;
@@ -147,6 +148,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.machine = createMachine(settings) as Machine;
     this.electionMinMs = timing.electionMinMs;
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
+    this.sentinelNames = settings.sentinelNames;
     this.#parts = parts;
     this.ports = parts.ports ?? { clock: nodeClock, random: nodeRandom };
     this.plugins = new NodePlugins(parts.plugins, plugins);

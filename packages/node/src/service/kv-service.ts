@@ -63,6 +63,8 @@ export interface NodeService<Machine = AnyStateMachine> {
   readonly electionMinMs?: number | undefined;
   /** The keyspace notification flags, used unless the group has stored its own. Default: none. */
   readonly notifyKeyspaceEvents?: string | undefined;
+  /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
+  readonly sentinelNames?: readonly string[] | undefined;
   /** The certificate's expiry, and whether clients may connect without TLS; null or absent if there is no certificate. */
   readonly tls?: { readonly until: Date; readonly optional: boolean } | null;
   /** The view of the whole cluster; null or absent if the node provides none. */

@@ -80,6 +80,13 @@ export const texts: Check<readonly string[]> = (value) => {
   throw new RangeError('must be a string or an array of strings');
 };
 
+/** Accepts the names of a Sentinel master, as a list or separated by commas. */
+export const sentinelNames: Check<readonly string[]> = (value) => {
+  const names = texts(value).flatMap((each) => each.split(',').map((name) => name.trim()));
+  if (names.length > 0 && names.every((name) => /^[!-~]{1,256}$/.test(name))) return [...new Set(names)];
+  throw new RangeError('must list names of up to 256 ASCII characters without spaces, such as mymaster');
+};
+
 /** Accepts the origins of web pages, as a list or separated by commas. Returns them in the form that browsers send. */
 export const origins: Check<readonly string[]> = (value) =>
   texts(value)

@@ -403,6 +403,13 @@ export const SETTINGS = {
     defaultText: 'none',
     help: "Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes.",
   },
+  sentinelNames: {
+    flag: 'sentinel-names',
+    option: 'sentinelNames',
+    type: valueType(checks.sentinelNames, 'names', 'string | readonly string[]'),
+    default: ['mymaster'],
+    help: 'The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same.',
+  },
   sync: {
     flag: 'sync',
     type: valueType(checks.oneOf(['auto', 'replay', 'snapshot']), 'way'),

@@ -85,6 +85,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly maxMemoryBytes?: number | null;
   /** The flags of keyspace notifications, as in Redis. Default: none. */
   readonly notifyKeyspaceEvents?: string;
+  /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */
+  readonly sentinelNames?: readonly string[];
   readonly checkpoints: CheckpointSettings;
   readonly sync: SyncChoice;
   readonly plugins?: Plugins;

@@ -9,8 +9,10 @@ import type { ClientLink } from './connection-state.ts';
 
 type Link = Pick<ClientLink, 'localAddress'>;
 
-/** The name under which `SENTINEL MASTERS` lists the cluster. It is the name in Redis's examples, and the default of many clients. */
-export const MASTER_NAME = 'mymaster';
+/** The name in Redis's examples, and the default of many clients. */
+const DEFAULT_NAMES = ['mymaster'];
+/** Events are published for this many of the names that clients have asked for last, besides the configured ones. */
+const MAX_ASKED_NAMES = 32;
 const SWITCH_CHANNEL = '+switch-master';
 
 /** A node as Sentinel clients see it. */
@@ -34,7 +36,6 @@ export interface Topology {
 
 /** A master that this node has reported to a client. */
 interface NamedMaster {
-  readonly name: string;
   readonly node: SentinelNode;
   readonly localHost: string;
 }
@@ -49,6 +50,8 @@ export class Sentinel {
   /** The last known Redis address of each member, so that one late answer does not hide a node. */
   #addresses = new Map<string, string>();
   readonly #named = new Map<string, NamedMaster>();
+  /** The names by which clients have asked for the master, least recently used first. */
+  readonly #askedNames = new Set<string>();
   #watching: AbortController | null = null;
 
   /** @param publish delivers a message to this node's subscribers only. */
@@ -57,28 +60,41 @@ export class Sentinel {
     this.#publish = publish;
   }
 
+  /** The names under which `SENTINEL MASTERS` lists the cluster. */
+  get names(): readonly string[] {
+    return this.#service.sentinelNames ?? DEFAULT_NAMES;
+  }
+
   /**
    * Returns null while this node cannot reach a majority, so that the client asks another node.
-   * @param name the client's name for the master, which the events repeat.
+   * @param name the client's name for the master, which the events repeat; null if it has given none.
    */
-  async topology(name: string, link: Link): Promise<Topology | null> {
+  async topology(name: string | null, link: Link): Promise<Topology | null> {
+    if (name !== null) this.#remember(name);
     const localHost = splitAddress(link.localAddress).host;
     this.#watch();
     await this.#learnAddresses();
     const topology = this.#topology(localHost);
-    if (topology !== null) this.#named.set(topology.master.id, { name, node: topology.master, localHost });
+    if (topology !== null) this.#named.set(topology.master.id, { node: topology.master, localHost });
     return topology;
   }
 
   /** Called for each subscription. A client may ask one node for the master, and expect the events from every node. */
   subscribed(channel: string, link: Link): void {
     if (channel !== SWITCH_CHANNEL) return;
-    const [named] = this.#named.values();
-    this.topology(named?.name ?? MASTER_NAME, link).catch(() => {});
+    this.topology(null, link).catch(() => {});
   }
 
   close(): void {
     this.#watching?.abort();
+  }
+
+  #remember(name: string): void {
+    const asked = this.#askedNames;
+    asked.delete(name);
+    asked.add(name);
+    const [oldest = ''] = asked;
+    if (asked.size > MAX_ASKED_NAMES) asked.delete(oldest);
   }
 
   async #learnAddresses(): Promise<void> {
@@ -124,12 +140,13 @@ export class Sentinel {
       const topology = this.#topology(named.localHost);
       if (topology?.nodes.some((each) => each.id === id)) continue;
       this.#named.delete(id);
-      const lost = `${named.name} ${named.node.host} ${named.node.port}`;
-      this.#publish('+sdown', `master ${lost}`);
-      if (topology === null) continue;
-      const { master } = topology;
-      this.#named.set(master.id, { ...named, node: master });
-      this.#publish(SWITCH_CHANNEL, `${lost} ${master.host} ${master.port}`);
+      const master = topology?.master;
+      if (master !== undefined) this.#named.set(master.id, { ...named, node: master });
+      for (const name of new Set([...this.names, ...this.#askedNames])) {
+        const lost = `${name} ${named.node.host} ${named.node.port}`;
+        this.#publish('+sdown', `master ${lost}`);
+        if (master !== undefined) this.#publish(SWITCH_CHANNEL, `${lost} ${master.host} ${master.port}`);
+      }
     }
   }
 }

@@ -56,7 +56,7 @@ it('the flags write and denyoom of each command follow from the row of its opera
   const commands = [...TABLE.values()].filter(
     ({ flags, inTransaction, name }) =>
       (flags.includes('write') || flags.includes('readonly')) &&
-      inTransaction !== 'never' &&
+      inTransaction === undefined &&
       !EXCEPTIONS.includes(name),
   );
   const declared = commands.map(({ name, flags }) =>

@@ -58,11 +58,25 @@ it('reads, deletes and expiries need no memory', async () => {
   expect(await answers(...lines)).toBe('$1\r\n1\r\n:1\r\n:1\r\n:1\r\n$1\r\n1\r\n:0\r\n');
 });
 
-it('a transaction is executed entirely or not at all', async () => {
-  const refusal = OOM.replace('-', '-EXECABORT Transaction discarded because of: ');
+it('a write that needs memory is refused when it is queued, and aborts the transaction', async () => {
   expect(await answers('MULTI', 'DEL a', 'SET c 1', 'EXEC', 'GET a')).toBe(
-    `+OK\r\n+QUEUED\r\n+QUEUED\r\n${refusal}$1\r\n1\r\n`,
+    `+OK\r\n+QUEUED\r\n${OOM}-EXECABORT Transaction discarded because of previous errors.\r\n$1\r\n1\r\n`,
   );
+});
+
+it('a transaction that needs no memory runs', async () => {
+  expect(await answers('MULTI', 'DEL a', 'GET b', 'EXEC')).toBe(
+    '+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$1\r\n1\r\n',
+  );
+});
+
+it('a transaction is refused as a whole if memory has run out since it was queued', async () => {
+  service.memory = { use, full: [] };
+  const queued = '+OK\r\n+QUEUED\r\n+QUEUED\r\n';
+  expect(await client.ask('MULTI\r\nDEL a\r\nSET c 1\r\n', queued)).toBe(queued);
+  service.memory = { use, full: ['n2'] };
+  const refusal = OOM.replace('-', '-EXECABORT Transaction discarded because of: ');
+  expect(await answers('EXEC', 'GET a')).toBe(`${refusal}$1\r\n1\r\n`);
 });
 
 it('a refused session command does not consume its sequence number, and CONFIG GET reports the limit', async () => {

@@ -196,16 +196,11 @@ describe('a subscriber', () => {
     expect(await subscriber.rest()).toBe('');
   });
 
-  it('gets an error for a name that is too long, and inside a transaction', async () => {
+  it('gets an error for a name that is too long', async () => {
     const long = 'c'.repeat(65_537);
-    expect(
-      await exchange(connect(), `SUBSCRIBE ${long}`, `PUBLISH ${long} 1`, 'MULTI', 'SUBSCRIBE a', 'EXEC'),
-    ).toEqual([
+    expect(await exchange(connect(), `SUBSCRIBE ${long}`, `PUBLISH ${long} 1`)).toEqual([
       expect.stringContaining('has 65537 bytes, but at most 65536'),
       expect.stringContaining('has 65537 bytes, but at most 65536'),
-      '+OK',
-      expect.stringContaining('not allowed inside a transaction'),
-      expect.stringContaining('EXECABORT'),
     ]);
   });
 

@@ -10,6 +10,7 @@ import { RawClient, request } from '../support/raw-client.ts';
 /** The Redis addresses that the other nodes report. This node is n1, at 127.0.0.1:7001. */
 let addresses: Record<string, string | null>;
 let group: FakeGroup;
+let service: ReturnType<typeof fakeService>;
 let server: RespServer;
 let port: number;
 let client: Redis;
@@ -32,7 +33,7 @@ beforeEach(async () => {
   group.machineVersion = { inForce: 4, newest: 4 };
   group.leader = 'n2';
   connected('n1', 'n2', 'n3');
-  const service = fakeService(group);
+  service = fakeService(group);
   const members = () => Object.entries(addresses).map(([id, resp]) => ({ id, report: resp && { resp } }));
   service.overview = { look: async () => JSON.stringify({ members: members() }) } as KvOverview;
   server = new RespServer(service, silentLogger);
@@ -98,5 +99,20 @@ it('a subscriber learns that the master is lost, though it has asked another nod
   connected('n1', 'n3');
   const message = request('message', '+switch-master', 'mymaster node2.test 7002 node3.test 7003');
   expect(await subscriber.take(message.length)).toBe(message);
+  subscriber.socket.destroy();
+});
+
+it('lists the configured names, and publishes events for them and for those that clients have asked for', async () => {
+  service.sentinelNames = ['cache', 'jobs'];
+  expect(await names('masters')).toEqual(['cache', 'jobs']);
+  await master();
+  await client.call('SENTINEL', 'master', 'other');
+  const subscriber = new RawClient(port);
+  await subscriber.ask('SUBSCRIBE +sdown\r\n', '*3\r\n$9\r\nsubscribe\r\n$6\r\n+sdown\r\n:1\r\n');
+  connected('n1', 'n3');
+  const messages = ['cache', 'jobs', 'any', 'other']
+    .map((name) => request('message', '+sdown', `master ${name} node2.test 7002`))
+    .join('');
+  expect(await subscriber.take(messages.length)).toBe(messages);
   subscriber.socket.destroy();
 });

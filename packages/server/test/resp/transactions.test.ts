@@ -141,7 +141,7 @@ describe('a transaction over the Redis protocol', () => {
     ],
     [
       ['MULTI', 'KEYS *', 'SET a 1', 'EXEC'],
-      `+OK\r\n-ERR Command not allowed inside a transaction: 'keys'\r\n+QUEUED\r\n${ABORTED}`,
+      `+OK\r\n-ERR KEYS inside a transaction needs version 4 of the state machine: upgrade all members first; see machineVersion in /status\r\n+QUEUED\r\n${ABORTED}`,
     ],
     [
       ['WATCH a', 'SET a 1', 'MULTI', 'INCR a', 'EXEC', 'GET a'],

@@ -32,6 +32,8 @@ export const clientCommand: RespCommand = {
   differs:
     'Supports `SETNAME`, `GETNAME`, `ID`, `SETINFO`, `INFO`, `LIST`, `KILL`, `UNBLOCK`, `NO-EVICT` and `NO-TOUCH`. ' +
     '`REPLY` is supported outside `MULTI`. If it is refused, the connection is closed.',
+  inTransaction: 'after',
+  hasSubcommands: true,
   run: subcommands({
     setname: { arity: 3, help: '<name>: Name this connection.', run: setName },
     getname: {

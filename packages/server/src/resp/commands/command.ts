@@ -39,6 +39,8 @@ export interface Call {
   hangUp(): void;
   /** Collects the command as a step of a transaction. Absent if the command is sent on its own. */
   collect?(step: KvStep, render: Render): void;
+  /** True if the command is only checked, as it is queued. */
+  readonly isDryRun?: true;
   /** Set if a script calls the command. The command must then reply before `run` returns. */
   readonly script?: ScriptHost;
 }
@@ -66,8 +68,19 @@ export interface RespCommand {
   readonly differs?: string;
   /** The state machine version that added the command. If absent, every version has it. */
   readonly since?: number;
-  /** Between `MULTI` and `EXEC`, the command is queued (the default), run immediately, or refused. */
-  readonly inTransaction?: 'queued' | 'now' | 'never';
+  /**
+   * What happens to the command between `MULTI` and `EXEC`:
+   * - `queued`, the default: `EXEC` runs it before sending the transaction, and collects its step if it has one.
+   * - `script`: it reads indexes that are not replicated, so it becomes a script, whose reply the leader computes and logs.
+   * - `after`: it uses the connection or this node, so it runs once the transaction is applied, and not if that is aborted.
+   * - `twice`: like `after`, but it changes how later steps are collected, so it is also run, and undone, before.
+   * - `now` and `never`: it runs at once, or is refused.
+   */
+  readonly inTransaction?: 'queued' | 'script' | 'after' | 'twice' | 'now' | 'never';
+  /** Returns true for the forms of an `after` command that are steps, and so are treated as `queued`. */
+  isStep?(words: readonly string[]): boolean;
+  /** True if the second word names a subcommand. `run` must then have no effect in a dry run. */
+  readonly hasSubcommands?: true;
   /** Returns the reply, or null if it is given later with `call.reply`. */
   run(call: Call): string | null;
 }

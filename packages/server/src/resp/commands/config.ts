@@ -67,6 +67,9 @@ export const configCommand: RespCommand = {
   summary: 'Returns the settings that Redis clients commonly read, and resets the statistics.',
   differs:
     'Supports `GET`, `RESETSTAT`, and `SET` of `maxmemory`, `slowlog-log-slower-than` and `slowlog-max-len`, which apply to this node until it restarts. `SET notify-keyspace-events` applies to all nodes, and survives restarts.',
+  inTransaction: 'after',
+  isStep: (words) => words[1]?.toLowerCase() === 'set' && words.some(isReplicated),
+  hasSubcommands: true,
   run: subcommands({
     get: { arity: -3, help: '<pattern> ...: Return the matching settings.', run: get },
     set: { arity: -4, help: '<name> <value> ...: Change settings.', run: set },
@@ -80,6 +83,10 @@ export const configCommand: RespCommand = {
     },
   }),
 };
+
+function isReplicated(name: string): boolean {
+  return PARAMETERS.get(name.toLowerCase())?.replicate !== undefined;
+}
 
 function slowLogParameter(field: 'thresholdUs' | 'maxLength', min: number, max: number): Parameter {
   return {

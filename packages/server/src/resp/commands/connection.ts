@@ -44,8 +44,7 @@ export const connectionCommands: readonly RespCommand[] = [
     arity: -1,
     flags: ['noscript', 'loading', 'stale', 'fast', 'no_auth'],
     summary: 'Selects the protocol version.',
-    // Like `READONLY` and `READWRITE`, `HELLO` would change how other replies of the same transaction are produced or parsed.
-    inTransaction: 'never',
+    inTransaction: 'twice',
     run: hello,
   },
   {
@@ -69,7 +68,7 @@ export const connectionCommands: readonly RespCommand[] = [
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
     summary: "Allows stale reads from this node's local state on this connection.",
-    inTransaction: 'never',
+    inTransaction: 'after',
     run: (call) => setReadonly(call, true),
   },
   {
@@ -78,7 +77,7 @@ export const connectionCommands: readonly RespCommand[] = [
     arity: 1,
     flags: ['loading', 'stale', 'fast'],
     summary: 'Makes the reads of this connection linearizable again.',
-    inTransaction: 'never',
+    inTransaction: 'after',
     run: (call) => setReadonly(call, false),
   },
   {

@@ -3,7 +3,7 @@ import { failure, integer, OK } from '../reply.ts';
 import { onlyValue, submit } from './calls.ts';
 import { type Call, type RespCommand, word, wrongArity } from './command.ts';
 import { NOT_AN_INTEGER } from './integers.ts';
-import { ask, askList } from './reads.ts';
+import { ask, askList, readMachine } from './reads.ts';
 import { decimalIncrement } from './scores.ts';
 import { MAP } from './shapes.ts';
 
@@ -142,6 +142,17 @@ export const hashCommands: readonly RespCommand[] = [
     flags: ['readonly'],
     summary: 'Returns the values of all fields.',
     run: (call) => askList(call, { op: 'hall', key: word(call, 1), what: 'values' }),
+  },
+  {
+    ...one,
+    name: 'smalti.fieldttls',
+    arity: 2,
+    flags: ['readonly', 'fast'],
+    summary:
+      'Returns whether a hash has fields with a TTL, which the typed API sets. `smalti export` uses it.',
+    inTransaction: 'script',
+    run: (call) =>
+      readMachine(call, (machine, db) => integer(Number(machine.hasExpiringFields(word(call, 1), db)))),
   },
 ];
 

@@ -1,7 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { isKeyType, type KvMachine, MAX_DIRECT_STEPS, redisEncodingOf } from '@smalti/keyspace';
 import { array, bulk, failure, nil, type Reply, simple } from '../reply.ts';
-import { inSlices } from '../time-slices.ts';
 import { type Arguments, parsing, reject } from './arguments.ts';
 import { submit } from './calls.ts';
 import { type Call, type RespCommand, unknownSubcommand, word, wrongArity } from './command.ts';
@@ -9,6 +8,7 @@ import { parseDatabase, SAME_KEY } from './databases.ts';
 import { isEveryKey, matchesKey } from './glob.ts';
 import { ask, readMachine, streamedList } from './reads.ts';
 import { refuseVersion } from './refuse-command.ts';
+import { withScanIndex } from './scan-index.ts';
 import { cursorOf, pageHead, parseScanOptions, type ScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
 import { ARRAY, COUNT } from './shapes.ts';
@@ -22,8 +22,13 @@ const KEY_BYTES = 1024;
 /** A page of `SCAN` with more keys is filtered and sent in time slices. */
 const MAX_DIRECT_PAGE_KEYS = 1_024;
 
-/** The number of keys processed between two checks of the clock. */
-const KEYS_A_LOOK = 256;
+/** A script cannot be paused within a command, and `KEYS` takes a few tenths of a second for this many keys. */
+const MAX_SCRIPT_KEYS = 1_000_000;
+const TOO_MANY_KEYS = failure(
+  `ERR the database has more than ${MAX_SCRIPT_KEYS} keys, which is too many for KEYS in a script or a transaction: use SCAN`,
+);
+
+const CHANCES = 2 ** 47;
 
 /** Commands that work on keys of any type. */
 export const keyspaceCommands: readonly RespCommand[] = [
@@ -73,6 +78,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     summary: "Returns the encoding of a key's value.",
     differs: 'Supports only `ENCODING`, which returns one fixed encoding for each type.',
     since: 3,
+    hasSubcommands: true,
     run: object,
   },
   {
@@ -84,6 +90,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     summary: 'Returns the memory of a key and its value.',
     differs: 'Supports only `USAGE`, which returns the same estimate on every node and ignores `SAMPLES`.',
     since: 4,
+    hasSubcommands: true,
     run: parsing(memoryUsage),
   },
   {
@@ -133,9 +140,8 @@ export const keyspaceCommands: readonly RespCommand[] = [
     group: 'generic',
     summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
-      'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases.',
-    // As with SCAN, this is refused in a transaction: one tiny log entry would block every replica while the command examines all keys.
-    inTransaction: 'never',
+      'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases. In a script or a transaction, it fails if there are more than a million keys.',
+    inTransaction: 'script',
     run: keys,
   },
   {
@@ -148,7 +154,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     differs:
       'Returns each key that exists throughout the iteration exactly once. A call examines `COUNT` keys, at ' +
       'most 10,000. A cursor is valid on every node and never expires.',
-    inTransaction: 'never',
+    inTransaction: 'script',
     run: scan,
   },
   {
@@ -158,8 +164,8 @@ export const keyspaceCommands: readonly RespCommand[] = [
     keys: none,
     group: 'generic',
     summary: 'Returns a random key.',
-    inTransaction: 'never',
-    run: (call) => withScanOrder(call, (db) => randomKey(call, db)),
+    inTransaction: 'script',
+    run: randomKey,
   },
   {
     name: 'dbsize',
@@ -245,57 +251,30 @@ function keys(call: Call): string | null {
   const { protocol, server } = call.connection;
   // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such snapshot at a time.
   call.weigh(server.maxReplyBytes);
-  return readMachine(call, (machine, db) =>
-    streamedList(
-      machine.keys((key) => matchesKey(pattern, key), undefined, db),
-      ARRAY,
-      protocol,
-    ),
-  );
+  return readMachine(call, (machine, db) => {
+    const size = call.script === undefined ? null : machine.query({ op: 'dbsize', db });
+    if (size?.kind === 'integer' && size.value > MAX_SCRIPT_KEYS) return TOO_MANY_KEYS;
+    const stream = machine.keys((key) => matchesKey(pattern, key), undefined, db);
+    return streamedList(stream, ARRAY, protocol);
+  });
 }
 
 function scan(call: Call): string | null {
   const options = parseScanOptions(call.words);
   if (typeof options === 'string') return options;
   call.weigh(Math.min(options.count * KEY_BYTES, PAGE_BYTES));
-  return withScanOrder(call, (db) => page(call, options, db));
-}
-
-/** Returns the first key at or after a random place in the scan order. */
-function randomKey({ connection }: Call, db: number): string {
-  for (const start of [randomInt(2 ** 32), 0]) {
-    for (let from: number | null = start; from !== null; ) {
-      const { keys, next } = connection.service.machine.scan(from, KEYS_A_LOOK, db);
-      if (keys[0] !== undefined) return bulk(keys[0]);
-      from = next === from ? null : next;
-    }
-  }
-  return nil(connection.protocol);
-}
-
-/** Calls `read` once the database's scan order is built. */
-function withScanOrder(call: Call, read: (db: number) => Reply): string | null {
   return readMachine(call, (machine, db) => {
-    while (call.script !== undefined && !machine.prepareScan(KEYS_A_LOOK, db)) call.script.checkTime();
-    if (machine.prepareScan(KEYS_A_LOOK, db)) return read(db);
-    void prepared(machine, db).then(() => call.reply(read(db)));
-    return null;
+    const grow = (most: number): boolean => machine.prepareScan(most, db);
+    return withScanIndex(call, grow, () => page(call, options, db));
   });
 }
 
-/**
- * The scan orders that are being built, by state machine and database. They are shared by all waiting clients. With many keys, the first
- * `SCAN` may return an empty page and a cursor, which Redis allows: only cursor 0 ends an iteration.
- */
-const preparing = new WeakMap<KvMachine, Map<number, Promise<void>>>();
-
-function prepared(machine: KvMachine, db: number): Promise<void> {
-  const all = preparing.get(machine) ?? new Map<number, Promise<void>>();
-  preparing.set(machine, all);
-  const begun =
-    all.get(db) ?? inSlices(() => machine.prepareScan(KEYS_A_LOOK, db)).finally(() => all.delete(db));
-  all.set(db, begun);
-  return begun;
+function randomKey(call: Call): string | null {
+  const { protocol } = call.connection;
+  return readMachine(call, (machine, db) => {
+    const key = machine.scansAt(db).randomKey(randomInt(CHANCES) / CHANCES);
+    return key === null ? nil(protocol) : bulk(key);
+  });
 }
 
 function page({ connection }: Call, { from, count, pattern, type }: ScanOptions, db: number): Reply {

@@ -28,8 +28,8 @@ export const monitorCommands: readonly RespCommand[] = [
     arity: 1,
     summary: "Streams the commands of this node's clients.",
     differs: 'See [inspecting a node](#inspecting-a-node).',
-    inTransaction: 'never',
-    run({ connection }) {
+    run({ connection, collect }) {
+      if (collect !== undefined) return failure("ERR MONITOR isn't allowed for DENY BLOCKING client");
       connection.server.monitors.add(connection);
       return OK;
     },
@@ -40,6 +40,8 @@ export const monitorCommands: readonly RespCommand[] = [
     arity: -2,
     summary: 'Returns or clears the commands whose replies took long on this node.',
     differs: 'See [inspecting a node](#inspecting-a-node).',
+    inTransaction: 'after',
+    hasSubcommands: true,
     run: subcommands({
       get: {
         arity: -2,

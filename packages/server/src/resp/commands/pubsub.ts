@@ -22,7 +22,7 @@ const common = { keys: [0, 0, 0], group: 'pubsub' } as const;
 const subscribing = {
   ...common,
   flags: ['pubsub', 'noscript', 'loading', 'stale'],
-  inTransaction: 'never',
+  inTransaction: 'after',
 } as const;
 const publishing = {
   ...common,
@@ -96,7 +96,9 @@ export const pubsubCommands: readonly RespCommand[] = [
     flags: ['pubsub', 'noscript', 'loading', 'stale'],
     summary: 'Lists channels, and counts subscribers.',
     differs: 'It covers all connected nodes.',
-    run: (call) => (call.collect === undefined ? whenReady(call, () => inspect(call)) : inspect(call)),
+    inTransaction: 'after',
+    hasSubcommands: true,
+    run: (call) => (call.isDryRun ? inspect(call) : whenReady(call, () => inspect(call))),
   },
 ];
 

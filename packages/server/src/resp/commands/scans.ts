@@ -1,10 +1,10 @@
 import { type KvMachine, type KvQuery, type KvResult, type KvStream, MemberScans } from '@smalti/keyspace';
 import { bulk, double, failure, type Reply, sharing } from '../reply.ts';
-import { inSlices } from '../time-slices.ts';
 import { rendererOf } from './calls.ts';
 import type { Call, RespCommand } from './command.ts';
 import { matchesKey } from './glob.ts';
 import { readMachine } from './reads.ts';
+import { withScanIndex } from './scan-index.ts';
 import { INVALID_CURSOR, pageHead, parseScanOptions } from './scan-options.ts';
 import { SYNTAX } from './set-options.ts';
 import { itemsOf } from './shapes.ts';
@@ -16,10 +16,8 @@ const SMALL = 128;
 /** The approximate maximum size of a page of members, and the assumed size of one member. */
 const PAGE_BYTES = 1024 * 1024;
 const MEMBER_BYTES = 1024;
-/** The number of members processed between two checks of the clock. */
-const MEMBERS_A_LOOK = 256;
 
-const one = { arity: -3, flags: ['readonly'], keys: [1, 1, 1], since: 3, inTransaction: 'never' } as const;
+const one = { arity: -3, flags: ['readonly'], keys: [1, 1, 1], since: 3, inTransaction: 'script' } as const;
 
 /** Commands that iterate over the members of a collection. */
 export const scanCommands: readonly RespCommand[] = [
@@ -49,11 +47,8 @@ export const scanCommands: readonly RespCommand[] = [
   },
 ];
 
-/** The scans in progress, for each state machine and database. */
-const scansOf = new WeakMap<KvMachine, MemberScans[]>();
-
 function scan(call: Call, type: Type): string | null {
-  const [, key = '', cursor = ''] = call.words;
+  const [, key = ''] = call.words;
   const options = parseScanOptions(call.words.slice(1));
   if (options === INVALID_CURSOR) return options;
   const { count } = typeof options === 'string' ? { count: 1 } : options;
@@ -71,20 +66,14 @@ function scan(call: Call, type: Type): string | null {
     };
     const all = size.value <= SMALL ? allMembers(machine, key, type, db) : null;
     if (all !== null) return pageOf(null, all);
-    const byDatabase = scansOf.get(machine) ?? [];
-    scansOf.set(machine, byDatabase);
-    const scans = byDatabase[db] ?? new MemberScans(machine, db);
-    byDatabase[db] = scans;
-    const order = scans.open(key, type, cursor === '0');
+    const scans = new MemberScans(machine, db);
+    const order = scans.open(key, type);
     const answer = (): Reply => {
       const { keys, next } = order.page(options.from, count, PAGE_BYTES);
       if (next === null) scans.close(key);
       return pageOf(next, keys);
     };
-    while (call.script !== undefined && !order.grow(MEMBERS_A_LOOK)) call.script.checkTime();
-    if (order.grow(MEMBERS_A_LOOK)) return answer();
-    void inSlices(() => order.grow(MEMBERS_A_LOOK)).then(() => call.reply(answer()));
-    return null;
+    return withScanIndex(call, (most) => order.grow(most), answer);
   });
 }
 

@@ -11,7 +11,12 @@ import { subcommands } from './subcommands.ts';
 const SHA_LENGTH = 40;
 const NO_SCRIPT = failure('NOSCRIPT No matching script. Please use EVAL.');
 
-const common = { keys: [0, 0, 0], group: 'scripting', since: 4 } as const;
+/** The first state machine version that has scripts. */
+export const SCRIPTS_SINCE = 4;
+const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
+const CALL_SHA = shaOf(CALL_SOURCE);
+
+const common = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_SINCE } as const;
 const running = { ...common, arity: -3, differs: 'See [scripts](#lua-scripts).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
@@ -52,6 +57,7 @@ export const scriptCommands: readonly RespCommand[] = [
     flags: ['noscript'],
     summary: 'Manages the script cache.',
     differs: 'Supports `LOAD`, `EXISTS`, `FLUSH` and `KILL`. The cache is replicated, and survives restarts.',
+    hasSubcommands: true,
     run: subcommands({
       load: { arity: 3, help: '<script>: Add a script to the cache without running it.', run: load },
       exists: {
@@ -85,6 +91,18 @@ function evaluate(call: Call, mode: 'write' | 'read', by: 'source' | 'sha'): str
   const [sha, source] = by === 'sha' ? [script.toLowerCase(), null] : [shaOf(script), script];
   const end = 3 + Number(count);
   return send(call, { op: 'eval', mode, sha, source, keys: words.slice(3, end), args: words.slice(end) });
+}
+
+/** Sends a read as a script that calls it. The leader computes the reply, so the replicas need neither the time nor the same result. */
+export function readOnLeader(call: Call): string | null {
+  return send(call, {
+    op: 'eval',
+    mode: 'read',
+    sha: CALL_SHA,
+    source: CALL_SOURCE,
+    keys: [],
+    args: call.words,
+  });
 }
 
 function send(call: Call, request: Extract<Parameters<typeof submit>[1], { op: 'eval' }>): string | null {

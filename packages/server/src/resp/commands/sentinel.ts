@@ -1,12 +1,14 @@
 import { errorReply } from '../error-reply.ts';
 import { array, bulk, failure, map, type Protocol, simple } from '../reply.ts';
-import { MASTER_NAME, type SentinelNode, type Topology } from '../sentinel.ts';
-import { type RespCommand, word } from './command.ts';
+import type { SentinelNode, Topology } from '../sentinel.ts';
+import type { RespCommand } from './command.ts';
 import { type Subcommand, subcommands } from './subcommands.ts';
 
+const MAX_NAME_LENGTH = 256;
 const NO_QUORUM = failure('NOQUORUM this node cannot reach a majority of the voters: ask another node');
 
-type Render = (topology: Topology, name: string, protocol: Protocol) => string;
+/** `names` holds the name in the request, or else all names of the master. */
+type Render = (topology: Topology, names: readonly string[], protocol: Protocol) => string;
 
 const replicas = answering('<name>: Describe the nodes other than the master.', (topology, _, protocol) =>
   describeOthers(topology, topology.master, 'slave', protocol),
@@ -21,13 +23,20 @@ export const sentinelCommand: RespCommand = {
   group: 'server',
   summary: 'Directs a client to a working node.',
   differs: 'See [failover](#failover-with-sentinel-clients).',
-  inTransaction: 'never',
+  inTransaction: 'after',
+  hasSubcommands: true,
   run: subcommands({
     'get-master-addr-by-name': answering('<name>: Return the host and port of the master.', ({ master }) =>
       array([bulk(master.host), bulk(String(master.port))]),
     ),
-    master: answering('<name>: Describe the master.', describeMaster),
-    masters: answering('Describe the master, in a list.', (...args) => array([describeMaster(...args)]), 2),
+    master: answering('<name>: Describe the master.', (topology, [name = ''], protocol) =>
+      describeMaster(topology, name, protocol),
+    ),
+    masters: answering(
+      'Describe the master under each of its names.',
+      (topology, names, protocol) => array(names.map((name) => describeMaster(topology, name, protocol))),
+      2,
+    ),
     replicas,
     slaves: replicas,
     sentinels: answering('<name>: Describe the other nodes.', (topology, _, protocol) =>
@@ -46,9 +55,10 @@ function answering(help: string, render: Render, arity = 3): Subcommand {
     help,
     run(call) {
       const { server, link, protocol } = call.connection;
-      const name = word(call, 2).slice(0, 128) || MASTER_NAME;
+      const name = call.words[2]?.slice(0, MAX_NAME_LENGTH) ?? null;
+      const names = name === null ? server.sentinel.names : [name];
       server.sentinel.topology(name, link).then(
-        (topology) => call.reply(topology === null ? NO_QUORUM : render(topology, name, protocol)),
+        (topology) => call.reply(topology === null ? NO_QUORUM : render(topology, names, protocol)),
         (error: unknown) => call.reply(errorReply(error)),
       );
       return null;

@@ -19,6 +19,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       flags: ['loading', 'stale'],
       summary: 'Describes the supported commands.',
       differs: 'Supports `COUNT`, `LIST`, `INFO`, `DOCS` and `GETKEYS`.',
+      hasSubcommands: true,
       run: commandSubcommands(table),
     },
     {
@@ -28,6 +29,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       flags: ['loading', 'stale'],
       summary: 'Returns information and statistics about this node.',
       differs: 'See [inspecting a node](#inspecting-a-node).',
+      inTransaction: 'after',
       run: (call) => verbatim(infoText(call.connection, call.words.slice(1)), call.connection.protocol),
     },
     {

@@ -73,6 +73,7 @@ export const streamGroupCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     summary: 'Creates, moves and deletes consumer groups and consumers.',
     differs: 'The name of a group or a consumer has at most 1,024 bytes.',
+    hasSubcommands: true,
     run: parsing((call, args) => runSubcommand(call, args, GROUP_SUBCOMMANDS)),
   },
   {
@@ -123,6 +124,7 @@ export const streamGroupCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     summary: 'Describes a stream, its groups or their consumers.',
     differs: '`radix-tree-keys` and `radix-tree-nodes` are derived from the length.',
+    hasSubcommands: true,
     run: parsing((call, args) => runSubcommand(call, args, INFO_SUBCOMMANDS)),
   },
 ];

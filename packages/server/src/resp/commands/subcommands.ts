@@ -18,7 +18,7 @@ export function subcommands(table: Readonly<Record<string, Subcommand>>): (call:
     const name = word(call, 1).toLowerCase();
     const found = byName.get(name);
     if (found === undefined) return failure(unknownSubcommand(call));
-    if (fitsArity(found.arity, call.words)) return found.run(call);
+    if (fitsArity(found.arity, call.words)) return call.isDryRun ? null : found.run(call);
     return failure(wrongArity(`${word(call, 0).toLowerCase()}|${name}`));
   };
 }

@@ -1,11 +1,9 @@
-import { invariant } from '@smalti/core';
-import { type KeyWatch, type KvCondition, type KvResult, type KvStep, READ_BARRIER } from '@smalti/keyspace';
+import { type KeyWatch, type KvCondition, type KvResult, READ_BARRIER } from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
-import { array, failure, isFailure, nullArray, OK, sharingArray, simple } from '../reply.ts';
-import type { QueuedCommand } from '../transaction.ts';
-import { rendererOf, submit } from './calls.ts';
+import { failure, nullArray, OK, simple } from '../reply.ts';
+import { submit } from './calls.ts';
 import { ALL_BYTES, type Call, type RespCommand } from './command.ts';
-import { endsWhenRefused } from './ends-when-refused.ts';
+import { prepareQueued, refuseQueueing } from './queued-commands.ts';
 import { readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
@@ -82,15 +80,8 @@ export const transactionCommands: readonly RespCommand[] = [
 /** Queues a command for `EXEC`. As in Redis, invalid arguments are reported only by `EXEC`. */
 export function queue(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
-  if (command.inTransaction === 'never') {
-    transaction.spoil();
-    return failure(`ERR Command not allowed inside a transaction: '${command.name}'`);
-  }
-  if (endsWhenRefused(call.words, true)) {
-    // Run the command now, because a refusal must stop later commands from being queued. If it succeeds, it changes nothing.
-    const reply = command.run(call);
-    if (reply !== null && isFailure(reply)) return reply;
-  }
+  const refusal = refuseQueueing(call, command);
+  if (refusal !== null) return spoil(call, command.name, refusal);
   if (transaction.add(command, call.words)) return QUEUED;
   return failure(`ERR the transaction exceeds maxCommandBytes (${server.maxCommandBytes}): split it`);
 }
@@ -126,18 +117,15 @@ function execute(call: Call): string | null {
   const watched = spoiled ? null : transaction.takeWatch();
   connection.endTransaction();
   if (spoiled) return ABORTED;
-  const steps: KvStep[] = [];
-  const { db } = connection;
-  const answers = commands.map((each) => prepare(call, each, steps));
-  if (steps.length === 0 && watched === null) return array(answers.map((answer) => answer([])));
-  // A queued SELECT takes effect only if the transaction runs, so later requests must wait for its outcome.
-  const selected = connection.db;
-  connection.db = db;
+  const { steps, holdsBack, finish } = prepareQueued(call, commands);
+  if (steps.length === 0 && watched === null) {
+    if (holdsBack) call.weigh(ALL_BYTES);
+    return finish([]);
+  }
   const send = (conditions: readonly KvCondition[]): string | null => {
-    call.weigh(selected === db ? bytes : ALL_BYTES);
+    call.weigh(holdsBack ? ALL_BYTES : bytes);
     return submit(call, { op: 'transaction', conditions, steps }, (result, plain) => {
-      if (result.kind === 'results' && selected !== db) connection.db = selected;
-      if (result.kind === 'results') return sharingArray(answers.map((answer) => answer(result.results)));
+      if (result.kind === 'results') return finish(result.results);
       return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
     });
   };
@@ -196,34 +184,4 @@ function sendUnlessChanged(
   };
   if (connection.server.machineVersion >= GUARDS_SINCE) sendGuard([]);
   else withoutGuards();
-}
-
-/** Adds a queued command to `steps` if it needs the state machine. Returns a function that renders its reply from all results. */
-function prepare(
-  { connection }: Call,
-  { command, words }: QueuedCommand,
-  steps: KvStep[],
-): (results: readonly KvResult[]) => string {
-  const at = steps.length;
-  let answer = (_: readonly KvResult[]): string => '';
-  const call: Call = {
-    words,
-    connection,
-    // These methods can be no-ops: `EXEC` sends this reply with the others, and commands that would close the connection were refused
-    // earlier.
-    weigh: () => {},
-    hold: () => {},
-    reply: () => {},
-    hangUp: () => {},
-    collect(step, render) {
-      steps.push(step);
-      answer = (results) => {
-        const result = results[at];
-        invariant(result !== undefined, 'a transaction must have a result for each step');
-        return render(result, rendererOf(call)) ?? '';
-      };
-    },
-  };
-  const reply = command.run(call);
-  return reply === null ? answer : () => reply;
 }

@@ -1,0 +1,134 @@
+import { invariant } from '@smalti/core';
+import { type KvCommand, type KvResult, type KvStep, needsMemory, OUT_OF_MEMORY } from '@smalti/keyspace';
+import type { ConnectionState } from '../connection-state.ts';
+import { failure, isFailure, sharingArray } from '../reply.ts';
+import type { QueuedCommand } from '../transaction.ts';
+import { rendererOf } from './calls.ts';
+import type { Call, RespCommand } from './command.ts';
+import { endsWhenRefused } from './ends-when-refused.ts';
+import { refuseVersion } from './refuse-command.ts';
+import { readOnLeader, SCRIPTS_SINCE } from './scripts.ts';
+
+/** The errors of a subcommand that Redis reports when it is queued. */
+const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
+
+/** Returns the reply to a queued command, or null if it passes the reply to `later`. */
+type Answer = (results: readonly KvResult[], later: (reply: string) => void) => string | null;
+
+/** The queued commands of a transaction, as steps for the log. */
+export interface Prepared {
+  readonly steps: readonly KvStep[];
+  /** True if later requests must wait for the reply to `EXEC`, because a command may change the connection or the server. */
+  readonly holdsBack: boolean;
+  /** Runs the commands that are not steps, once the steps are applied. Returns the reply to `EXEC`, or null if it is given later. */
+  finish(results: readonly KvResult[]): string | null;
+}
+
+/** Returns the error for a command that cannot be queued, which aborts the transaction; otherwise null. */
+export function refuseQueueing(call: Call, command: RespCommand): string | null {
+  const { name, inTransaction } = command;
+  if (inTransaction === 'never') return failure(`ERR Command not allowed inside a transaction: '${name}'`);
+  if (inTransaction === 'script')
+    return refuseVersion(call, `${name.toUpperCase()} inside a transaction`, SCRIPTS_SINCE);
+  // A refusal must stop later commands from being queued. While the transaction is open, these commands change nothing.
+  const checked = endsWhenRefused(call.words, true) ? command.run(call) : null;
+  if (checked !== null && isFailure(checked)) return checked;
+  const { gateway } = call.connection.server;
+  const isShort = command.flags.includes('write') && gateway.isFull;
+  if (!isShort && !command.hasSubcommands) return null;
+  const steps: KvStep[] = [];
+  const reply = command.run({
+    ...callOf(call.connection, call.words),
+    isDryRun: true,
+    collect: (step) => steps.push(step),
+  });
+  if (reply !== null && INVALID_SUBCOMMAND.test(reply)) return reply;
+  const [step] = steps;
+  if (!isShort || !(step === undefined ? command.flags.includes('denyoom') : needsMemory(step as KvCommand)))
+    return null;
+  gateway.count({ refused: 'memory' });
+  return failure(OUT_OF_MEMORY.message);
+}
+
+/** Converts the queued commands. Nothing takes effect yet, because a watched key or a limit may still abort the transaction. */
+export function prepareQueued(call: Call, commands: readonly QueuedCommand[]): Prepared {
+  const { connection } = call;
+  const steps: KvStep[] = [];
+  const { db, protocol, name } = connection;
+  const answers = commands.map((each) => prepare(connection, each, steps));
+  Object.assign(connection, { db, protocol, name });
+  return {
+    steps,
+    holdsBack: commands.some((each) => runsAfter(each)),
+    finish: (results) => answerFrom(call, answers, results, []),
+  };
+}
+
+/** Adds the replies that `replies` still lacks, in order. Returns null if one has to be waited for. */
+function answerFrom(
+  call: Call,
+  answers: readonly Answer[],
+  results: readonly KvResult[],
+  replies: string[],
+): string | null {
+  let isWaiting = false;
+  const later = (reply: string): void => {
+    replies.push(reply);
+    const whole = isWaiting ? answerFrom(call, answers, results, replies) : null;
+    if (whole !== null) call.reply(whole);
+  };
+  for (let at = replies.length; at < answers.length; at++) {
+    const reply = answers[at]?.(results, later) ?? null;
+    if (reply !== null) replies.push(reply);
+    isWaiting = replies.length === at;
+    if (isWaiting) return null;
+  }
+  return sharingArray(replies);
+}
+
+function runsAfter({ command, words }: QueuedCommand): boolean {
+  const { inTransaction, isStep } = command;
+  return (inTransaction === 'after' || inTransaction === 'twice') && isStep?.(words) !== true;
+}
+
+/** Adds a queued command to `steps` if it needs the state machine. */
+function prepare(connection: ConnectionState, queued: QueuedCommand, steps: KvStep[]): Answer {
+  const { command, words } = queued;
+  const at = steps.length;
+  let answer: Answer = () => '';
+  const call: Call = {
+    ...callOf(connection, words),
+    collect(step, render) {
+      steps.push(step);
+      answer = (results) => {
+        const result = results[at];
+        invariant(result !== undefined, 'a transaction must have a result for each step');
+        return render(result, rendererOf(call)) ?? '';
+      };
+    },
+  };
+  if (!runsAfter(queued)) {
+    const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
+    return reply === null ? answer : () => reply;
+  }
+  if (command.inTransaction === 'twice') {
+    command.run(call);
+    return () => command.run(call);
+  }
+  return (_, later) =>
+    command.run({
+      ...callOf(connection, words),
+      hangUp: () => connection.link.kill(true),
+      reply(reply) {
+        invariant(typeof reply === 'string', 'a command that is not a step does not stream its reply');
+        later(reply);
+      },
+    });
+}
+
+/** The methods can be no-ops, because `EXEC` sends all replies together. */
+function callOf(connection: ConnectionState, words: readonly string[]): Call {
+  return { words, connection, weigh: ignore, hold: ignore, reply: ignore, hangUp: ignore };
+}
+
+function ignore(): void {}
