@@ -1,5 +1,5 @@
 import type { CopySettings } from '../settings/index.ts';
-import { copyKey, type KeyOutcome } from './copy-key.ts';
+import { copyKey, type KeyOutcome, UNKNOWN_FIELD_TTLS } from './copy-key.ts';
 import type { CopyState } from './copy-state.ts';
 import { type RedisConnection, ReplyError, toLatin1 } from './redis-connection.ts';
 
@@ -16,7 +16,8 @@ export interface ServerInfo {
   /** Identifies the server. The value is the same for all connections to one Redis server or one Smalti cluster. */
   readonly identity: string;
   readonly majorVersion: number;
-  /** True for a node of a Redis Cluster, which has only some of the keys. */
+  readonly isSmalti: boolean;
+  /** True for a node of a Redis Cluster with several shards, which has only some of the keys. */
   readonly isShard: boolean;
   /** The selected databases that have keys, in ascending order. */
   readonly databases: readonly {
@@ -58,25 +59,42 @@ export async function serverInfo(connection: RedisConnection, only: number | nul
     runId,
     identity: /^smalti_cluster:(\w+)/m.exec(text)?.[1] ?? runId,
     majorVersion: Number(/^redis_version:(\d+)/m.exec(text)?.[1] ?? 0),
-    isShard: /^cluster_enabled:1/m.test(text),
+    isSmalti: /^smalti_cluster:/m.test(text),
+    isShard: /^cluster_enabled:1/m.test(text) && !(await isOnlyShard(connection)),
     databases: databases.filter(({ db }) => only === null || db === only),
   };
+}
+
+async function isOnlyShard(connection: RedisConnection): Promise<boolean> {
+  try {
+    return /^cluster_size:1\b/m.test(await connection.call<string>('CLUSTER', 'INFO'));
+  } catch (error) {
+    if (error instanceof ReplyError) return false;
+    throw error;
+  }
 }
 
 /** Copies the keys that `state` does not cover yet. @throws Error if the copy cannot go on, or the signal aborts. */
 export async function copyDatabases(copy: Copy): Promise<void> {
   const { source, target, state } = copy;
-  if (state.sourceRun !== source.info.runId) state.cursor = '0';
+  if (state.sourceRun !== source.info.runId) {
+    // The database is copied again, so its earlier problems are either found again or gone.
+    state.cursor = '0';
+    state.omissions = state.omissions.filter(({ db }) => db !== state.db);
+  }
   state.sourceRun = source.info.runId;
-  for (const { db, keys, hasFieldTtls } of source.info.databases) {
+  for (const { db, hasFieldTtls } of source.info.databases) {
     if (db < state.db) continue;
     if (db > state.db) [state.db, state.cursor] = [db, '0'];
     const refusal =
       db < DATABASES ? await select(target.connection, db) : `Smalti has databases 0 to ${DATABASES - 1}`;
-    if (refusal === null) await copyDatabase(copy, db);
-    else state.omissions.push({ db, key: null, reason: `${keys} keys were not copied: ${refusal}` });
-    if (hasFieldTtls)
-      state.omissions.push({ db, key: null, reason: 'the TTLs of hash fields were not copied' });
+    await source.connection.call('SELECT', String(db));
+    if (refusal === null) await copyDatabase(copy, db, hasFieldTtls);
+    else {
+      const keys = await countKeys(copy);
+      if (keys > 0)
+        state.omissions.push({ db, key: null, reason: `${keys} keys were not copied: ${refusal}` });
+    }
     [state.db, state.cursor] = [db + 1, '0'];
   }
 }
@@ -92,28 +110,40 @@ async function select(connection: RedisConnection, db: number): Promise<string |
   }
 }
 
-async function copyDatabase(
-  { settings, source: from, target: to, state, signal, advanced }: Copy,
-  db: number,
-): Promise<void> {
-  const [source, target] = [from.connection, to.connection];
-  const hasStreamCounters = to.info.majorVersion >= 7;
-  const options = [
-    'COUNT',
-    String(BATCH_KEYS),
-    ...(settings.match === null ? [] : ['MATCH', toLatin1(settings.match)]),
-  ];
-  await source.call('SELECT', String(db));
+/** Returns the next cursor, and the keys of one batch that `--match` selects. */
+function scanKeys({ settings, source, signal }: Copy, cursor: string): Promise<[string, string[]]> {
+  signal.throwIfAborted();
+  const match = settings.match === null ? [] : ['MATCH', toLatin1(settings.match)];
+  return source.connection.call('SCAN', cursor, 'COUNT', String(BATCH_KEYS), ...match);
+}
+
+async function countKeys(copy: Copy): Promise<number> {
+  let [cursor, count] = ['0', 0];
   do {
-    signal.throwIfAborted();
-    const [cursor, found] = await source.call<[string, string[]]>('SCAN', state.cursor, ...options);
+    const [next, keys] = await scanKeys(copy, cursor);
+    [cursor, count] = [next, count + keys.length];
+  } while (cursor !== '0');
+  return count;
+}
+
+async function copyDatabase(copy: Copy, db: number, mayHaveFieldTtls: boolean): Promise<void> {
+  const { source: from, target: to, state, signal, advanced } = copy;
+  const [source, target] = [from.connection, to.connection];
+  const facts = {
+    hasStreamCounters: to.info.majorVersion >= 7,
+    isFromSmalti: from.info.isSmalti,
+    isToSmalti: to.info.isSmalti,
+    mayHaveFieldTtls,
+  };
+  do {
+    const [cursor, found] = await scanKeys(copy, state.cursor);
     // Remove duplicates, because two concurrent copies of one key would mix their elements.
     const keys = [...new Set(found)];
     const sizes = await Promise.all(keys.map((key) => sizeOf(source, key)));
     let lastLarge: Promise<unknown> = Promise.resolve();
     const outcomes = await allFinished(
       keys.map((key, at) => {
-        const start = (): Promise<KeyOutcome> => copyKey({ source, target, key, hasStreamCounters, signal });
+        const start = (): Promise<KeyOutcome> => copyKey({ source, target, key, signal, ...facts });
         if ((sizes[at] ?? 0) <= LARGE_KEY_BYTES) return start();
         const outcome = lastLarge.then(start);
         lastLarge = outcome;
@@ -122,7 +152,8 @@ async function copyDatabase(
     );
     for (const [at, { copied, problem }] of outcomes.entries()) {
       if (copied) state.copied++;
-      if (problem !== null) state.omissions.push({ db, key: keys[at] ?? '', reason: problem });
+      const key = problem === UNKNOWN_FIELD_TTLS ? null : (keys[at] ?? '');
+      if (problem !== null) state.omissions.push({ db, key, reason: problem });
     }
     state.scanned += keys.length;
     // The cursor 0 also means the start, so the end of a database is recorded as the start of the next.

@@ -1,10 +1,15 @@
 import { READERS, type SourceKey, type Words } from './key-commands.ts';
+import { hasFieldTtls, isHyperLogLog } from './lost-features.ts';
 import { type RedisConnection, type Reply, ReplyError } from './redis-connection.ts';
 
 /** The key to copy. Both connections have already selected the key's database. */
 export interface KeyCopy extends SourceKey {
   readonly target: Pick<RedisConnection, 'call'>;
   readonly signal: AbortSignal;
+  readonly isFromSmalti: boolean;
+  readonly isToSmalti: boolean;
+  /** False if no hash in the source's database has fields with a TTL. */
+  readonly mayHaveFieldTtls: boolean;
 }
 
 /** The result for one key. `problem` describes what is missing or unusable in the target. */
@@ -24,7 +29,9 @@ const INCOMPLETE_GRACE_MS = 60_000;
 const MAX_ATTEMPTS = 5;
 /** The errors caused by a failover, or by a key that was replaced while it was read. Copying the key again is always safe. */
 const TRANSIENT = /^(?:TRYAGAIN|UNKNOWN|LOADING|WRONGTYPE|NOGROUP|ERR no such key)/;
-const HYPERLOGLOG_MAGIC = 'HYLL';
+
+/** The problem of a hash whose source reports the TTLs of fields only for a whole database. */
+export const UNKNOWN_FIELD_TTLS = 'the database has TTLs of hash fields, which are not copied';
 
 /**
  * Replaces a key in the target with the source's version. If the target refuses part of the value, the key is deleted from the target.
@@ -82,7 +89,7 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   if (type !== 'string') send(['DEL', key]);
   let needsTtl = ttlMs >= 0;
   for await (const words of read(copy)) {
-    if (words[0] === 'SET' && words[2]?.startsWith(HYPERLOGLOG_MAGIC))
+    if (copy.isToSmalti && !copy.isFromSmalti && words[0] === 'SET' && isHyperLogLog(words[2] ?? ''))
       problem = 'a HyperLogLog was copied as a string; Smalti has no commands for it';
     send(words);
     if (needsTtl) send(['PEXPIRE', key, String(ttlMs + INCOMPLETE_GRACE_MS)]);
@@ -94,5 +101,10 @@ async function attemptCopy(copy: KeyCopy, write: (words: Words) => Promise<Reply
   }
   if (ttlMs >= 0) send(['PEXPIRE', key, String(Math.ceil(expiresAt - performance.now()))]);
   await Promise.all(unanswered);
+  if (type === 'hash' && copy.mayHaveFieldTtls) {
+    const hasTtls = await hasFieldTtls(copy, copy.isFromSmalti);
+    if (hasTtls !== false)
+      problem = hasTtls ? 'copied, except for the TTLs of hash fields' : UNKNOWN_FIELD_TTLS;
+  }
   return { copied: true, problem };
 }

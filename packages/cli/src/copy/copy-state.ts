@@ -20,7 +20,7 @@ export interface CopyState {
   sourceRun: string;
   scanned: number;
   copied: number;
-  readonly omissions: Omission[];
+  omissions: Omission[];
 }
 
 /** Returns the state in a file, or null if there is no file. @throws UsageError if the file belongs to something else. */

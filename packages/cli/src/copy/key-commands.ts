@@ -59,20 +59,19 @@ async function* readList({ source, key }: SourceKey): AsyncGenerator<Words> {
 }
 
 function scanning(scan: string, add: string, toArguments: (items: Strings) => readonly Words[]): Reader {
-  return async function* ({ source, key }) {
-    let cursor = '0';
-    do {
-      const [next, items] = await source.call<[string, Strings]>(
-        scan,
-        key,
-        cursor,
-        'COUNT',
-        String(PAGE_SIZE),
-      );
-      yield* packed([add, key], toArguments(items));
-      cursor = next;
-    } while (cursor !== '0');
+  return async function* (from) {
+    for await (const items of scanPages(from, scan)) yield* packed([add, from.key], toArguments(items));
   };
+}
+
+/** Yields the pages of `HSCAN`, `SSCAN` or `ZSCAN`. */
+export async function* scanPages({ source, key }: SourceKey, scan: string): AsyncGenerator<Strings> {
+  let cursor = '0';
+  do {
+    const [next, items] = await source.call<[string, Strings]>(scan, key, cursor, 'COUNT', String(PAGE_SIZE));
+    yield items;
+    cursor = next;
+  } while (cursor !== '0');
 }
 
 /** Spreads the argument groups over as many commands as needed. Each command starts with `head`. */

@@ -69,7 +69,9 @@ export async function runCopy(settings: CopySettings, output: Output, signal: Ab
       };
       return copyDatabases({ settings, source, target, state, signal, advanced });
     });
-    if (direction === 'import') state.omissions.push(...(await functionLibraries(source.connection)));
+    // `--match` asks for certain keys only.
+    if (direction === 'import' && (match ?? '*') === '*')
+      state.omissions.push(...(await functionLibraries(source.connection)));
     if (source.info.isShard) state.omissions.push({ db: null, key: null, reason: ONE_SHARD });
     removeState(stateFile);
     return report(state, target.connection.address, json, output);
@@ -120,7 +122,9 @@ async function functionLibraries(source: RedisConnection): Promise<readonly Omis
 }
 
 function report({ copied, omissions }: CopyState, target: string, json: boolean, output: Output): number {
-  const problems = omissions.map((each) => ({
+  // Redis's SCAN can return a key more than once.
+  const distinct = new Map(omissions.map((each) => [JSON.stringify(each), each]));
+  const problems = [...distinct.values()].map((each) => ({
     ...each,
     key: each.key && Buffer.from(each.key, 'latin1').toString(),
   }));

@@ -213,7 +213,49 @@ describe('import and export', needs('redisServer'), () => {
   it('reports that an export drops the TTLs of map entries', async () => {
     await node.hset('sessions', 'ada', 1);
     await group.execute({ op: 'hexpire', key: 'sessions', field: 'ada', in: 60_000 });
-    expect(await copy('export')).toEqual({ code: 1, text: expect.stringContaining('TTLs of hash fields') });
+    expect(await copy('export')).toEqual({
+      code: 1,
+      text: expect.stringContaining('key "sessions": copied, except for the TTLs of hash fields'),
+    });
+    await node.hset('settings', 'theme', 'dark');
+    expect(await copy('export', { match: 'set*', replace: true })).toMatchObject({ code: 0 });
+  });
+
+  it('reports a HyperLogLog only if it is one, and the target cannot use it', async () => {
+    await redis.pfadd('sparse', 'a', 'b');
+    await redis.pfadd('dense', ...numbered(5_000));
+    await redis.mset('town', 'HYLLIE', 'header', `HYLL\x01${'\0'.repeat(12)}`);
+    const { text } = await copy('import');
+    expect(text.match(/(?<=key ")\w+/g)?.sort()).toEqual(['dense', 'sparse']);
+    await redis.flushall();
+    expect(await copy('export')).toMatchObject({ code: 0 });
+    expect(await redis.pfcount('sparse')).toBe(2);
+  });
+
+  it('reports no function library if only some keys were asked for', async () => {
+    await redis.function('LOAD', "#!lua name=mine\nredis.register_function('f', function() end)");
+    expect(await copy('import', { match: 'a*' })).toMatchObject({ code: 0 });
+  });
+
+  it('counts only the selected keys of a database that the target lacks', async () => {
+    const small = await startRedis(['--databases', '1']);
+    const url = `redis://127.0.0.1:${small?.port}`;
+    try {
+      await node.multi().select(1).mset('a', 1, 'b', 1).exec();
+      expect(await copy('export', { url, match: 'c' })).toMatchObject({ code: 0 });
+      expect((await copy('export', { url, match: 'a' })).text).toContain('db 1: 1 keys were not copied');
+    } finally {
+      await small?.stop();
+    }
+  });
+
+  it('forgets the problems of a database that it copies again', async () => {
+    await redis.set('a', 1);
+    await copy('import', { signal: AbortSignal.abort() });
+    const state = JSON.parse(readFileSync(stateFile, 'utf8')) as object;
+    const omissions = [{ db: 0, key: 'a', reason: 'it was too long' }];
+    writeFileSync(stateFile, JSON.stringify({ ...state, sourceRun: 'earlier', omissions }));
+    expect(await copy('import')).toMatchObject({ code: 0 });
   });
 
   it('exports from a node that lags, once it has caught up', async () => {

@@ -11,12 +11,12 @@ export interface RedisServer {
 }
 
 /** Starts Redis. Returns null if it is not installed. */
-export async function startRedis(): Promise<RedisServer | null> {
+export async function startRedis(flags: readonly string[] = []): Promise<RedisServer | null> {
   if (unmet('redisServer').length > 0) return null;
   const port = await freePort();
   const options = { bind: '127.0.0.1', port, save: '', appendonly: 'no', dir: '/' };
   const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, String(value)]);
-  const child = spawn('redis-server', words, { stdio: ['ignore', 'pipe', 'ignore'] });
+  const child = spawn('redis-server', [...words, ...flags], { stdio: ['ignore', 'pipe', 'ignore'] });
   const version = await versionOf(child);
   return {
     port,

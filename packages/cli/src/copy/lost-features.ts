@@ -1,0 +1,42 @@
+import { type SourceKey, scanPages } from './key-commands.ts';
+import { ReplyError } from './redis-connection.ts';
+
+/** A HyperLogLog starts with `HYLL`, a byte for its encoding, three zero bytes, and eight bytes for its cached count. */
+const HEADER_BYTES = 16;
+const DENSE_HEADER = 'HYLL\0\0\0\0';
+const SPARSE_HEADER = 'HYLL\x01\0\0\0';
+const REGISTERS = 16_384;
+const REGISTER_BITS = 6;
+
+/** Returns true if Redis can use the latin1 string as a HyperLogLog. */
+export function isHyperLogLog(value: string): boolean {
+  if (value.startsWith(DENSE_HEADER)) return value.length === HEADER_BYTES + (REGISTERS * REGISTER_BITS) / 8;
+  if (!value.startsWith(SPARSE_HEADER)) return false;
+  // The sparse encoding is a list of runs that cover all registers: 00xxxxxx and 01xxxxxx yyyyyyyy for zeros, 1vvvvvxx for a value.
+  let registers = 0;
+  for (let at = HEADER_BYTES; at < value.length; at++) {
+    const byte = value.charCodeAt(at);
+    if (byte >= 0x80) registers += (byte & 3) + 1;
+    else if (byte >= 0x40) registers += (byte & 0x3f) * 256 + value.charCodeAt(++at) + 1;
+    else registers += byte + 1;
+  }
+  return registers === REGISTERS;
+}
+
+/** Returns true if a field of the hash has a TTL, or null if the source cannot report that. */
+export async function hasFieldTtls(from: SourceKey, isSmalti: boolean): Promise<boolean | null> {
+  const { source, key } = from;
+  try {
+    if (isSmalti) return (await source.call('SMALTI.FIELDTTLS', key)) === 1;
+    for await (const items of scanPages(from, 'HSCAN')) {
+      const fields = items.filter((_, at) => at % 2 === 0);
+      if (fields.length === 0) continue;
+      const ttls = await source.call<number[]>('HPTTL', key, 'FIELDS', String(fields.length), ...fields);
+      if (ttls.some((ms) => ms >= 0)) return true;
+    }
+    return false;
+  } catch (error) {
+    if (error instanceof ReplyError && /^(?:ERR unknown command|NOPERM)/.test(error.message)) return null;
+    throw error;
+  }
+}
