@@ -40,6 +40,7 @@ export { effectiveTerms, type JobTerms, NO_TERMS } from './types/jobs/job-option
 export { deadIn, type ExpiredLease, idOf, shownId, type TakenJob, takenIn } from './types/jobs/job-record.ts';
 export { jobsKey } from './types/jobs/queue-keys.ts';
 export type { KvExpireIf } from './types/keys/operations.ts';
+export { LOGGED_MESSAGES_SINCE } from './types/keys/publish.ts';
 export {
   leaseKey,
   MAX_LOCK_NAME_BYTES,

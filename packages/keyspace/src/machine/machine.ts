@@ -21,8 +21,10 @@ import { StoredQueue } from '../types/jobs/stored-queue.ts';
 import { extendJobLeases, lastJobLeaseEnd } from '../types/jobs/take.ts';
 import { type KeyFilter, listKeys } from '../types/keys/list-keys.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
+import { lastMessageIndex } from '../types/keys/publish.ts';
 import { extendLeases, lastLeaseEnd } from '../types/locks/leases.ts';
 import { type DueSchedules, dueSchedules } from '../types/schedules/due-index.ts';
+import { undeliveredCount } from '../types/streams/delivery.ts';
 import { type Agenda, agendaOf } from './agenda.ts';
 import { type AttentionPage, queuesNeedingAttention } from './attention.ts';
 import { Budget, type KvLimits, TOO_MUCH_WORK } from './budget.ts';
@@ -203,8 +205,18 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return storedEventFlags(this.#database);
   }
 
+  /** The index of the last log entry in which a script or a transaction has published a message, or 0. */
+  get lastMessageIndex(): number {
+    return lastMessageIndex(this.#database);
+  }
+
+  /** Returns the number of a stream's entries that are new to a consumer group; null if there is no such group. */
+  undelivered(key: string, group: string, db = 0): number | null {
+    return undeliveredCount(this.#live.at(db), key, group);
+  }
+
   /**
-   * Sends the keyspace notifications of the entries that are applied from now on to `sink`. Null stops the notifications. The state is
+   * Sends the keyspace notifications and messages of the entries that are applied from now on to `sink`. Null stops them. The state is
    * unaffected.
    */
   notifyTo(sink: NotificationSink | null): void {
@@ -539,6 +551,6 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#databases.replace(snapshot.content);
     this.#writtenBytes += this.memory - before;
     this.#repeatedThrough = Math.max(this.#repeatedThrough, this.#turn.index);
-    this.#notifier?.replaced();
+    this.#notifier?.replaced(this.#repeatedThrough);
   }
 }

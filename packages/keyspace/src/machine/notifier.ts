@@ -4,32 +4,47 @@ import type { KeyState } from '../operation/events.ts';
 import type { AnyOperation } from '../operation/operation.ts';
 import type { KvResult } from '../operation/result.ts';
 import { storedEventFlags } from '../types/keys/notify.ts';
+import { lastMessageIndex } from '../types/keys/publish.ts';
 import { readStream } from '../types/streams/stream.ts';
 import type { LiveDatabases } from './live-database.ts';
 import type { KvStep } from './types.ts';
 
-/** Receives the keyspace notifications of one node. Its methods must neither throw nor use the machine. */
+/** A message on a channel or a sharded channel. */
+type Message = Extract<KvStep, { readonly op: 'publish' }>;
+
+/**
+ * Receives the keyspace notifications and the logged messages of one node, in log order. Its methods must neither throw nor change the
+ * machine.
+ */
 export interface NotificationSink {
   /** The `notify-keyspace-events` flags that apply as long as the group has not stored any. */
   readonly defaultFlags: string;
+  /** If set, no keyspace notifications are generated. */
+  readonly wantsOnlyMessages?: boolean;
   publish(channel: string, payload: string): void;
   /** Called when a checkpoint has replaced the state, so that the events of the entries in between are missing. */
   lost(): void;
+  /** Receives a message of a script or a transaction. */
+  message?(kind: 'channel' | 'shard', channel: string, payload: string): void;
+  /** Called after the last message or notification of a log entry. */
+  flushed?(): void;
+  /** Called when a checkpoint has replaced the state, and the entries in between have published a message. */
+  lostMessages?(): void;
 }
 
 const ABSENT: KeyState = { expiry: undefined, entries: 0, hasConsumer: false };
 
 /**
- * Derives keyspace notifications from the commands that one node applies. The notifier never writes the state, and exists only while the
- * node has subscribers.
+ * Derives keyspace notifications and messages from the commands that one node applies. The notifier never writes the state, and exists
+ * only while the node has subscribers.
  */
 export class Notifier {
   readonly #live: LiveDatabases;
   readonly #sink: NotificationSink;
   /** The active notification flags, or empty if they enable no channel. Null if they must be read again. */
   #flags: string | null = null;
-  /** The channels and payloads of the entry that is being applied. */
-  readonly #events: (readonly [channel: string, payload: string])[] = [];
+  /** The notifications and messages of the entry that is being applied. */
+  readonly #events: (readonly [channel: string, payload: string, kind?: Message['kind']])[] = [];
   #eventsAtBegin = 0;
 
   constructor(live: LiveDatabases, sink: NotificationSink) {
@@ -41,6 +56,7 @@ export class Notifier {
   run(operation: AnyOperation, database: Database, step: KvStep): KvResult {
     const rule = this.#activeFlags === '' ? null : (operation.events ?? null);
     if (step.op === 'notify') this.#flags = null;
+    if (step.op === 'publish') this.#events.push([step.channel, step.payload, step.kind]);
     if (rule === null) return operation.run(database, step);
     const before = new Map(
       writableKeys(operation, step).map((key) => [
@@ -85,20 +101,27 @@ export class Notifier {
   flush(isNew: boolean): void {
     if (this.#events.length === 0) return;
     const events = this.#events.splice(0);
-    if (isNew) for (const [channel, payload] of events) this.#sink.publish(channel, payload);
+    if (!isNew) return;
+    for (const [channel, payload, kind] of events) {
+      if (kind === undefined) this.#sink.publish(channel, payload);
+      else this.#sink.message?.(kind, channel, payload);
+    }
+    this.#sink.flushed?.();
   }
 
-  /** Must be called after a snapshot was installed. */
-  replaced(): void {
+  /** Must be called after a snapshot was installed. @param appliedIndex is the newest entry that this node has ever applied. */
+  replaced(appliedIndex: number): void {
     const wasActive = this.#flags !== null && this.#flags !== '';
     this.#flags = null;
     if (wasActive || this.#activeFlags !== '') this.#sink.lost();
+    if (lastMessageIndex(this.#live.system) > /* mark: last-delivered-entry */ appliedIndex)
+      this.#sink.lostMessages?.();
   }
 
   get #activeFlags(): string {
     if (this.#flags !== null) return this.#flags;
     const flags = storedEventFlags(this.#live.system) ?? this.#sink.defaultFlags;
-    this.#flags = /[KE]/.test(flags) ? flags : '';
+    this.#flags = /[KE]/.test(flags) && this.#sink.wantsOnlyMessages !== true ? flags : '';
     return this.#flags;
   }
 

@@ -12,6 +12,7 @@ import { databaseCommands } from '../types/keys/databases.ts';
 import { guardCommands } from '../types/keys/guards.ts';
 import { notificationCommands } from '../types/keys/notify.ts';
 import { keyCommands, keyQueries } from '../types/keys/operations.ts';
+import { publishCommands } from '../types/keys/publish.ts';
 import { sortCommands, sortQueries } from '../types/keys/sort.ts';
 import { listCommands, listQueries } from '../types/lists/operations.ts';
 import { leaseCommands, leaseQueries } from '../types/locks/leases.ts';
@@ -75,6 +76,7 @@ const commands = [
   ...rateLimitCommands,
   ...guardCommands,
   ...notificationCommands,
+  ...publishCommands,
   ...scriptCommands(scriptStep),
 ] as const satisfies readonly Record<keyof CommandFacts<never>, unknown>[];
 

@@ -86,6 +86,7 @@ const DATABASES = {
   swapdb: { first: database, second: otherDatabase },
   move: { key, target: otherDatabase },
   copyto: { key, to: otherKey, target: otherDatabase, when: ifAbsent },
+  publish: { kind: oneOf('channel', 'shard'), channel: text, payload: text },
   notify: { flags: either(oneOf('KEA', 'Eg'), text) },
 } satisfies Partial<Generators>;
 

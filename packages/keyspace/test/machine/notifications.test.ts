@@ -72,3 +72,63 @@ it('every command that writes a key has events', () => {
   );
   expect(silent.map(({ op }) => op)).toEqual(['xack']);
 });
+
+const message = (payload: string) => ({ op: 'publish', kind: 'channel', channel: 'c', payload }) as const;
+
+function subscribed(wantsOnlyMessages = false) {
+  const [machine, seen] = [new KvMachine(), [] as string[]];
+  machine.notifyTo({
+    defaultFlags: 'KA',
+    wantsOnlyMessages,
+    publish: (_, event) => seen.push(event),
+    message: (_kind, _channel, payload) => seen.push(payload),
+    lost() {},
+    lostMessages: () => seen.push('lost'),
+  });
+  const apply = (command: KvCommand, index: number) => machine.apply(command, { time: 1, at: { index } });
+  return { machine, seen, apply };
+}
+
+it('a message keeps the bytes of version 5, and stores only the index of its entry', () => {
+  const { machine, apply } = subscribed();
+  apply(message('m'), 7);
+  const snapshot = machine.createSnapshot();
+  expect([hex(kvCommands.encode(message('m'))), needsVersion(message('m'))]).toEqual(['ef000163016d', 5]);
+  expect(
+    snapshot.items(1, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`),
+  ).toMatchInlineSnapshot(`
+    [
+      "03236d657373616765730000 01070000000000000000",
+      "03236d657373616765730000016c617374 0037",
+    ]
+  `);
+});
+
+it.for([
+  [false, ['before', 'incrby', 'after']],
+  [true, ['before', 'after']],
+] as const)(
+  'messages keep their place among notifications, unless they are rolled back',
+  ([only, expected]) => {
+    const { seen, apply } = subscribed(only);
+    const failing = { op: 'lset', key: 'absent', index: 0, value: '' } as const;
+    apply({ op: 'transaction', conditions: [], steps: [message('before'), increment, message('after')] }, 1);
+    apply({ op: 'transaction', conditions: [], whole: true, steps: [message('undone'), failing] }, 2);
+    expect(seen).toEqual(expected);
+  },
+);
+
+it('a checkpoint is a loss only if it skips a message, and a repair repeats none', () => {
+  const { machine, seen, apply } = subscribed(true);
+  const empty = machine.createSnapshot();
+  apply(message('once'), 1);
+  machine.installSnapshot(empty);
+  apply(message('once'), 1);
+  const ahead = machine.fork();
+  ahead.apply(increment, { time: 1, at: { index: 2 } });
+  machine.installSnapshot(ahead.createSnapshot());
+  expect(seen).toEqual(['once']);
+  ahead.apply(message('skipped'), { time: 1, at: { index: 3 } });
+  machine.installSnapshot(ahead.createSnapshot());
+  expect(seen).toEqual(['once', 'lost']);
+});

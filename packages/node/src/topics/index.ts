@@ -1,4 +1,5 @@
 export { matchesGlob } from './glob.ts';
+export { RemoteWaiters } from './remote-waiters.ts';
 export {
   type ChannelKind,
   matchBudget,

@@ -1,9 +1,11 @@
 import { SmaltiError } from '@smalti/core';
-import { READ_BARRIER } from '@smalti/keyspace';
+import { LOGGED_MESSAGES_SINCE, type NotificationSink, READ_BARRIER } from '@smalti/keyspace';
 import type { GroupTopics, TopicPeer } from '@smalti/raft';
 import { type GatewayDeps, gatewayOf } from '../gateway/index.ts';
 import { isKeyspace, type NodeService } from '../service/index.ts';
 import type { GlobBudget } from './glob.ts';
+import { MessageFences } from './message-fences.ts';
+import { RemoteWaiters } from './remote-waiters.ts';
 import {
   type ChannelKind,
   matchBudget,
@@ -20,7 +22,9 @@ const TOPICS_SINCE = 4;
 const VERSION_WAIT_MS = 2_000;
 /** How long a subscription waits for the other members. The transport closes the connection to a dead member before this timeout. */
 const SUBSCRIBE_TIMEOUT_MS = 10_000;
-/** How long a publisher waits for a congested member. */
+/** How long a new subscription waits for this node to catch up with the log. A subscription needs no majority, so it then goes on. */
+const MAX_CATCH_UP_MS = 1_000;
+/** How long a publisher waits for a member that is congested, or that does not acknowledge messages. */
 const MAX_PUBLISH_DELAY_MS = 1_000;
 /** The longest channel or pattern, in bytes. */
 const MAX_NAME_BYTES = 64 * 1024;
@@ -51,14 +55,23 @@ export interface ChannelListener {
 
 /** Implements pub/sub on one node, for both Redis clients and the typed API. Names and payloads are latin1 strings. */
 export class TopicBroker {
+  readonly remoteWaiters = new RemoteWaiters(() => (this.isReady ? this.#topics : undefined));
   readonly #deps: BrokerDeps;
   readonly #subscribers = new Subscribers();
+  readonly #fences = new MessageFences({
+    lastMessageIndex: () => this.#lastMessageIndex,
+    when: () => this.#deps.group?.when,
+    deliver: (topic, payload) =>
+      this.#subscribers.deliver(topic[0] === PREFIXES.shard ? 'shard' : 'channel', topic.slice(1), payload),
+  });
   readonly #peerBudget = sharedMatchBudget();
   #topics: GroupTopics | undefined;
   #isReady = false;
   #versionWait: Promise<void> | null = null;
   /** The subscribed names that keyspace notifications can match. While this set is empty, the state machine generates no notifications. */
   readonly #keyspaceNames = new Set<string>();
+  /** What the state machine passes to this broker. */
+  #followed: 'nothing' | 'messages' | 'all' = 'nothing';
 
   constructor(deps: BrokerDeps) {
     this.#deps = deps;
@@ -80,6 +93,18 @@ export class TopicBroker {
     await this.#versionWait;
     if (this.#begin()) return;
     throw needsUpgrade();
+  }
+
+  /** True once the messages of scripts and transactions go through the log. */
+  get logsMessages(): boolean {
+    return gatewayOf(this.#deps).version >= LOGGED_MESSAGES_SINCE;
+  }
+
+  /** Resolves once this node has applied the messages that were committed before the call, so that a new subscription gets none of them. */
+  async caughtUp(): Promise<void> {
+    await /* mark: subscription-barrier */ this.#deps.group
+      ?.query(READ_BARRIER, 'strong', { timeoutMs: MAX_CATCH_UP_MS })
+      .catch(() => {});
   }
 
   /**
@@ -125,7 +150,9 @@ export class TopicBroker {
       if (error === null) listener.subscribed();
       else listener.failed(error);
     };
-    this.ready().then(() => {
+    this.ready().then(async () => {
+      // A group without scripts and transactions that publish is spared the wait.
+      if (this.#lastMessageIndex > 0) await this.caughtUp();
       if (isClosed) return;
       const refusal = this.subscribe('channel', channel, subscriber);
       if (refusal === null) this.whenSubscribed(settle);
@@ -152,14 +179,14 @@ export class TopicBroker {
       receivers += count;
       if (count === 0 && !peer.wantsAll && budget.steps >= 0) continue;
       bytes ??= Buffer.from(payload, 'latin1');
-      peer.send(PREFIXES[kind] + channel, bytes);
+      this.#fences.send(peer, PREFIXES[kind] + channel, bytes);
     }
     return receivers + this.#subscribers.deliver(kind, channel, payload);
   }
 
   /**
-   * Sends the messages in the result of a script. Only the node that called the script gets that result, and only once, so nothing is
-   * sent when the leader runs the script or when the log is replayed.
+   * Sends the messages in the result of a script that ran under machine version 4. Only the node that called the script gets that result,
+   * and only once, so nothing is sent when the leader runs the script or when the log is replayed.
    */
   publishForScript([, ...messages]: readonly (string | null)[]): void {
     for (let at = 0; at < messages.length; at += 3)
@@ -182,8 +209,21 @@ export class TopicBroker {
     else this.#topics.whenUncongested(MAX_PUBLISH_DELAY_MS, done);
   }
 
-  /** Returns the number that {@link publish} would return. */
+  /** Calls `done` once the other members have received the messages that this node has sent so far. That may be immediately. */
+  whenReceived(done: () => void): void {
+    if (this.#topics?.whenReceived === undefined) done();
+    else this.#topics.whenReceived(MAX_PUBLISH_DELAY_MS, done);
+  }
+
+  /** Returns true if {@link publish} would send a message to another member. */
+  reachesPeers(kind: ChannelKind, channel: string): boolean {
+    const budget = this.#peerBudget();
+    return this.#peers.some((peer) => peer.wantsAll || receiversAt(peer, kind, channel, budget) > 0);
+  }
+
+  /** Returns the number that {@link publish} would return. This node must have caught up, as for that method. */
   receiversOf(kind: ChannelKind, channel: string): number {
+    this.#begin();
     const budget = matchBudget();
     let count = this.#subscribers.of(kind, channel).size;
     for (const pattern of kind === 'shard' ? [] : this.#subscribers.names('pattern'))
@@ -216,6 +256,11 @@ export class TopicBroker {
     return this.#topics?.peers() ?? [];
   }
 
+  get #lastMessageIndex(): number {
+    const { machine } = this.#deps;
+    return isKeyspace(machine) ? machine.lastMessageIndex : 0;
+  }
+
   async #awaitVersion(): Promise<void> {
     const { group } = this.#deps;
     const end = (group?.time ?? 0) + VERSION_WAIT_MS;
@@ -241,40 +286,43 @@ export class TopicBroker {
     this.#topics = this.#deps.group?.topics;
     this.#topics?.listen({
       message: (topic, { buffer, byteOffset, length }) =>
-        this.#receive(topic, Buffer.from(buffer, byteOffset, length).toString('latin1')),
+        this.#fences.receive(topic, Buffer.from(buffer, byteOffset, length).toString('latin1')),
       lost: (topics) => {
         if (topics === null) this.#subscribers.lose(() => true);
-        else for (const topic of topics) this.#receive(topic, null);
+        else for (const topic of topics) this.#fences.receive(topic, null);
       },
+      announced: (peer) => this.remoteWaiters.changed(peer),
     });
     return true;
-  }
-
-  #receive(topic: string, payload: string | null): void {
-    this.#subscribers.deliver(topic[0] === PREFIXES.shard ? 'shard' : 'channel', topic.slice(1), payload);
   }
 
   #announce(kind: SubscriptionKind, name: string): void {
     const { size } = this.#subscribers.of(kind, name);
     if (kind === 'pattern') this.#topics?.announce('patterns', name, size);
     else this.#topics?.announce('topics', PREFIXES[kind] + name, size);
-    if (mayMatchKeyspace(kind, name)) this.#followKeyspace(`${kind} ${name}`, size > 0);
+    if (size > 0 && mayMatchKeyspace(kind, name)) this.#keyspaceNames.add(`${kind} ${name}`);
+    else this.#keyspaceNames.delete(`${kind} ${name}`);
+    this.#followLog();
   }
 
-  #followKeyspace(name: string, isSubscribed: boolean): void {
+  /** Every node applies the log, so each delivers the logged messages and the keyspace notifications only to its own subscribers. */
+  #followLog(): void {
     const { machine, notifyKeyspaceEvents: defaultFlags = '' } = this.#deps;
-    if (!isKeyspace(machine)) return;
-    if (isSubscribed && this.#keyspaceNames.size === 0) {
-      machine.notifyTo({
-        defaultFlags,
-        // Every node applies the log entry that causes a keyspace notification, so each node notifies only its own subscribers.
-        publish: (channel, payload) =>
-          /* mark: publishes-notification */ this.publishLocally(channel, payload),
-        lost: () => this.#subscribers.lose(mayMatchKeyspace),
-      });
-    }
-    if (isSubscribed) this.#keyspaceNames.add(name);
-    else if (this.#keyspaceNames.delete(name) && this.#keyspaceNames.size === 0) machine.notifyTo(null);
+    const wanted =
+      this.#keyspaceNames.size > 0 ? 'all' : this.#subscribers.bytes > 0 ? 'messages' : 'nothing';
+    if (!isKeyspace(machine) || wanted === this.#followed) return;
+    this.#followed = wanted;
+    const sink: NotificationSink = {
+      defaultFlags,
+      wantsOnlyMessages: wanted === 'messages',
+      publish: (channel, payload) => /* mark: publishes-notification */ this.publishLocally(channel, payload),
+      lost: () => this.#subscribers.lose(mayMatchKeyspace),
+      message: (kind, channel, payload) =>
+        /* mark: delivers-logged-message */ this.#subscribers.deliver(kind, channel, payload),
+      flushed: () => this.#fences.applied(),
+      lostMessages: () => this.#subscribers.lose(() => true),
+    };
+    machine.notifyTo(wanted === 'nothing' ? null : sink);
   }
 
   #refuseSize(name: string, payload: string): SmaltiError | null {

@@ -351,6 +351,7 @@ export function expensiveArguments(
         messages: [],
       },
     ],
+    publish: () => [{ kind: 'channel', channel: '', payload: long() }],
     notify: () => [{ flags: long() }],
     scriptflush: () => [{}],
     scriptexists: () => [{ shas: existing() }],

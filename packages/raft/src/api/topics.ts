@@ -20,6 +20,8 @@ export interface TopicListener {
   message(topic: string, payload: Uint8Array): void;
   /** Called when a member has dropped messages for this node on these topics; null stands for any topic. */
   lost(topics: readonly string[] | null): void;
+  /** Called when a member's announcements have changed. */
+  announced?(peer: TopicPeer): void;
 }
 
 /**
@@ -49,4 +51,9 @@ export interface GroupTopics {
   readonly hasBacklog?: boolean;
   /** Calls `done` once the connected members have acknowledged all messages, or after `timeoutMs`. */
   whenFlushed(timeoutMs: number, done: () => void): void;
+  /**
+   * Calls `done` once the connected members have acknowledged the messages that were sent before this call, which may be at once. After a
+   * member has taken `timeoutMs`, later calls do not wait for it until it has caught up with those messages.
+   */
+  whenReceived?(timeoutMs: number, done: () => void): void;
 }

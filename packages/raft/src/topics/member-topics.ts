@@ -106,6 +106,18 @@ export class MemberTopics implements GroupTopics {
     else this.#wait(timeoutMs, (link) => !link.isFlushed, done);
   }
 
+  whenReceived(timeoutMs: number, done: () => void): void {
+    const awaited = new Map(this.peers().map((link) => [link, link.isOverdue ? 0 : link.sentMessages]));
+    this.#wait(
+      timeoutMs,
+      (link) => link.ackedMessages < /* mark: awaited-messages */ (awaited.get(link) ?? 0),
+      (late) => {
+        for (const link of late instanceof SmaltiError ? [] : late) link.overdueMessages = link.sentMessages;
+        done();
+      },
+    );
+  }
+
   /** Replaces the peer's link when it connects, because the end of its previous connection may never be reported. */
   bonded(bond: Bond): void {
     if (this.#links === null) return;
@@ -134,6 +146,7 @@ export class MemberTopics implements GroupTopics {
     }
     link.received(body);
     if (!this.peers().includes(link)) return;
+    if (body.counts.length > 0) this.#listener?.announced?.(link);
     for (const { topic, payload } of body.messages) this.#listener?.message(topic, payload);
     if (body.lostAll || /* mark: lost-topics */ body.lost.length > 0)
       this.#listener?.lost(body.lostAll ? null : body.lost);

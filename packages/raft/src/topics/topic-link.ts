@@ -53,6 +53,10 @@ export class TopicLink implements TopicPeer {
   ackedVersion = 0;
   /** True from the moment a publisher times out waiting for this link, until the link's queue is empty. */
   isSlow = false;
+  /** The numbers of messages that were queued, that the peer has acknowledged, and for which a caller has waited in vain. */
+  sentMessages = 0;
+  ackedMessages = 0;
+  overdueMessages = 0;
   readonly #deps: TopicLinkDeps;
   /** The topics and patterns whose changed subscriber counts have not been sent to the peer yet. */
   readonly #changed: Record<keyof TopicInterest, Set<string>>;
@@ -68,7 +72,8 @@ export class TopicLink implements TopicPeer {
   #batches = 0;
   /** The batch that the connection's bulk lane has refused. */
   #refused: Outgoing | null = null;
-  readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number })[] = [];
+  readonly #unacked: (Omit<Outgoing, 'batch'> & { readonly number: number; readonly messages: number })[] =
+    [];
   #unackedBytes = 0;
   #ackDue: number | null = 0;
 
@@ -94,6 +99,10 @@ export class TopicLink implements TopicPeer {
     return this.hasBacklog && !this.isSlow;
   }
 
+  get isOverdue(): boolean {
+    return this.ackedMessages < this.overdueMessages;
+  }
+
   /** True if the peer has acknowledged every message. */
   get isFlushed(): boolean {
     return this.#queue.length === 0 && this.#refused === null && this.#unacked.length === 0;
@@ -105,6 +114,7 @@ export class TopicLink implements TopicPeer {
       return;
     }
     this.#queue.push({ topic, payload });
+    this.sentMessages += 1;
     this.#queuedBytes += bytesOf(topic) + payload.length;
     this.#deps.wake();
   }
@@ -130,6 +140,7 @@ export class TopicLink implements TopicPeer {
     ) {
       this.#unacked.shift();
       this.#unackedBytes -= first.bytes;
+      this.ackedMessages += first.messages;
       this.ackedVersion = first.version ?? this.ackedVersion;
     }
   }
@@ -147,7 +158,8 @@ export class TopicLink implements TopicPeer {
       if (next === null) return;
       this.#refused = wire.sendBulk(this.bond, next.batch) ? null : next;
       if (this.#refused !== null) return;
-      this.#unacked.push({ number: next.batch.number, bytes: next.bytes, version: next.version });
+      const { number, messages } = next.batch;
+      this.#unacked.push({ number, messages: messages.length, bytes: next.bytes, version: next.version });
       this.#unackedBytes += next.bytes;
     }
   }

@@ -12,6 +12,7 @@ import type { SlowLog } from './slow-log.ts';
 import type { Answered } from './steps.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { Transaction } from './transaction.ts';
+import type { WaitQueues } from './wait-queues.ts';
 import { WeakReads } from './weak-reads.ts';
 import type { WriteBatcher } from './write-batcher.ts';
 
@@ -48,6 +49,13 @@ export class ConnectionState {
   transaction: Transaction;
   /** Null until the client first subscribes. */
   subscriptions: Subscriptions | null = null;
+  /** The value of `link.bytesRead` when this node last caught up with the log for a subscription. */
+  caughtUpAtBytes = -1;
+  /**
+   * Whether the client has called `PUBLISH` since its last script or transaction. It is `delayed` if a message for another node had to
+   * wait for the client's earlier writes.
+   */
+  published: 'nothing' | 'sent' | 'delayed' = 'nothing';
   /** True once the client has given a password, or if none was required when it connected. */
   authenticated: boolean;
   #handle: KvHandle | null = null;
@@ -174,6 +182,9 @@ export interface ClientLink {
   readonly inputBytes: number;
   readonly outputBytes: number;
   readonly held: number;
+  readonly bytesRead: number;
+  /** Starts no further request until the returned function is called. */
+  pause(): () => void;
   /** Ends the blocking command as if it had timed out. If `error` is not null, it replaces the reply for a timeout. */
   unblock(error: string | null): void;
   /**
@@ -223,5 +234,6 @@ export interface ServerFacts {
   readonly writeBatcher: WriteBatcher;
   readonly sentinel: Sentinel;
   readonly scriptWindow: ScriptWindow;
+  readonly waitQueues: WaitQueues;
   readonly access: Access;
 }

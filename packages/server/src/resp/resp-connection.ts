@@ -50,6 +50,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** A request that waits for the log to open. Later requests wait behind it. */
   #early: ClientCall | null = null;
   #opening = false;
+  /** The number of calls of {@link pause} that have not been resumed. */
+  #pauses = 0;
   /** True if no more requests are read. The connection closes once all replies are sent. */
   #closing = false;
   #inputEnded = false;
@@ -145,6 +147,14 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   hangUp(): void {
     this.#closing = true;
+  }
+
+  pause(): () => void {
+    this.#pauses += 1;
+    return () => {
+      this.#pauses -= 1;
+      this.replied();
+    };
   }
 
   unblock(error: string | null): void {
@@ -316,6 +326,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     return (
       this.#full ||
       this.#opening ||
+      this.#pauses > 0 ||
       this.#replies.length >= this.#limits.maxOutstanding ||
       this.#replies.bytes >= this.#limits.maxOutstandingBytes
     );

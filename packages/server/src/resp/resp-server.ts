@@ -27,6 +27,7 @@ import { ScriptWindow } from './script-window.ts';
 import { Sentinel } from './sentinel.ts';
 import { SlowLog } from './slow-log.ts';
 import { TurnFlusher } from './turn-flusher.ts';
+import { WaitQueues } from './wait-queues.ts';
 import { WriteBatcher } from './write-batcher.ts';
 
 /** How long a stopping server keeps serving a client that is idle or always has requests in flight, in milliseconds. */
@@ -60,6 +61,7 @@ export class RespServer implements ServerFacts {
   readonly broker: TopicBroker;
   readonly sentinel: Sentinel;
   readonly writeBatcher: WriteBatcher;
+  readonly waitQueues: WaitQueues;
   readonly #service: KvService;
   readonly #logger: Logger;
   readonly #limits: RespLimits;
@@ -93,6 +95,7 @@ export class RespServer implements ServerFacts {
     this.gateway = gatewayOf(service);
     this.broker = brokerOf(service);
     this.sentinel = new Sentinel(service, (channel, message) => this.broker.publishLocally(channel, message));
+    this.waitQueues = new WaitQueues(service, this.broker.remoteWaiters);
     this.writeBatcher = new WriteBatcher(service, this.#limits);
     this.#reserve = new DescriptorReserve(logger);
     this.#memory = new ClientMemory(this.#limits.maxClientBytes, this.#connections, logger);

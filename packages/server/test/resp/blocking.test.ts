@@ -1,8 +1,9 @@
 import { silentLogger } from '@smalti/core';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/index.ts';
 import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
+import { readReplies } from '../support/replies.ts';
 
 let group: FakeGroup;
 let server: RespServer;
@@ -11,6 +12,7 @@ let clients: RawClient[];
 
 beforeEach(async () => {
   group = new FakeGroup();
+  group.machineVersion = { inForce: 5, newest: 5 };
   server = new RespServer(fakeService(group), silentLogger);
   port = await server.listen('127.0.0.1:0');
   clients = [];
@@ -29,12 +31,13 @@ function connect(): RawClient {
 
 const POPPED = '*2\r\n$1\r\nl\r\n$1\r\n';
 
-/** Returns a client that is blocked on `l`, after it has queried the group and found nothing. */
+/** Returns a client that is blocked on `l`, after it has found nothing. */
 async function waiting(...words: string[]): Promise<RawClient> {
   const client = connect();
-  const { applied } = group;
+  const { blockedClients } = server;
   client.send(request(...(words.length > 0 ? words : ['BLPOP', 'l', '0'])));
-  while (group.applied === applied) await turn();
+  await until(() => server.blockedClients > blockedClients);
+  await turn();
   await turn();
   return client;
 }
@@ -133,5 +136,90 @@ describe('a client blocked on an element', () => {
     const expected = '*3\r\n$1\r\nz\r\n$1\r\na\r\n$1\r\n1\r\n';
     expect(await popper.take(expected.length)).toBe(expected);
     expect(group.machine.query({ op: 'lrange', key: 'm', from: 0, to: -1 })).toMatchObject({ values: ['a'] });
+  });
+});
+
+/** Sends the lines in one pipeline, and returns the replies that arrive before that to a final PING, without quotes and array heads. */
+async function exchange(client: RawClient, lines = ''): Promise<string[]> {
+  const calls = [...lines.split('; ').filter(Boolean), 'PING the-end'];
+  client.send(calls.map((line) => request(...line.split(' '))).join(''));
+  let text = '';
+  while (!text.endsWith('the-end\r\n')) text += await client.take(client.received.length || 1);
+  return readReplies(text)
+    .slice(0, -1)
+    .map((reply) => reply.replace(/\*\d+\s|"/g, '').replaceAll('\n', ' '));
+}
+
+const blockedIn = (line: string): Promise<RawClient> => waiting(...line.split(' '));
+
+describe('a newcomer', () => {
+  const READ = 'XREADGROUP GROUP g c COUNT 1';
+
+  it.for([
+    ['BLPOP l 0', 'RPUSH l a', 'BLPOP l 0.001', '*-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'BRPOP other l 0.001', '*-1'],
+    ['BLPOP other l 0', 'RPUSH l a', 'BLMPOP 0.001 1 l LEFT', '*-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'BLMOVE l m LEFT LEFT 0.001', '*-1'],
+    ['BRPOPLPUSH l m 0', 'RPUSH l a', 'LPOP l', '$-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'RPOP l 2', '*-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'LMPOP 1 l LEFT', '*-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'RPOPLPUSH l m', '$-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'MULTI; LPOP l; EXEC', '$-1'],
+    ['BLPOP l 0', 'RPUSH l a', 'SMALTI.EXEC s 1 0 LPOP l', '$-1'],
+    ['BLPOP l 0', 'MULTI; RPUSH l a; EXEC', 'LPOP l', '$-1'],
+    ['BLPOP l 0', 'RPUSH m a; RENAME m l', 'LPOP l', '$-1'],
+    ['BLPOP l 0', 'RPUSH l a b', 'LPOP l', 'b'],
+    ['BLMPOP 0 1 l LEFT COUNT 2', 'RPUSH l b a c', 'BLPOP l 0', 'l c'],
+    ['BLPOP l 0', 'RPUSH l a; RPUSH m b', 'BLPOP l m 0', 'm b'],
+    ['BLPOP l 0', 'RPUSH l a; SET m b', 'BLPOP l m 0', '-WRONGTYPE'],
+    ['BZPOPMIN z 0', 'ZADD z 1 a', 'BZPOPMAX z 0.001', '*-1'],
+    ['BZMPOP 0 1 z MIN', 'ZADD z 1 a', 'ZPOPMIN z', '*0'],
+    ['BZPOPMIN z 0', 'ZADD z 1 a', 'ZMPOP 1 z MIN', '*-1'],
+    [`${READ} BLOCK 0 STREAMS s >`, 'XADD s 1 f a', `${READ} BLOCK 1 STREAMS s >`, '*-1'],
+    [`${READ} BLOCK 0 STREAMS s >`, 'XADD s 1 f a', `${READ} STREAMS s >`, '*-1'],
+    [`${READ} BLOCK 0 STREAMS s >`, 'XADD s 1 f a; XADD s 2 f b', `${READ} STREAMS s >`, 's 2-0 f b'],
+  ])('leaves the item to %s when it sends %s; %s', async ([blocking = '', push, pop, expected = '']) => {
+    const newcomer = connect();
+    await exchange(newcomer, 'XGROUP CREATE s g $ MKSTREAM');
+    const waiter = await blockedIn(blocking);
+    expect((await exchange(newcomer, `${push}; ${pop}`)).at(-1)?.slice(0, expected.length)).toBe(expected);
+    expect(await exchange(waiter)).toEqual([expect.stringMatching(/\ba\b/)]);
+  });
+
+  it('waits behind the end of a chain of moves', async () => {
+    const clients = [await blockedIn('BLMOVE l m LEFT LEFT 0'), await blockedIn('BLPOP m 0')];
+    expect(await exchange(connect(), 'RPUSH l a; BLPOP m l 0.001')).toEqual([':1', '*-1']);
+    expect(await Promise.all(clients.map((client) => exchange(client)))).toEqual([['a'], ['m a']]);
+  });
+
+  it('does not overtake at one key because it is the first at another', async () => {
+    const clients = [await blockedIn('BLPOP l 0'), await blockedIn('BLPOP l m 0')];
+    await exchange(connect(), 'MULTI; RPUSH m b; RPUSH l a; EXEC');
+    expect(await Promise.all(clients.map((client) => exchange(client)))).toEqual([['l a'], ['m b']]);
+  });
+
+  it('is not held up by the waiters of another database or consumer group', async () => {
+    const client = connect();
+    await exchange(client, 'XGROUP CREATE s g $ MKSTREAM; XGROUP CREATE s h $');
+    await blockedIn('BLPOP l 0');
+    await blockedIn('XREADGROUP GROUP h c BLOCK 0 STREAMS s >');
+    const replies = await exchange(client, `XADD s 1 f a; ${READ} STREAMS s >; SELECT 1; RPUSH l a; LPOP l`);
+    expect(replies).toEqual(['1-0', 's 1-0 f a', '+OK', ':1', 'a']);
+  });
+
+  it('pops in parallel with the blocked clients if there is enough for all, and costs no entry if there is not', async () => {
+    const clients = [await waiting(), await waiting(), await waiting()];
+    expect(group.applied).toBe(1);
+    const submit = vi.spyOn(group, 'submit');
+    group.held = true;
+    group.machine.apply(
+      { op: 'push', key: 'l', side: 'right', when: 'always', values: [...'abcd'] },
+      { time: group.time },
+    );
+    const last = exchange(connect(), 'LPOP l');
+    await until(() => submit.mock.calls.length === 4);
+    group.release();
+    const replies = await Promise.all([...clients.map((client) => exchange(client)), last]);
+    expect(replies.flat()).toEqual(['l a', 'l b', 'l c', 'd']);
   });
 });

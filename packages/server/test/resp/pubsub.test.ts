@@ -12,7 +12,7 @@ import { bitCalls, databaseCalls, sortCalls, streamCalls } from './calls-of-vers
 import { drawnCalls } from './drawn-calls.ts';
 
 const group = new FakeGroup();
-group.machineVersion = { inForce: 4, newest: 4 };
+group.machineVersion = { inForce: 5, newest: 5 };
 const server = new RespServer(fakeService(group), silentLogger);
 const port = await server.listen('127.0.0.1:0');
 let redis: RedisServer | null;
@@ -162,6 +162,53 @@ describe('a subscriber', () => {
     group.release();
     expect(await replies).toEqual(['+OK', ':1', ':1']);
     expect(await exchange(subscriber)).toEqual(readReplies(message('order', '1') + message('order', '2')));
+  });
+
+  it('is subscribed after one read barrier for its whole pipeline', async () => {
+    const barrier = vi.spyOn(server.broker, 'caughtUp');
+    expect(await exchange(connect(), 'SUBSCRIBE a', 'PSUBSCRIBE b', 'GET k')).toMatchObject({ length: 3 });
+    // A wait after a transaction's entry would leave a gap between its reads and the first message.
+    await exchange(connect(), 'MULTI', 'GET k', 'SUBSCRIBE a', 'EXEC');
+    expect(barrier).toHaveBeenCalledOnce();
+  });
+
+  it('receives the messages of a transaction in order with its notifications', async () => {
+    const [subscriber, publisher] = [await subscriberOf('among __keyspace@0__:among'), connect()];
+    const transaction = ['MULTI', 'PUBLISH among 1', 'SET among 1', 'PUBLISH among 2', 'EXEC'];
+    await exchange(publisher, 'CONFIG SET notify-keyspace-events K$', ...transaction);
+    await exchange(publisher, "CONFIG SET notify-keyspace-events ''");
+    const payloads = (await exchange(subscriber)).map((reply) => reply.split('\n')[3]);
+    expect(payloads).toEqual(['"1"', '"set"', '"2"']);
+  });
+
+  it('receives the message of a transaction only after the other nodes have its earlier messages', async () => {
+    const [subscriber, publisher] = [await subscriberOf('paths'), connect()];
+    const received = vi.spyOn(server.broker, 'whenReceived').mockImplementationOnce(() => {});
+    const replies = exchange(
+      publisher,
+      'PUBLISH paths 1',
+      'MULTI',
+      'PUBLISH paths 2',
+      'EXEC',
+      'PUBLISH paths 3',
+    );
+    await vi.waitFor(() => expect(received).toHaveBeenCalled());
+    expect(await exchange(subscriber)).toEqual(readReplies(message('paths', '1')));
+    received.mock.calls[0]?.[0]();
+    await replies;
+    expect(await exchange(subscriber)).toEqual(readReplies(message('paths', '2') + message('paths', '3')));
+  });
+
+  it('receives the message of a transaction once under machine version 4', async () => {
+    const old = Object.assign(new FakeGroup(), { machineVersion: { inForce: 4, newest: 4 } });
+    const oldServer = new RespServer(fakeService(old), silentLogger);
+    onTestFinished(() => oldServer.close(10));
+    const oldPort = await oldServer.listen('127.0.0.1:0');
+    const subscriber = connect(oldPort);
+    await exchange(subscriber, 'HELLO 3', 'SUBSCRIBE old');
+    await exchange(connect(oldPort), 'MULTI', 'PUBLISH old 1', 'EXEC');
+    expect(await exchange(subscriber)).toEqual(readReplies(message('old', '1')));
+    expect(old.machine.lastMessageIndex).toBe(0);
   });
 
   it('receives messages while it blocks', async () => {

@@ -140,9 +140,7 @@ export const BUGS: readonly Bug[] = [
     },
   }),
   ...foundBy(
-    scenario(
-      'the messages of scripts are delivered once, after their commit, across a failover and restarts',
-    ),
+    scenario('under version 4, the caller of a script delivers its messages once'),
     /differ from the scripts/,
     {
       'published-before-the-commit': {
@@ -168,6 +166,50 @@ export const BUGS: readonly Bug[] = [
       'messages-before-an-error-dropped': {
         what: 'A script that fails loses the messages that it has published',
         marks: { 'script-messages': "reply.startsWith('-') ? [] : this.#messages" },
+      },
+    },
+  ),
+  {
+    id: 'logged-under-version-4',
+    what: 'A script logs a step that members of version 4 cannot decode',
+    run: scenario('no message of a script is lost or repeated when version 5 becomes active'),
+    symptom: /logged under version 4/,
+    marks: { 'logged-messages-version': '4' },
+  },
+  {
+    id: 'logged-message-forwarded',
+    what: 'Every node sends the logged messages to the others',
+    run: scenario('the messages of scripts reach every subscriber in log order'),
+    symptom: /differ from the log/,
+    marks: { 'delivers-logged-message': 'this.publish(kind, channel, payload)' },
+  },
+  ...foundBy(scenario('direct and logged messages of one sender stay in order'), /overtook the other/, {
+    'no-fence': {
+      what: 'A direct message overtakes the script before it',
+      marks: { 'fence-sent': 'Infinity' },
+    },
+    'script-before-the-acknowledgement': {
+      what: 'A script overtakes the direct message before it',
+      marks: { 'awaited-messages': '0' },
+    },
+    'endless-fence': {
+      what: 'A node that cannot apply the log holds direct messages back',
+      marks: { 'fence-timeout': '60_000' },
+      symptom: /waited for the log/,
+    },
+  }),
+  ...foundBy(
+    scenario('a subscription gets no earlier message of a script, and learns of a skipped one'),
+    /an earlier message/,
+    {
+      'subscribed-while-behind': {
+        what: 'A follower delivers the messages that were committed before a subscription',
+        marks: { 'subscription-barrier': 'undefined' },
+      },
+      'skipped-message-unreported': {
+        what: 'A checkpoint skips messages without a lagged event',
+        marks: { 'last-delivered-entry': 'Infinity' },
+        symptom: /was not reported/,
       },
     },
   ),

@@ -23,6 +23,15 @@ const ENGINE: ScriptEngine = {
   },
 };
 
+const scriptOf = (id: string, ending = 'returns') =>
+  ({ op: 'eval', mode: 'write', sha: 'a', source: 'a', keys: [], args: [id, ending] }) as const;
+
+/** Runs a script as the Redis server does. */
+async function runScript(cluster: Cluster, caller: string, id: string, ending?: string): Promise<void> {
+  const { result } = await cluster.member(caller).group.execute(scriptOf(id, ending));
+  if (result.kind === 'values') brokerOf(cluster.member(caller).node).publishForScript(result.values);
+}
+
 const apiOf = (cluster: Cluster, id: string) => cluster.member(id).api as Collections;
 
 /** Subscribes, and returns the list to which each value or {@link LAGGED} is added. */
@@ -296,16 +305,7 @@ async function scripts(cluster: Cluster): Promise<void> {
   const ids = Array.from({ length: 30 }, (_, at) => String(at));
   const calls: Promise<void>[] = [];
   for (const id of ids) {
-    const args = [id, Number(id) % 3 === 0 ? 'fails' : 'returns'];
-    const script = { op: 'eval', mode: 'write', sha: 'a', source: 'a', keys: [], args } as const;
-    calls.push(
-      cluster
-        .member(caller)
-        .group.execute(script)
-        .then(({ result }) => {
-          if (result.kind === 'values') brokerOf(cluster.member(caller).node).publishForScript(result.values);
-        }),
-    );
+    calls.push(runScript(cluster, caller, id, Number(id) % 3 === 0 ? 'fails' : 'returns'));
     await cluster.sleep(2);
     if (Number(id) === 10 + (Number(cluster.sim.seed) % 10)) cluster.kill(leader);
   }
@@ -319,6 +319,118 @@ async function scripts(cluster: Cluster): Promise<void> {
   checkEqual(received, ids, 'the messages differ from the scripts');
 }
 
+async function logOrder(cluster: Cluster): Promise<void> {
+  await cluster.ready();
+  cluster.sim.network.set({ delay: [1, 20] });
+  const lists: string[][] = [];
+  for (const id of cluster.ids) lists.push(await listen(cluster, id, 'scripts'));
+  const logged: string[] = [];
+  const call = async (caller: string): Promise<void> => {
+    for (let number = 0; number < 8; number++) {
+      const id = `${caller} ${number}`;
+      logged[(await cluster.member(caller).group.execute(scriptOf(id))).at.index] = id;
+    }
+  };
+  await Promise.all(cluster.ids.map(call));
+  await cluster.sleep(500);
+  for (const list of lists) checkEqual(list, Object.values(logged), 'the messages differ from the log');
+}
+
+/** Delays what arrives on each lane. Raft uses the control lane, and direct messages use the bulk lane. */
+function delayLanes(cluster: Cluster): { control: number; bulk: number } {
+  const delayMs = { control: 0, bulk: 0 };
+  cluster.tap.arrive = (deliver, lane) =>
+    delayMs[lane] === 0 ? deliver() : void cluster.sleep(delayMs[lane]).then(deliver);
+  return delayMs;
+}
+
+async function mixedPaths(cluster: Cluster): Promise<void> {
+  await cluster.ready();
+  const { id: leader } = await cluster.untilLeader();
+  const [follower = '', other = ''] = cluster.ids.filter((id) => id !== leader);
+  const received = await listen(cluster, follower, 'scripts');
+  const broker = brokerOf(cluster.member(leader).node);
+  const delayMs = delayLanes(cluster);
+  const expected: string[] = [];
+  for (const lane of ['control', 'bulk'] as const) {
+    delayMs[lane] = 50;
+    for (const id of [`${lane} 1`, `${lane} 2`]) {
+      await runScript(cluster, leader, id);
+      await publish(cluster, leader, 'scripts', `after ${id}`);
+      await new Promise<void>((resolve) => broker.whenReceived(resolve));
+      expected.push(id, `after ${id}`);
+    }
+    await cluster.sleep(300);
+    delayMs[lane] = 0;
+  }
+  checkEqual(received, expected, 'one path overtook the other');
+
+  // A member that cannot apply the log still receives direct messages, and a silent member delays its sender only once.
+  cluster.sim.network.cut(leader, follower);
+  await runScript(cluster, leader, 'unseen');
+  await cluster.sleep(50);
+  await publish(cluster, other, 'scripts', 'direct');
+  await publish(cluster, leader, 'scripts', 'unacknowledged');
+  await new Promise<void>((resolve) => broker.whenReceived(resolve));
+  let isImmediate = false;
+  broker.whenReceived(() => {
+    isImmediate = true;
+  });
+  check(isImmediate, 'a silent member delayed a second script');
+  await cluster.sleep(100);
+  checkEqual(received.slice(expected.length), ['direct'], 'a direct message waited for the log');
+}
+
+async function lateSubscriber(cluster: Cluster): Promise<void> {
+  await cluster.ready();
+  const { id: leader } = await cluster.untilLeader();
+  const [follower = ''] = cluster.ids.filter((id) => id !== leader);
+  await runScript(cluster, leader, 'first');
+  await cluster.converge();
+  delayLanes(cluster).control = 50;
+  await runScript(cluster, leader, 'before');
+  const received = await listen(cluster, follower, 'scripts');
+  await runScript(cluster, leader, 'after');
+  await cluster.sleep(500);
+  checkEqual(received, ['after'], 'a subscription got an earlier message');
+
+  // Catching up from a checkpoint skips entries.
+  const { machine } = cluster.member(follower);
+  const ahead = machine.fork();
+  const at = { index: cluster.member(follower).group.status().applied.index + 1 };
+  ahead.apply(
+    { op: 'publish', kind: 'channel', channel: 'scripts', payload: '' },
+    { time: machine.time, at },
+  );
+  machine.installSnapshot(ahead.createSnapshot());
+  await cluster.sleep(1);
+  checkEqual(received, ['after', LAGGED], 'a skipped message was not reported');
+}
+
+async function switchToLog(cluster: Cluster): Promise<void> {
+  cluster.upgraded.delete('n3');
+  await cluster.ready();
+  const received = await listen(cluster, 'n2', 'scripts');
+  const { group } = cluster.member('n1');
+  const ids: string[] = [];
+  const calls: Promise<void>[] = [];
+  const call = (): void => {
+    ids.push(String(ids.length));
+    calls.push(runScript(cluster, 'n1', ids.at(-1) ?? ''));
+  };
+  call();
+  await Promise.all(calls);
+  check(cluster.member('n1').machine.lastMessageIndex === 0, 'a message was logged under version 4');
+  const upgrading = cluster.upgrade('n3');
+  for (let after = 0; after < 5; await cluster.sleep(after > 0 ? 1 : 20)) {
+    call();
+    if (group.status().machineVersion.inForce >= 5) after++;
+  }
+  await Promise.all([upgrading, ...calls]);
+  await cluster.sleep(500);
+  checkEqual(received.toSorted(), ids.toSorted(), 'the messages differ from the scripts');
+}
+
 export const SCENARIOS = {
   'messages reach exactly the nodes with subscribers, in order and after the earlier writes': steady,
   'a new bond carries messages at once, and an old one carries none': reconnects,
@@ -328,12 +440,20 @@ export const SCENARIOS = {
   'a subscription that a member does not acknowledge fails': stalledMember,
   'keyspace notifications are delivered once, and never on replay': notifications,
   'the messages of scripts are delivered once, after their commit, across a failover and restarts': scripts,
+  'under version 4, the caller of a script delivers its messages once': scripts,
+  'no message of a script is lost or repeated when version 5 becomes active': switchToLog,
+  'the messages of scripts reach every subscriber in log order': logOrder,
+  'direct and logged messages of one sender stay in order': mixedPaths,
+  'a subscription gets no earlier message of a script, and learns of a skipped one': lateSubscriber,
 } as const;
 
 export type ScenarioName = keyof typeof SCENARIOS;
 
 export function run(name: ScenarioName, seed: number): Promise<void> {
-  const machine = (isUpgraded: boolean) => Object.assign(new KvMachine(), isUpgraded ? {} : { version: 3 });
+  const old = SCENARIOS[name] === switchToLog ? 4 : 3;
+  const upgraded = name.startsWith('under version 4') ? { version: 4 } : {};
+  const machine = (isUpgraded: boolean) =>
+    Object.assign(new KvMachine(), isUpgraded ? upgraded : { version: old });
   const cluster: Cluster = new WholeCluster({ seed, machine, scripts: () => ENGINE });
   for (const id of cluster.ids) cluster.upgraded.add(id);
   return cluster.run(SCENARIOS[name]);

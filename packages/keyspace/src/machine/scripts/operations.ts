@@ -67,8 +67,8 @@ function effectsRow(step: Field<{ readonly op: string }>) {
       aborted: boolean,
       reply: text,
       /**
-       * The kind, channel and payload of each published message. The messages follow `reply` in the result. Only the node that receives
-       * the result publishes them.
+       * The kind, channel and payload of each message that a script published under machine version 4. The messages follow `reply` in
+       * the result, and the node that receives the result publishes them. From version 5, each message is a `publish` among the `steps`.
        */
       messages: list(tuple(oneOf(['channel', 'shard']), text, text)),
     },

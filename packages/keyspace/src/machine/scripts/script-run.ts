@@ -2,6 +2,7 @@ import type { Cost } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import { spentBytes, spentSince } from '../../operation/ledger.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
+import { LOGGED_MESSAGES_SINCE } from '../../types/keys/publish.ts';
 import { Budget, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../budget.ts';
 import { demandsOf } from '../demands.ts';
 import type { KvMachine } from '../machine.ts';
@@ -103,7 +104,7 @@ export class ScriptRun implements ScriptHost {
     const isWrite = !isQueryNumber(operationOf(step.op).number);
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
     // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
-    if (bytes > 0 && this.isFull && this.#steps.length === 0) return OUT_OF_MEMORY;
+    if (bytes > 0 && this.isFull && this.#steps.every(({ op }) => op === 'publish')) return OUT_OF_MEMORY;
     const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
     if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
     this.#limits.work -= elements;
@@ -121,8 +122,12 @@ export class ScriptRun implements ScriptHost {
 
   publish(message: ScriptMessage): number {
     const { kind, channel, payload } = message;
-    this.#reserveEntry(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
-    this.#messages.push([kind, channel, payload]);
+    this.#reserveEntry(2 + 3 * LENGTH_BYTES + channel.length + payload.length);
+    if (this.#target.database.version >= /* mark: logged-messages-version */ LOGGED_MESSAGES_SINCE) {
+      const step = { op: 'publish', kind, channel, payload } as const;
+      this.#target.run(step);
+      this.#steps.push(step);
+    } else this.#messages.push([kind, channel, payload]);
     return this.#receiversOf(message);
   }
 

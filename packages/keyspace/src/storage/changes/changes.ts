@@ -175,6 +175,7 @@ export class Changes {
    * the end of an event loop turn in which the key changed or another waiter left. A waiter that then finds nothing keeps its position.
    * @param queue names a separate queue, such as that of a consumer group. Its first waiter is woken even if the collection is gone.
    * @returns a function that leaves the queue.
+   * @deprecated Use {@link follow}, and order the waiters yourself.
    */
   wait(keys: readonly string[], type: Type, wake: () => void, queue?: string): () => void {
     return this.#join(keys, { wake, type, queue });

@@ -271,6 +271,14 @@ function due(
   return cursor === null ? { start: 0, end: 0 } : firstOf(stream.entryRanks(cursor.lastId + 1n), count);
 }
 
+/** Returns the number of entries that are new to a consumer group; null if the key holds no stream with that group. */
+export function undeliveredCount(database: Database, key: string, group: string): number | null {
+  const count = readStream(database, key, (stream) =>
+    stream?.group(group) == null ? null : lengthOf(due(stream, { group, consumer: '', count: 0 }, null)),
+  );
+  return typeof count === 'number' ? count : null;
+}
+
 /** The group's cursor advances only past the entries that fit into the answer. */
 function deliverNew(
   database: Database,

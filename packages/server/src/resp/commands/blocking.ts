@@ -23,8 +23,7 @@ export const blockingCommands: readonly RespCommand[] = [
     flags: waits,
     keys: [1, -2, 1],
     summary: 'Pops the first element of a list, blocking until there is one.',
-    differs:
-      'Clients of one node are served in order of arrival. An element popped for a client that has disconnected is put back.',
+    differs: 'See [blocked clients](#blocked-clients).',
     run: (call) => popElement(call, 'left'),
   },
   {
@@ -129,9 +128,7 @@ function popElement(call: Call, side: Side): string | null {
 
 function elements(keys: readonly string[], side: Side, count: number, render: Render): Taking {
   return {
-    keys,
-    type: 'list',
-    command: (keys) => ({ op: 'pop', keys, side, count }),
+    command: { op: 'pop', keys, side, count },
     render,
     nothing: nullArray,
     putBack(taken): KvCommand | null {
@@ -147,9 +144,7 @@ function move(call: Call, from: Side, side: Side, end: string): string | null {
   if (typeof timeout === 'string') return timeout;
   const [, key = '', to = ''] = call.words;
   const taking: Taking = {
-    keys: [key],
-    type: 'list',
-    command: () => ({ op: 'lmove', key, to, from, side }),
+    command: { op: 'lmove', key, to, from, side },
     render: (result, plain) => plain(result),
     nothing: nil,
     // The element is already in the destination list, so nothing is lost.
@@ -175,9 +170,7 @@ function keyAndMember({ connection }: Call): Render {
 
 function members(keys: readonly string[], side: 'min' | 'max', count: number, render: Render): Taking {
   return {
-    keys,
-    type: 'zset',
-    command: (keys) => ({ op: 'zpop', keys, side, count }),
+    command: { op: 'zpop', keys, side, count },
     render,
     nothing: nullArray,
     putBack: putMembersBack,

@@ -4,6 +4,7 @@ import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
 import type { Answered } from '../steps.ts';
 import { ALL_BYTES, type Call, type Render } from './command.ts';
+import { mustWait, sendInTurn } from './ordering.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
@@ -23,9 +24,15 @@ export function submit(call: Call, given: KvCommand, render: Render = asItIs): n
     call.collect(command, render);
     return null;
   }
+  if (!call.connection.isServed) return LOADING;
+  if (!mustWait(call.connection, command)) return send(call, command, render);
+  return sendInTurn({ call, command, render, plain: rendererOf(call), send });
+}
+
+/** Sends a command that names its database, without regard to blocked clients. The node's group must be open. */
+export function send(call: Call, command: KvCommand, render: Render): null | string {
   const { connection } = call;
   const { gateway, scriptWindow } = connection.server;
-  if (!connection.isServed) return LOADING;
   const numbered = call.number !== undefined;
   // Each command is admitted separately, before it joins a batch: a refused SET must not make a DEL in the same batch fail.
   const verdict = gateway.admit(command);

@@ -41,6 +41,8 @@ export interface Call {
   collect?(step: KvStep, render: Render): void;
   /** True if the command is only checked, as it is queued. */
   readonly isDryRun?: true;
+  /** True if the command runs right after this node has applied the log entry of its transaction. */
+  readonly followsEntry?: boolean;
   /** Set if a script calls the command. The command must then reply before `run` returns. */
   readonly script?: ScriptHost;
 }

@@ -59,7 +59,7 @@ const inspect = subcommands({
   },
 });
 
-/** The commands of publish and subscribe. Messages travel between nodes outside the log. */
+/** The commands of publish and subscribe. Only the messages of scripts and transactions go through the log. */
 export const pubsubCommands: readonly RespCommand[] = [
   ...KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
     {
@@ -67,7 +67,8 @@ export const pubsubCommands: readonly RespCommand[] = [
       name: `${prefix}subscribe`,
       arity: -2,
       summary: `Subscribes to ${subject}.`,
-      run: (call) => whenReady(call, () => subscribe(call, kind, `${prefix}subscribe`)),
+      run: (call) =>
+        whenCaughtUp(call, () => whenReady(call, () => subscribe(call, kind, `${prefix}subscribe`))),
     },
     {
       ...subscribing,
@@ -139,6 +140,25 @@ function whenReady(call: Call, run: () => string | null, weight: number | null =
   return null;
 }
 
+/**
+ * Runs a command once this node has applied the logged messages that were committed before the command arrived. One wait covers all requests
+ * that have been received, so that a pipeline waits only once.
+ */
+function whenCaughtUp(call: Call, run: () => string | null): string | null {
+  const { connection } = call;
+  const { link, server } = connection;
+  const isCaughtUp = call.followsEntry === true || connection.caughtUpAtBytes === link.bytesRead;
+  if (isCaughtUp || !server.broker.logsMessages) return run();
+  connection.caughtUpAtBytes = link.bytesRead;
+  const resume = link.pause();
+  void server.broker.caughtUp().then(() => {
+    const reply = connection.hasEnded ? '' : run();
+    if (reply !== null) call.reply(reply);
+    resume();
+  });
+  return null;
+}
+
 function subscribe(call: Call, kind: SubscriptionKind, command: string): string | null {
   const { connection } = call;
   // The connection has closed while the command waited.
@@ -183,18 +203,20 @@ function confirmation(call: Call, command: string, name: string | null, kind: Su
 
 function publish(call: Call, kind: ChannelKind): string | null {
   const [channel, payload] = [word(call, 1), word(call, 2)];
-  if (call.script !== undefined) {
-    const refusal = refuseName(channel);
-    return refusal === null ? integer(call.script.publish({ kind, channel, payload })) : errorReply(refusal);
-  }
-  const { broker } = call.connection.server;
+  const refusal = refuseName(channel);
+  if (refusal !== null) return errorReply(refusal);
+  if (call.script !== undefined) return integer(call.script.publish({ kind, channel, payload }));
+  const { connection } = call;
+  const { broker } = connection.server;
   const send = (): string => {
     const count = broker.publish(kind, channel, payload);
     return typeof count === 'number' ? integer(count) : errorReply(count);
   };
   if (call.collect !== undefined) {
+    const count = (): string => integer(broker.receiversOf(kind, channel));
+    if (broker.logsMessages) call.collect({ op: 'publish', kind, channel, payload }, count);
     // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has been applied.
-    call.collect(READ_BARRIER, send);
+    else call.collect(READ_BARRIER, send);
     return null;
   }
   const sendWithBackpressure = (): null => {
@@ -202,7 +224,11 @@ function publish(call: Call, kind: ChannelKind): string | null {
     broker.whenUncongested(() => call.reply(reply));
     return null;
   };
-  return whenReady(call, sendWithBackpressure, null);
+  const reply = whenReady(call, sendWithBackpressure, null);
+  if (connection.published !== 'delayed')
+    connection.published =
+      connection.weakReads.hasOpenWrites && broker.reachesPeers(kind, channel) ? 'delayed' : 'sent';
+  return reply;
 }
 
 function listChannels(call: Call, kind: ChannelKind): string {

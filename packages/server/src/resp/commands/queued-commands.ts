@@ -115,9 +115,10 @@ function prepare(connection: ConnectionState, queued: QueuedCommand, steps: KvSt
     command.run(call);
     return () => command.run(call);
   }
-  return (_, later) =>
+  return (results, later) =>
     command.run({
       ...callOf(connection, words),
+      followsEntry: results.length > 0,
       hangUp: () => connection.link.kill(true),
       reply(reply) {
         invariant(typeof reply === 'string', 'a command that is not a step does not stream its reply');

@@ -106,16 +106,14 @@ function toCursor(text: string, inGroup: boolean): StreamId | null {
 interface Cursor {
   readonly lastId: StreamId;
   readonly newestId: StreamId;
-  /** The last ID that was delivered to the group; null if there is no such group. */
-  readonly deliveredId: StreamId | null;
 }
 
 /** Reads this node's state of a stream. Returns null if the key holds no stream. */
-function cursorAt(machine: KvMachine, db: number, key: string, group = ''): Cursor | null {
-  const found = machine.query({ op: 'xcursor', db, key, group });
+function cursorAt(machine: KvMachine, db: number, key: string): Cursor | null {
+  const found = machine.query({ op: 'xcursor', db, key, group: '' });
   if (found.kind !== 'values') return null;
-  const [lastId, newestId, deliveredId = null] = found.values.map((id) => (id === null ? null : BigInt(id)));
-  return { lastId: lastId ?? 0n, newestId: newestId ?? 0n, deliveredId };
+  const [lastId, newestId] = found.values;
+  return { lastId: BigInt(lastId ?? 0), newestId: BigInt(newestId ?? 0) };
 }
 
 /**
@@ -164,42 +162,18 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
   return refusal;
 }
 
-/**
- * A blocked consumer retries its command only once this node's state has new entries for the consumer group, or no longer has that
- * group.
- */
 function delivery(call: Call, { streams, group, consumer, count, noAck }: Read): Taking {
   const { db } = call.connection;
-  const keys = streams.map(([key]) => key);
-  const cursorOf = (key: string): Cursor | null => cursorAt(call.connection.service.machine, db, key, group);
   return {
-    keys,
-    type: 'stream',
-    command(ready) {
-      const wanted = new Set(ready);
-      return {
-        op: 'xreadgroup',
-        group,
-        consumer,
-        streams: streams.filter(([key]) => wanted.has(key)),
-        count,
-        noAck,
-      };
-    },
+    command: { op: 'xreadgroup', group, consumer, streams, count, noAck },
     render: inShape(call, NESTED),
     nothing: nullArray,
     // An entry that was delivered to a disconnected client stays pending, as in Redis.
     putBack: () => null,
-    queue: {
-      name: group,
-      isReady(key) {
-        const cursor = cursorOf(key);
-        return cursor?.deliveredId == null || cursor.newestId > cursor.deliveredId;
-      },
-      explain(error) {
-        if (!/^-(NOGROUP|WRONGTYPE)/.test(error)) return error;
-        return keys.some((key) => cursorOf(key) === null) ? KEY_IS_GONE : GROUP_IS_GONE;
-      },
+    explain(error) {
+      if (!/^-(NOGROUP|WRONGTYPE)/.test(error)) return error;
+      const { machine } = call.connection.service;
+      return streams.some(([key]) => cursorAt(machine, db, key) === null) ? KEY_IS_GONE : GROUP_IS_GONE;
     },
   };
 }

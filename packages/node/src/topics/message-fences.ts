@@ -1,0 +1,77 @@
+import { Fifo } from '@smalti/keyspace';
+import type { TopicPeer, When } from '@smalti/raft';
+
+/** The topic of a fence. Its payload is a log index in decimal. */
+const FENCE_TOPIC = 'f';
+/** A fence holds messages back for at most this long, so that they still arrive at a node that cannot apply the log. */
+const MAX_HOLD_MS = 1_000;
+
+/** The dependencies of {@link MessageFences}. */
+export interface MessageFencesDeps {
+  /** Returns the index of the last logged message that this node has applied, or 0. */
+  lastMessageIndex(): number;
+  when(): Pick<When, 'reaches'> | undefined;
+  /** A null payload stands for lost messages. */
+  deliver(topic: string, payload: string | null): void;
+}
+
+/**
+ * Keeps the messages that travel directly between nodes from overtaking those in the log. Before a message, the sender sends a fence: the
+ * index of the last logged message that it has applied. The receiver holds later messages back until it has applied that entry too.
+ */
+export class MessageFences {
+  readonly #deps: MessageFencesDeps;
+  readonly #sent = new WeakMap<TopicPeer, number>();
+  readonly #held = new Fifo<{
+    readonly fence: number;
+    readonly topic: string;
+    readonly payload: string | null;
+  }>();
+  /** The newest fence that has arrived, and the newest that no longer holds messages back. */
+  #newest = 0;
+  #passed = 0;
+
+  constructor(deps: MessageFencesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Sends a message to a peer, after a fence if the peer lacks the newest. */
+  send(peer: TopicPeer, topic: string, payload: Uint8Array): void {
+    const index = this.#deps.lastMessageIndex();
+    if (index > /* mark: fence-sent */ (this.#sent.get(peer) ?? 0)) {
+      this.#sent.set(peer, index);
+      peer.send(FENCE_TOPIC, Buffer.from(String(index)));
+    }
+    peer.send(topic, payload);
+  }
+
+  /** Delivers or holds a peer's message. */
+  receive(topic: string, payload: string | null): void {
+    if (topic === FENCE_TOPIC) this.#raise(Number(payload));
+    else if (this.#newest <= this.#passed) this.#deps.deliver(topic, payload);
+    else this.#held.add({ fence: this.#newest, topic, payload });
+  }
+
+  /** Must be called when an entry's messages have been delivered, and before the next entry is applied. */
+  applied(): void {
+    if (this.#newest > this.#passed) this.#pass(this.#deps.lastMessageIndex());
+  }
+
+  #raise(index: number): void {
+    if (!(index > this.#newest && index > this.#deps.lastMessageIndex())) return;
+    this.#newest = index;
+    const pass = (): void => this.#pass(index);
+    this.#deps
+      .when()
+      ?.reaches('applied', index, { timeoutMs: /* mark: fence-timeout */ MAX_HOLD_MS })
+      .then(pass, pass);
+  }
+
+  #pass(index: number): void {
+    this.#passed = Math.max(this.#passed, index);
+    for (let next = this.#held.at(0); next !== undefined && next.fence <= index; next = this.#held.at(0)) {
+      this.#held.shift();
+      this.#deps.deliver(next.topic, next.payload);
+    }
+  }
+}

@@ -1,0 +1,280 @@
+import type { KvMachine } from '@smalti/keyspace';
+import type { RemoteWaiters } from '@smalti/node/internal';
+
+/** A client is announced to the other nodes once it has been blocked this long. The workers of a busy queue therefore cause no messages. */
+export const ANNOUNCE_AFTER_MS = 100;
+/** Items are left to another node's waiters for at most this long, because that node may be frozen or cut off from the leader. */
+export const MAX_YIELD_MS = 250;
+/** Only this many clients at the head of a queue take at once, which bounds the work of one decision. */
+const MAX_PARALLEL_TAKERS = 512;
+
+/** The items that a command wants from one key. */
+export interface Want {
+  readonly db: number;
+  readonly key: string;
+  readonly type: 'list' | 'zset' | 'stream';
+  /** The consumer group of a stream, and otherwise empty. */
+  readonly group: string;
+  readonly count: number;
+}
+
+/** The parts of a node that the wait queues read. */
+export interface WaitQueuesDeps {
+  readonly machine: Pick<KvMachine, 'query' | 'undelivered' | 'changesAt'>;
+  readonly group: { readonly time: number | null } | null;
+}
+
+/** A client's position in the queues of all its keys. Only {@link WaitQueues} changes the fields. */
+export interface Position {
+  /** The order of arrival on this node. */
+  readonly number: number;
+  /** The queues, in the order of the command's keys, each with the number of items that the client wants from it. */
+  readonly counts: ReadonlyMap<Queue, number>;
+  readonly look: () => void;
+  /** True while the client waits to be called. */
+  isIdle: boolean;
+  /** The queue from which the command in flight is expected to take. The client then wants nothing from its other queues. */
+  source: Queue | null;
+  /** The group time at which the client blocked; null until it is announced to the other nodes. */
+  since: number | null;
+  timer: NodeJS.Timeout | undefined;
+}
+
+/** The clients that want items of one type, or for one consumer group, from one key. */
+interface Queue extends Omit<Want, 'count'> {
+  readonly name: string;
+  /** In order of arrival. */
+  readonly positions: Set<Position>;
+  /** The positions that are called after every change, and not only when there are items for them. */
+  readonly impatient: Set<Position>;
+  /** The announced positions, oldest first, and the items that they want together. */
+  readonly announced: Set<Position>;
+  announcedDemand: number;
+  unfollow: (() => void) | null;
+}
+
+/**
+ * Orders the clients of one node that take from the same key. A client may take if the key has more items than the clients ahead of it
+ * want, so that many clients can drain a backlog in parallel. The queues are not replicated: the announced waiters of other nodes
+ * count as ahead if they have waited longer.
+ */
+export class WaitQueues {
+  readonly #deps: WaitQueuesDeps;
+  readonly #remote: RemoteWaiters;
+  readonly #queues = new Map<string, Queue>();
+  /** The queues in which a client may now get its turn. */
+  readonly #changed = new Set<Queue>();
+  /** The queues whose items are left to other nodes, each with the timer that ends this. */
+  readonly #yielding = new Map<Queue, NodeJS.Timeout>();
+  #arrivals = 0;
+  #isServeDue = false;
+
+  constructor(deps: WaitQueuesDeps, remote: RemoteWaiters) {
+    this.#deps = deps;
+    this.#remote = remote;
+    remote.onChange = () => {
+      for (const queue of this.#yielding.keys()) this.#touch(queue);
+    };
+  }
+
+  /** False if no client waits for any key, as far as this node knows. */
+  get mayHaveWaiters(): boolean {
+    return this.#queues.size > 0 || this.#remote.mayExist;
+  }
+
+  /** Returns true if a new command could take an item that an earlier client wants. */
+  isContended(wants: readonly Want[]): boolean {
+    if (!this.mayHaveWaiters) return false;
+    // The earlier clients send their commands first.
+    this.#serve();
+    return wants.some((want) => {
+      const name = nameOf(want);
+      const demand = this.#localDemand(this.#queues.get(name), null) + this.#remote.demandBefore(name, null);
+      return demand > 0 && demand >= (this.#itemsAt(want) ?? 0);
+    });
+  }
+
+  /** Puts a client at the end of its keys' queues. `look` is called after {@link wait}, whenever the client should examine its keys. */
+  join(wants: readonly Want[], look: () => void): Position {
+    const counts = new Map(wants.map((want) => [this.#queueOf(want), want.count]));
+    const number = ++this.#arrivals;
+    const position = { number, counts, look, isIdle: false, source: null, since: null, timer: undefined };
+    for (const queue of counts.keys()) queue.positions.add(position);
+    return position;
+  }
+
+  /** Waits for items. @param isImpatient has the client called soon, and after every change of its keys, even without items for it. */
+  wait(position: Position, isImpatient: boolean): void {
+    position.isIdle = true;
+    position.source = null;
+    for (const queue of position.counts.keys()) {
+      queue.unfollow ??= this.#deps.machine.changesAt(queue.db).follow(queue.key, () => this.#touch(queue));
+      if (isImpatient) queue.impatient.add(position);
+      else queue.impatient.delete(position);
+      this.#touch(queue);
+    }
+    if (isImpatient || position.timer !== undefined) return;
+    const since = this.#deps.group?.time ?? 0;
+    position.timer = setTimeout(() => this.#announce(position, since), ANNOUNCE_AFTER_MS);
+  }
+
+  /** Records that the client has sent its command. */
+  take(position: Position): void {
+    position.isIdle = false;
+    if (position.counts.size === 1) return;
+    const queues = [...position.counts.keys()];
+    // A stream read takes from all its keys.
+    position.source =
+      queues.find((queue) => queue.type !== 'stream' && this.#hasTurn(queue, position)) ?? null;
+    if (position.source !== null) for (const queue of queues) this.#touch(queue);
+  }
+
+  leave(position: Position): void {
+    position.isIdle = false;
+    clearTimeout(position.timer);
+    for (const [queue, count] of position.counts) {
+      if (!queue.positions.delete(position)) return;
+      queue.impatient.delete(position);
+      if (queue.announced.delete(position)) this.#updateAnnouncement(queue, -count);
+      if (queue.positions.size > 0) this.#touch(queue);
+      else this.#remove(queue);
+    }
+  }
+
+  /**
+   * Sorts a client's keys by their state on this node. A key in `free` has an item for the client, a key in `reserved` has items only for
+   * earlier clients, and a key in `invalid` holds another type. A stream without the consumer group is `free`, so that its readers get the
+   * error.
+   */
+  examine(position: Position): Record<'free' | 'reserved' | 'invalid', Set<string>> {
+    const keys = { free: new Set<string>(), reserved: new Set<string>(), invalid: new Set<string>() };
+    for (const queue of position.counts.keys()) {
+      const items = this.#itemsAt(queue);
+      if (items === null) keys.invalid.add(queue.key);
+      else if (items > 0) keys[this.#hasTurn(queue, position, items) ? 'free' : 'reserved'].add(queue.key);
+    }
+    return keys;
+  }
+
+  #queueOf(want: Want): Queue {
+    const name = nameOf(want);
+    const { db, key, type, group } = want;
+    const queue = this.#queues.get(name) ?? {
+      name,
+      db,
+      key,
+      type,
+      group,
+      positions: new Set(),
+      impatient: new Set(),
+      announced: new Set(),
+      announcedDemand: 0,
+      unfollow: null,
+    };
+    this.#queues.set(name, queue);
+    return queue;
+  }
+
+  #remove(queue: Queue): void {
+    queue.unfollow?.();
+    this.#setYielding(queue, false);
+    this.#changed.delete(queue);
+    this.#queues.delete(queue.name);
+  }
+
+  /** Returns the number of items at a key, or null if it holds another type. */
+  #itemsAt({ db, key, type, group }: Omit<Want, 'count'>): number | null {
+    const { machine } = this.#deps;
+    if (type === 'stream') return machine.undelivered(key, group, db) ?? Number.MAX_SAFE_INTEGER;
+    const size = machine.query({ op: 'size', db, key, type });
+    return size.kind === 'integer' ? Number(size.value) : null;
+  }
+
+  #hasTurn(queue: Queue, position: Position, items = this.#itemsAt(queue) ?? 0): boolean {
+    if (items === 0) return false;
+    return items > this.#localDemand(queue, position) + this.#remote.demandBefore(queue.name, position.since);
+  }
+
+  /** Returns the number of items that this node's clients ahead of `position` want; all clients if it is null. */
+  #localDemand(queue: Queue | undefined, position: Position | null): number {
+    let [demand, takers] = [0, 0];
+    if (queue === undefined) return 0;
+    for (const each of queue.positions) {
+      if (each === position) break;
+      if (++takers >= MAX_PARALLEL_TAKERS) return Number.POSITIVE_INFINITY;
+      demand += demandOf(each, queue);
+    }
+    return demand;
+  }
+
+  #touch(queue: Queue): void {
+    // No client has ever been idle in a queue that is not followed.
+    if (queue.unfollow === null) return;
+    this.#changed.add(queue);
+    if (this.#isServeDue) return;
+    this.#isServeDue = true;
+    queueMicrotask(() => {
+      this.#serve();
+      this.#isServeDue = false;
+    });
+  }
+
+  /** Calls the clients whose turn may have come, in order of arrival across all keys. */
+  #serve(): void {
+    while (this.#changed.size > 0) {
+      const due = new Set([...this.#changed].flatMap((queue) => this.#dueIn(queue)));
+      this.#changed.clear();
+      for (const position of [...due].sort((a, b) => a.number - b.number))
+        if (position.isIdle) position.look();
+    }
+  }
+
+  #dueIn(queue: Queue): Position[] {
+    const due = [...queue.impatient];
+    let [items, takers, isYielding] = [this.#itemsAt(queue) ?? 0, 0, false];
+    for (const position of queue.positions) {
+      if (items <= 0 || ++takers > MAX_PARALLEL_TAKERS) break;
+      if (position.isIdle && items > this.#remote.demandBefore(queue.name, position.since))
+        due.push(position);
+      else isYielding ||= position.isIdle;
+      items -= demandOf(position, queue);
+    }
+    this.#setYielding(queue, isYielding);
+    return due;
+  }
+
+  #setYielding(queue: Queue, isYielding: boolean): void {
+    if (isYielding === this.#yielding.has(queue)) return;
+    clearTimeout(this.#yielding.get(queue));
+    this.#yielding.delete(queue);
+    if (!isYielding) return;
+    const end = (): void => {
+      this.#yielding.delete(queue);
+      this.#remote.ignore(queue.name);
+      this.#touch(queue);
+    };
+    this.#yielding.set(queue, setTimeout(end, MAX_YIELD_MS));
+  }
+
+  #announce(position: Position, since: number): void {
+    position.since = since;
+    for (const [queue, count] of position.counts) {
+      queue.announced.add(position);
+      this.#updateAnnouncement(queue, count);
+    }
+  }
+
+  #updateAnnouncement(queue: Queue, change: number): void {
+    const [first] = queue.announced;
+    queue.announcedDemand += change;
+    this.#remote.announce(queue.name, first?.since ?? 0, queue.announcedDemand);
+  }
+}
+
+function nameOf({ db, type, group, key }: Want): string {
+  return `${db} ${type} ${group.length} ${group}${key}`;
+}
+
+function demandOf({ counts, source }: Position, queue: Queue): number {
+  return source === null || source === queue ? (counts.get(queue) ?? 0) : 0;
+}
