@@ -95,7 +95,7 @@ export class KvState {
 
   /** The number of keys. */
   get size(): number {
-    return this.#items.size + this.#collections.size - this.#expired;
+    return this.#storedKeys - this.#expired;
   }
 
   /** The estimated memory of the database, in bytes. */
@@ -206,21 +206,30 @@ export class KvState {
 
   /** Stores a modified collection, or removes the key if the collection is empty. */
   close(key: string, open: OpenCollection, revision: number, at: KvInteger | null): void {
+    const collection = open.close(revision, at);
+    const keys = this.#storedKeys;
+    this.#keep(key, collection);
+    if (this.#changes === null) return;
     // Expired data that is dropped here will not be removed by a tick, so watchers would miss its removal. Report the whole key as
     // changed instead.
-    const dropsExpired = open.isNew ? this.#isStored(key) : open.size === 0 && open.hasExpired;
-    this.#keep(key, open.close(revision, at));
-    if (this.#changes === null) return;
+    const dropsExpired = open.isNew
+      ? this.#storedKeys < keys + (collection === null ? 0 : 1)
+      : open.size === 0 && open.hasExpired;
     if (open.changed?.length === open.maxChanged) this.#changes.replaced();
     else if (open.changed === null || dropsExpired) this.#changes.add(key, null, null);
     // List elements have no stable names, so the change does not name an element.
     else if (open.type === 'list') this.#changes.add(key, '', null, 'list');
-    else for (const [member, item] of open.changed) this.#changes.add(key, member, item, open.type);
+    else for (const entry of open.changed) this.#changes.add(key, entry[0], entry[1], open.type);
   }
 
   /** Returns true if the key holds data, even if the data has expired. */
   #isStored(key: string): boolean {
     return this.#items.expiry(key) !== undefined || this.#collections.get(key) !== undefined;
+  }
+
+  /** The number of keys that hold data, even if the data has expired. */
+  get #storedKeys(): number {
+    return this.#items.size + this.#collections.size;
   }
 
   /** Sets the expiry of an existing key, with null for never. If that time has been reached, the key is removed. */
@@ -238,26 +247,22 @@ export class KvState {
       this.#remove(key);
       return;
     }
-    const before = this.#collections.get(key);
-    if (before === undefined) {
-      // The key may still hold an expired string.
-      this.#remove(key);
-      this.#keyIndex.add(key);
-    } else if (before.at !== null) {
-      this.#dropDeadline(before.at, key);
-    }
+    const before = this.#collections.set(key, collection);
+    // A key without a collection may still hold an expired string.
+    const expiry = before === undefined ? this.#items.delete(key) : before.at;
+    if (expiry === undefined) this.#keyIndex.add(key);
+    else if (expiry !== null) this.#dropDeadline(expiry, key);
     if (collection.at !== null) this.#deadlines.set({ at: collection.at, key }, undefined);
-    this.#collections.set(key, collection);
     if (before !== undefined && collection.bytes < before.bytes)
       this.#memberIndexes.resized(key, collection.bytes);
   }
 
   /** Removes the key. Returns false if it did not exist. */
   delete(key: string): boolean {
-    const keys = this.#items.size + this.#collections.size;
+    const keys = this.#storedKeys;
     const found = this.#remove(key);
     // An expired key counts as absent, but watchers have not been notified of its removal yet.
-    if (this.#items.size + this.#collections.size < keys) this.#changes?.add(key, null, null);
+    if (this.#storedKeys < keys) this.#changes?.add(key, null, null);
     return found;
   }
 

@@ -60,8 +60,8 @@ export const collections: readonly Mutant[] = [
     of: SAFETY,
     what: 'Each replica takes the ID of a new stream entry from its own clock',
     file: 'packages/keyspace/src/types/streams/operations.ts',
-    find: 'nextId(command, meta.lastId, calendarTime(database))',
-    replace: 'nextId(command, meta.lastId, Date.now())',
+    find: 'addEntry(stream, command, calendarTime(database))',
+    replace: 'addEntry(stream, command, Date.now())',
   },
   {
     id: 'stream-entry-delivered-twice',

@@ -188,7 +188,8 @@ export class Changes {
       return;
     }
     this.#lookForNext();
-    const [place, index] = [++this.#place, this.#now()];
+    const place = ++this.#place;
+    const index = this.#now();
     const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
     const change = { key, place, index, ordinal, member, type, item };
     this.#last.index = index;
@@ -233,8 +234,9 @@ export class Changes {
 
   /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
   #lookForNext(): void {
+    if (this.#replacedAt === null) return;
     const now = this.#now();
-    if (this.#replacedAt === null || this.#replacedAt === now) return;
+    if (this.#replacedAt === now) return;
     this.#replacedAt = null;
     this.#lost = { index: now - 1, ordinal: Number.POSITIVE_INFINITY };
   }

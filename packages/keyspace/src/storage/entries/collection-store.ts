@@ -81,16 +81,12 @@ export class CollectionStore {
     return new OpenCollection(type, found, time, this.#generation);
   }
 
-  /** Stores a collection at the key; null removes it. */
-  set(key: string, collection: Collection | null): void {
-    const before = this.#records.get(key);
+  /** Stores a collection at the key; null removes it. Returns the previous one. */
+  set(key: string, collection: Collection | null): Collection | undefined {
+    const before = collection === null ? this.#records.delete(key) : this.#records.set(key, collection);
     if (before !== undefined) this.#count(key, before, -1);
-    if (collection === null) {
-      this.#records.delete(key);
-    } else {
-      this.#records.set(key, collection);
-      this.#count(key, collection, 1);
-    }
+    if (collection !== null) this.#count(key, collection, 1);
+    return before;
   }
 
   /** Marks all current trees as shared, so that the next write to a tree copies it first. */

@@ -1,6 +1,7 @@
 import { expiryOf, type KvItem, textOf } from '../values/item.ts';
+import { bytesOf } from './collection.ts';
 import { expiryIn, expiryText } from './number-text.ts';
-import type { Entries, Entry } from './types.ts';
+import type { Entries, Entry, Pair } from './types.ts';
 
 /** Numbers below this take one character, with the top bit clear. Larger ones, up to 16,383, take two. */
 const SHORT = 0x80;
@@ -16,6 +17,11 @@ const EXPIRY = 8;
 export class FewEntries implements Entries {
   #text: string;
   #size: number;
+  /** The member of the last search, because a write usually follows a read of the same member. Null once the text has changed. */
+  #sought: string | null = null;
+  /** The offset that the last search returned, and whether the entry there has the sought member. */
+  #soughtAt = 0;
+  #isFound = false;
 
   /** @param text the {@link text} of another instance. */
   constructor(text = '', size = 0) {
@@ -41,7 +47,7 @@ export class FewEntries implements Entries {
 
   get(member: string): KvItem | undefined {
     const at = this.#find(member);
-    return this.#isAt(at, member) ? this.#entryAt(at)[1] : undefined;
+    return this.#isFound ? this.#itemAt(at) : undefined;
   }
 
   at(rank: number): Entry | undefined {
@@ -68,53 +74,82 @@ export class FewEntries implements Entries {
     for (; at < this.#text.length; at = this.#endOf(at)) yield this.#entryAt(at);
   }
 
-  set(member: string, item: KvItem): void {
-    const at = this.#find(member);
-    const isThere = this.#isAt(at, member);
-    this.#replace(at, isThere ? this.#endOf(at) : at, entryText(member, item));
-    if (!isThere) this.#size++;
+  /** Stores the item, and returns the previous one. */
+  set(member: string, item: KvItem): KvItem | undefined {
+    const before = this.get(member);
+    const at = this.#soughtAt;
+    this.#replace(at, before === undefined ? at : this.#endOf(at), entryText(member, item));
+    if (before === undefined) this.#size++;
+    return before;
   }
 
-  delete(member: string): void {
-    const at = this.#find(member);
-    if (!this.#isAt(at, member)) return;
-    this.#replace(at, this.#endOf(at), '');
+  /** Does what calling `set` for each pair does, but copies the text only once. Returns the change in the sum of {@link bytesOf}. */
+  setAll(pairs: readonly Pair[]): number {
+    const sorted = sortByMember(pairs);
+    const text = this.#text;
+    const parts: string[] = [];
+    let copied = 0;
+    let bytes = 0;
+    for (let i = 0; i < sorted.length; i++) {
+      const { 0: member, 1: value } = sorted[i] as Pair;
+      if (i + 1 < sorted.length && (sorted[i + 1] as Pair)[0] === member) continue;
+      const at = this.#search(member, copied);
+      if (at > copied) parts.push(text.slice(copied, at));
+      parts.push(numberText(member.length), member, numberText(2 * value.length), value);
+      copied = this.#isFound ? this.#endOf(at) : at;
+      bytes += bytesOf(member, value);
+      if (this.#isFound) bytes -= bytesOf(member, this.#itemAt(at));
+      else this.#size++;
+    }
+    parts.push(text.slice(copied));
+    this.#text = parts.join('');
+    this.#sought = null;
+    return bytes;
+  }
+
+  /** Removes the member, and returns its item. */
+  delete(member: string): KvItem | undefined {
+    const before = this.get(member);
+    if (before === undefined) return undefined;
+    this.#replace(this.#soughtAt, this.#endOf(this.#soughtAt), '');
     this.#size--;
+    return before;
   }
 
   #replace(from: number, to: number, by: string): void {
     this.#text = [this.#text.slice(0, from), by, this.#text.slice(to)].join('');
+    this.#sought = null;
   }
 
-  /** Returns the offset of the first entry that does not sort before `member`. */
+  /** Returns the offset of the first entry that does not sort before `member`, and sets `#isFound`. */
   #find(member: string): number {
-    let at = 0;
-    while (at < this.#text.length && this.#isBefore(at, member)) at = this.#endOf(at);
+    return member === this.#sought ? this.#soughtAt : this.#search(member, 0);
+  }
+
+  /** Like `#find`, for a member that sorts after all entries before the offset `start`. */
+  #search(member: string, start: number): number {
+    const text = this.#text;
+    let at = start;
+    let difference = -1;
+    while (at < text.length) {
+      const length = numberAt(text, at);
+      const from = at + widthOf(length);
+      const common = Math.min(length, member.length);
+      difference = 0;
+      for (let i = 0; i < common && difference === 0; i++)
+        difference = text.charCodeAt(from + i) - member.charCodeAt(i);
+      difference ||= length - member.length;
+      if (difference >= 0) break;
+      at = valueEnd(text, from + length);
+    }
+    this.#sought = member;
+    this.#soughtAt = at;
+    this.#isFound = difference === 0;
     return at;
   }
 
-  #isBefore(entry: number, member: string): boolean {
-    const length = numberAt(this.#text, entry);
-    const from = entry + widthOf(length);
-    const common = Math.min(length, member.length);
-    for (let i = 0; i < common; i++) {
-      const difference = this.#text.charCodeAt(from + i) - member.charCodeAt(i);
-      if (difference !== 0) return difference < 0;
-    }
-    return length < member.length;
-  }
-
-  /** Returns true if the entry at this offset has the given member. */
-  #isAt(entry: number, member: string): boolean {
-    if (entry >= this.#text.length) return false;
-    const length = numberAt(this.#text, entry);
-    return length === member.length && this.#text.startsWith(member, entry + widthOf(length));
-  }
-
   #endOf(entry: number): number {
-    const value = this.#valueOf(entry);
-    const number = numberAt(this.#text, value);
-    return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY;
+    return valueEnd(this.#text, this.#valueOf(entry));
   }
 
   /** Returns the offset of the length prefix of the entry's value. */
@@ -125,18 +160,41 @@ export class FewEntries implements Entries {
 
   #entryAt(entry: number): Entry {
     const text = this.#text;
+    return [text.slice(entry + widthOf(numberAt(text, entry)), this.#valueOf(entry)), this.#itemAt(entry)];
+  }
+
+  #itemAt(entry: number): KvItem {
+    const text = this.#text;
     const value = this.#valueOf(entry);
-    const member = text.slice(entry + widthOf(numberAt(text, entry)), value);
     const number = numberAt(text, value);
     const from = value + widthOf(number);
     const end = from + (number >> 1);
     const kept = text.slice(from, end);
-    return [member, (number & 1) === 0 ? kept : { value: kept, at: expiryIn(text, end) }];
+    return (number & 1) === 0 ? kept : { value: kept, at: expiryIn(text, end) };
   }
 }
 
+/** Returns the offset behind the value, and its expiry, whose length prefix is at `value`. */
+function valueEnd(text: string, value: number): number {
+  const number = numberAt(text, value);
+  return value + widthOf(number) + (number >> 1) + (number & 1) * EXPIRY;
+}
+
+/** Returns a stably sorted copy. For so few pairs, an insertion sort is several times faster than `Array.prototype.sort`. */
+function sortByMember(pairs: readonly Pair[]): Pair[] {
+  const sorted = pairs.slice();
+  for (let i = 1; i < sorted.length; i++) {
+    const pair = sorted[i] as Pair;
+    let to = i;
+    for (; to > 0 && pair[0] < (sorted[to - 1] as Pair)[0]; to--) sorted[to] = sorted[to - 1] as Pair;
+    sorted[to] = pair;
+  }
+  return sorted;
+}
+
 function entryText(member: string, item: KvItem): string {
-  const [text, at] = [textOf(item), expiryOf(item)];
+  const text = textOf(item);
+  const at = expiryOf(item);
   const entry =
     numberText(member.length) + member + numberText(2 * text.length + (at === null ? 0 : 1)) + text;
   return at === null ? entry : entry + expiryText(at);

@@ -31,9 +31,19 @@ function characters(high: number, low: number): string {
 /** Encodes a score as the 8 characters that a sorted set stores before the member's value. The encoding is lossless, even for -0. */
 export function scoreText(score: number): string {
   view.setFloat64(0, score, true);
-  let text = '';
-  for (let at = 0; at < 8; at++) text += String.fromCharCode(view.getUint8(at));
-  return text;
+  return characters(view.getUint32(0), view.getUint32(4));
+}
+
+/** Encodes a safe integer of at least 0 as eight big-endian characters. */
+export function naturalText(value: number): string {
+  return characters(Math.floor(value / 2 ** 32), value >>> 0);
+}
+
+/** Decodes the eight big-endian characters at offset `from`. The result is not a safe integer if their value is not. */
+export function naturalIn(text: string, from: number): number {
+  let value = 0;
+  for (let at = from; at < from + 8; at++) value = value * 256 + text.charCodeAt(at);
+  return value;
 }
 
 /** Encodes an expiry time as eight characters. */

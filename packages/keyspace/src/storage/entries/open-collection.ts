@@ -5,7 +5,7 @@ import { bytesOf, type Collection } from './collection.ts';
 import { FewEntries } from './few-entries.ts';
 import { memberAt, scoreOrder } from './number-text.ts';
 import { Tree } from './tree.ts';
-import type { Draft, Entries, Entry, Type } from './types.ts';
+import type { Draft, Entries, Entry, Pair, Type } from './types.ts';
 
 /** A collection is packed into one string while it stays within both of these limits. */
 const FEW_ENTRIES = 64;
@@ -122,17 +122,45 @@ export class OpenCollection implements Draft {
   }
 
   set(member: string, item: KvItem): boolean {
-    const isNew = this.get(member) === undefined;
     this.#write();
-    const size = this.#entries.size + (this.#forget(member) ? 0 : 1);
-    if (this.#entries instanceof FewEntries && !isSmall(size, this.#bytes + bytesOf(member, item))) {
-      this.#entries.delete(member);
+    if (this.#entries instanceof FewEntries && !this.#staysSmall(member, item))
       this.#fill(this.#entries.walk());
-    }
-    this.#entries.set(member, item);
+    const before = this.#entries.set(member, item);
+    if (before !== undefined) this.#forget(member, before);
     this.#remember(member, item);
     this.#note(member, item);
-    return isNew;
+    return before === undefined || !isLive(before, this.#time);
+  }
+
+  /** Returns true if the collection may stay packed after `member` is set to `item`. */
+  #staysSmall(member: string, item: KvItem): boolean {
+    const { size } = this.#entries;
+    const bytes = this.#bytes + bytesOf(member, item);
+    if (isSmall(size + 1, bytes)) return true;
+    const before = this.#entries.get(member);
+    return before !== undefined && isSmall(size, bytes - bytesOf(member, before));
+  }
+
+  setAll(pairs: readonly Pair[]): number {
+    const entries = this.#entries;
+    const { size } = entries;
+    let bytes = this.#bytes;
+    for (const pair of pairs) bytes += bytesOf(pair[0], pair[1]);
+    const hasOrder = this.type === 'zset' || this.#expires;
+    if (
+      pairs.length > 1 &&
+      entries instanceof FewEntries &&
+      !hasOrder &&
+      isSmall(size + pairs.length, bytes)
+    ) {
+      this.#write();
+      this.#bytes += entries.setAll(pairs);
+      for (const pair of pairs) this.#note(pair[0], pair[1]);
+      return entries.size - size;
+    }
+    let added = 0;
+    for (const pair of pairs) if (this.set(pair[0], pair[1])) added++;
+    return added;
   }
 
   delete(member: string): boolean {
@@ -229,8 +257,8 @@ export class OpenCollection implements Draft {
   }
 
   #remove(member: string): void {
-    this.#forget(member);
-    this.#entries.delete(member);
+    const before = this.#entries.delete(member);
+    if (before !== undefined) this.#forget(member, before);
     this.#note(member, null);
   }
 
@@ -252,16 +280,13 @@ export class OpenCollection implements Draft {
     else this.#order = null;
   }
 
-  /** Removes the member from the byte count and the `order` index. Returns false if the member is not stored. */
-  #forget(member: string): boolean {
-    const item = this.#entries.get(member);
-    if (item === undefined) return false;
+  /** Removes an entry from the byte count and the `order` index. */
+  #forget(member: string, item: KvItem): void {
     this.#count(member, item, -1);
     const place = this.#dataType.orderOf(member, item);
-    if (place === null) return true;
+    if (place === null) return;
     if (this.#order instanceof Tree) this.#order.delete(place);
     else this.#order = null;
-    return true;
   }
 
   /** Returns the sorted keys of the `order` index. */

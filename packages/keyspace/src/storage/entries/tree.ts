@@ -35,12 +35,14 @@ export class Tree implements Entries {
     return this.#items.get(member);
   }
 
-  set(member: string, item: KvItem): void {
-    this.#items.set(member, item);
+  /** Stores the item, and returns the previous one. */
+  set(member: string, item: KvItem): KvItem | undefined {
+    return this.#items.set(member, item);
   }
 
-  delete(member: string): void {
-    this.#items.delete(member);
+  /** Removes the member, and returns its item. */
+  delete(member: string): KvItem | undefined {
+    return this.#items.delete(member);
   }
 
   at(rank: number): Entry | undefined {

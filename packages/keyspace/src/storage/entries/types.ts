@@ -23,6 +23,9 @@ export interface Entries {
 
 export type Entry = readonly [member: string, item: KvItem];
 
+/** An entry that never expires. */
+export type Pair = readonly [member: string, value: string];
+
 /** The content of a collection as operations see it, without expired entries. */
 export interface Content extends Entries {
   /** For a sorted set, `scoreOrder(score) + member` for each member, which sorts by score and then by member. */
@@ -39,6 +42,8 @@ export interface Content extends Entries {
 export interface Draft extends Content {
   /** Stores the item. Returns true if the member is new. */
   set(member: string, item: KvItem): boolean;
+  /** Stores the pairs in order, as `set` does. Returns the number of new members. */
+  setAll(pairs: readonly Pair[]): number;
   /** Removes the member. Returns false if it did not exist. */
   delete(member: string): boolean;
   /** From now on, watchers learn only that the collection changed as a whole. */

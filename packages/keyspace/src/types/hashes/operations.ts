@@ -51,6 +51,7 @@ const hset = defineCommand({
   events: emitsOnKey('h', 'hset'),
   run(database, { key, when, expiry, items }) {
     return database.change(key, 'hash', (hash) => {
+      if (when === 'always' && expiry === 'never') return { kind: 'integer', value: hash.setAll(items) };
       const timed = expiry !== 'keep' && expiry !== 'never';
       const at = timed ? addIntegers(database.time, expiry) : null;
       if (timed && at === null) return TOO_LATE;

@@ -148,8 +148,7 @@ const lrem = defineCommand({
       const most = count === 0 ? found.size : Math.abs(Number(count));
       const members: string[] = [];
       for (const [member, item] of found.walk(count < 0 ? found.size - 1 : 0, count < 0)) {
-        if (members.length === most) break;
-        if (item === value) members.push(member);
+        if (item === value && members.push(member) === most) break;
       }
       removeMembers(found, members);
       return { kind: 'integer', value: members.length };
@@ -201,20 +200,20 @@ const lmove = defineCommand({
     emitChange(at(key), 'l', `${from[0]}pop`);
   },
   run(database, { key, to, from, side }) {
-    let taken: string | null = null;
-    const looked = database.read(key, 'list', (found) => {
-      taken = found === null ? null : (elements(found, ranksAt(found, from, 1), false)[0] ?? null);
-      return taken === null ? NONE : OK;
-    });
-    if (looked !== OK || taken === null) return looked;
-    const value: string = taken;
+    const end = database.read(
+      key,
+      'list',
+      (found) => found?.at(from === 'left' ? 0 : found.size - 1) ?? NONE,
+    );
+    if ('kind' in end) return end;
+    const value = textOf(end[1]);
     if (!database.mayAnswer(1, value.length)) return TOO_MUCH;
     const put = (found: Draft): KvResult => {
       pushTo(found, [value], side === 'left' ? -1 : 1);
       return { kind: 'value', value };
     };
     const take = (found: Draft): KvResult => {
-      removeRanks(found, ranksAt(found, from, 1));
+      found.delete(end[0]);
       return OK;
     };
     if (key === to) {
@@ -333,6 +332,8 @@ function ranksAt({ size }: Content, side: Side, count: number): Span {
 }
 
 function elements(found: Content, ranks: Span, backwards: boolean): readonly string[] {
+  // A single element is the usual case, and is found much faster without iterators.
+  if (ranks.end - ranks.from === 1) return [textOf((found.at(ranks.from) as Entry)[1])];
   return [...walk(found, ranks, backwards)];
 }
 
@@ -356,7 +357,8 @@ function* entries(found: Content, { from, end }: Span): Iterable<Entry> {
 
 function removeRanks(found: Draft, ranks: Span): void {
   const members: string[] = [];
-  for (const [member] of entries(found, ranks)) members.push(member);
+  if (ranks.end - ranks.from === 1) members.push((found.at(ranks.from) as Entry)[0]);
+  else for (const [member] of entries(found, ranks)) members.push(member);
   removeMembers(found, members);
 }
 

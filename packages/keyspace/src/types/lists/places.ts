@@ -106,7 +106,8 @@ function placeAt(list: Draft, rank: number): number {
 }
 
 function memberOf(place: number): string {
-  const [high, low] = [Math.floor(place / 2 ** 32), place >>> 0];
+  const high = Math.floor(place / 2 ** 32);
+  const low = place >>> 0;
   return String.fromCharCode(
     (high >>> 16) & 0xff,
     (high >>> 8) & 0xff,

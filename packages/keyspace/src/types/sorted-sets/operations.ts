@@ -74,8 +74,9 @@ const zadd = defineCommand({
   events: emitsOnKey('z', 'zadd'),
   run(database, { key, when, options, items }) {
     return database.change(key, 'zset', (set) => {
-      let [added, changed] = [0, 0];
-      for (const [score, member, value] of items) {
+      let added = 0;
+      let changed = 0;
+      for (const { 0: score, 1: member, 2: value } of items) {
         const before = lookUp(set, member);
         if (!may(when, before, score)) continue;
         const next = before !== null && (options.keep || before.score === score) ? before.score : score;

@@ -22,7 +22,15 @@ import { each, readsKey, writesKey } from '../../operation/touches.ts';
 import { packFields } from '../../storage/entries/stream-format.ts';
 import { entryToken } from './entry.ts';
 import { formatId, idField, MAX_STREAM_ID, type StreamId, streamId } from './id.ts';
-import { changeStream, lengthOf, type Ranks, readStream, type Stream, streamCost } from './stream.ts';
+import {
+  changeStream,
+  lengthOf,
+  type Ranks,
+  readStream,
+  type Stream,
+  type StreamDraft,
+  streamCost,
+} from './stream.ts';
 
 /** An `xadd` removes at most this many entries, so that it needs no `cost` function. */
 export const MAX_TRIMMED_BY_ADD = 10_000;
@@ -247,17 +255,27 @@ type Add = { readonly [Name in keyof typeof addFields]: ValueOf<(typeof addField
 function add(database: Database, command: Add, allowed: (ranks: Ranks) => number): KvResult {
   return changeStream(database, command.key, (stream) => {
     if (!stream.exists && !command.create) return NONE;
-    const { meta } = stream;
-    const id = nextId(command, meta.lastId, calendarTime(database));
-    if (typeof id !== 'bigint') return id;
-    stream.addEntry(id, packFields(command.fields));
-    stream.setMeta({ ...meta, lastId: id, added: meta.added + 1n });
+    const id = addEntry(stream, command, calendarTime(database));
+    if (typeof id !== 'string') return id;
     if (command.trim !== null) {
       const ranks = trimmed(stream, command.trim);
       stream.remove([{ start: ranks.start, end: ranks.start + allowed(ranks) }]);
     }
-    return { kind: 'value', value: formatId(id) };
+    return { kind: 'value', value: id };
   });
+}
+
+/** Returns the ID of the new entry, as clients write it. */
+function addEntry(stream: StreamDraft, command: Add, time: number): string | KvError {
+  const fields = packFields(command.fields);
+  const next = command.generate === 'auto' ? stream.addNext(time, fields) : null;
+  if (next !== null) return next;
+  const { meta } = stream;
+  const id = nextId(command, meta.lastId, time);
+  if (typeof id !== 'bigint') return id;
+  stream.addEntry(id, fields);
+  stream.setMeta({ ...meta, lastId: id, added: meta.added + 1n });
+  return formatId(id);
 }
 
 /** `last` comes from the meta data and not from the newest entry, so the ID of a deleted entry is never used again. */
@@ -271,7 +289,10 @@ function nextId({ generate, id }: Add, last: StreamId, time: number): StreamId |
 }
 
 /** The choice of entries to trim depends only on the stream's content, and not on the shape of the tree, which differs between replicas. */
-function trimmed(stream: Stream, [by, threshold, unit, limit]: StreamTrim): Ranks {
+function trimmed(stream: Stream, { 0: by, 1: threshold, 2: unit, 3: limit }: StreamTrim): Ranks {
+  // Most approximate trims remove nothing, which the size shows without a search: at least one member is not an entry.
+  if (by === 'maxlen' && threshold > 0n && stream.size - 1 - Number(threshold) < unit)
+    return { start: 0, end: 0 };
   const all = stream.entryRanks();
   const excess =
     by === 'maxlen'

@@ -2,6 +2,7 @@ import { shouldRebuild } from '../../operation/collections/remove-members.ts';
 import { type Cost, costAt } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
+import { naturalIn, naturalText } from '../../storage/entries/number-text.ts';
 import { END, ID_BYTES, META } from '../../storage/entries/stream-format.ts';
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
 import { textOf } from '../../storage/values/item.ts';
@@ -184,6 +185,25 @@ export class StreamDraft extends Stream {
 
   setMeta({ lastId, maxDeletedId, added }: Meta): void {
     this.#set([META], [idText(lastId), idText(maxDeletedId), u64Text(added)]);
+  }
+
+  /**
+   * Adds an entry with the ID that follows from `time`, and returns that ID as clients write it. This avoids the slow arithmetic of
+   * bigints. It returns null, and changes nothing, if the stream is new or if one of its numbers is not a safe integer.
+   */
+  addNext(time: number, fields: string): string | null {
+    const meta = this.#draft.get(META);
+    if (typeof meta !== 'string') return null;
+    const last = naturalIn(meta, 0);
+    const milliseconds = Math.max(Math.floor(time), last);
+    const sequence = milliseconds > last ? 0 : naturalIn(meta, 8) + 1;
+    const added = naturalIn(meta, 2 * ID_BYTES) + 1;
+    if (Math.max(milliseconds, sequence, added) > Number.MAX_SAFE_INTEGER) return null;
+    const high = naturalText(milliseconds);
+    const low = naturalText(sequence);
+    this.#draft.set(META, [high, low, meta.slice(ID_BYTES, 2 * ID_BYTES), naturalText(added)].join(''));
+    this.#draft.set(['e', high, low].join(''), fields);
+    return `${milliseconds}-${sequence}`;
   }
 
   addEntry(id: StreamId, fields: string): void {
