@@ -25,6 +25,12 @@ export class OrderedTree<K, V> {
   /** The number of levels above the leaves. */
   #height = 0;
   #changes = 0;
+  /**
+   * The leaf and the slot of the key that was last found or replaced. A write usually follows a read of the same key, and then needs no
+   * search. The slot is checked before it is used. The leaf is reset whenever a node may have left the tree.
+   */
+  #lastLeaf: Leaf<K, V> | null = null;
+  #lastSlot = 0;
 
   /** @param generation the copy-on-write generation in which the tree may be written: see {@link of}. */
   constructor(order: Order<K>, generation: Generation = new Generation()) {
@@ -71,19 +77,33 @@ export class OrderedTree<K, V> {
   }
 
   get(key: K): V | undefined {
+    const last = this.#lastLeaf;
+    if (last !== null && last.keys[this.#lastSlot] === key) return last.items[this.#lastSlot];
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
       node = (node as Inner<K, V>).items[this.#childAt(node, key)] as Node<K, V>;
     }
     const at = this.#order.upTo(node.keys, node.size, key) - 1;
-    return at >= 0 && this.#order.same(node.keys[at] as K, key) ? (node as Leaf<K, V>).items[at] : undefined;
+    if (at < 0 || !this.#order.same(node.keys[at] as K, key)) return undefined;
+    this.#lastLeaf = node as Leaf<K, V>;
+    this.#lastSlot = at;
+    return this.#lastLeaf.items[at];
   }
 
   /** Stores the value, and returns the previous one. */
   set(key: K, value: V): V | undefined {
+    const last = this.#lastLeaf;
+    // A leaf of this generation is not shared, and neither are the nodes above it.
+    if (last?.era === this.#generation && last.keys[this.#lastSlot] === key) {
+      const before = last.items[this.#lastSlot];
+      last.items[this.#lastSlot] = value;
+      return before;
+    }
     const leaf = this.#leafToWrite(key);
     const at = this.#order.upTo(leaf.keys, leaf.size, key);
     if (at > 0 && this.#order.same(leaf.keys[at - 1] as K, key)) {
+      this.#lastLeaf = leaf;
+      this.#lastSlot = at - 1;
       const before = leaf.items[at - 1];
       leaf.items[at - 1] = value;
       return before;
@@ -93,6 +113,7 @@ export class OrderedTree<K, V> {
       return this.set(key, value);
     }
     leaf.insert(at, key, value);
+    if (leaf === last && at <= this.#lastSlot) this.#lastSlot++;
     this.#count(1);
     return undefined;
   }
@@ -119,6 +140,7 @@ export class OrderedTree<K, V> {
     leaf.remove(at);
     this.#count(-1);
     if (this.#height > 0 && leaf.size < MIN_NODE_ITEMS) {
+      this.#lastLeaf = null;
       this.#mend(this.#root as Inner<K, V>, this.#height);
       for (; this.#height > 0 && this.#root.size === 1; this.#height--) {
         this.#root = (this.#root as Inner<K, V>).items[0] as Node<K, V>;
@@ -200,6 +222,8 @@ export class OrderedTree<K, V> {
 
   /** Returns the index of the child whose range contains the key. */
   #childAt({ keys, size }: Node<K, V>, key: K): number {
+    // Streams, lists and deadlines are mostly written at their ends.
+    if (!this.#order.isBefore(key, keys[size - 1] as K)) return size - 1;
     return Math.max(0, this.#order.upTo(keys, size, key) - 1);
   }
 
@@ -225,6 +249,7 @@ export class OrderedTree<K, V> {
 
   #copied(node: Node<K, V>): Node<K, V> {
     this.#changes++;
+    this.#lastLeaf = null;
     return (node as Leaf<K, V>).copy(this.#generation);
   }
 

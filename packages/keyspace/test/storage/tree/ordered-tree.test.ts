@@ -84,6 +84,34 @@ describe('an ordered tree', () => {
     }
   });
 
+  it.each([1, 2, 3])(
+    'finds a key again while its leaf is shared, copied, split and merged (seed %i)',
+    (seed) => {
+      const random = new SimRandom(seed);
+      const pairs = [new Pair()];
+      const name = (number: number): string => String(number).padStart(3, '0');
+      for (let round = 0; round < 400; round++) {
+        const pair = random.pick(pairs);
+        const hot = random.below(200);
+        pair.set(name(hot), -1);
+        expect(pair.tree.get(name(hot))).toBe(-1);
+        if (random.chance(0.3)) pairs.push(pair.copy(new Generation()));
+        // Only new keys are set, because replacing a value would make the tree remember that key instead.
+        const grows = random.chance(0.5);
+        const reach = random.pick([0, 1, 60]);
+        for (let number = Math.max(0, hot - reach); number <= hot + reach; number++) {
+          if (number === hot && random.chance(0.8)) continue;
+          if (!grows) pair.delete(name(number));
+          else if (!pair.map.has(name(number))) pair.set(name(number), round);
+        }
+        if (random.chance(0.5)) expect(pair.tree.get(name(hot))).toBe(pair.map.get(name(hot)));
+        pair.set(name(hot), round);
+        for (const each of pairs) each.check();
+        if (pairs.length > 2) pairs.splice(random.below(3), 1);
+      }
+    },
+  );
+
   it('can be emptied from any side', () => {
     const keys = Array.from({ length: 5_000 }, (_, i) => i);
     for (const order of [keys, keys.toReversed(), keys.toSorted((a, b) => (a % 10) - (b % 10))]) {
