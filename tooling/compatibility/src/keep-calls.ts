@@ -142,6 +142,7 @@ function draw(row: Row): object[] {
     u8: () => below([1, 2, 2, 2, 4, 8, 256][below(7)] ?? 1),
     varint: () => below(4),
     i64: () => BigInt(below(2) * below(9)),
+    integer: () => below(2) * below(9),
     f64: () => below(8) / 2,
     raw: (length: number) => String.fromCharCode(below(4)).padStart(length, '\0'),
     field: name,

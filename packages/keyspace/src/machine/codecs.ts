@@ -1,7 +1,16 @@
 import { type Codec, DecodeError } from '@smalti/core';
 import { natural, position, tuple } from '../operation/fields.ts';
-import { Latin1Reader, Latin1Writer, passingBytes } from '../storage/values/latin1-bytes.ts';
-import { decodeOperation, encodeOperation, isQueryNumber, opcodeOf, operationOf } from './operations.ts';
+import { Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
+import type { KvLimits } from './budget.ts';
+import {
+  decodeOperation,
+  encodeOperation,
+  isQueryNumber,
+  opcodeOf,
+  operationBytes,
+  operationOf,
+  writeOperation,
+} from './operations.ts';
 import { decodeTransaction, encodeTransaction } from './transaction-codec.ts';
 import type { KvCommand, KvQuery, KvStep } from './types.ts';
 
@@ -22,15 +31,31 @@ export function isUnprepared(bytes: Uint8Array): boolean {
 /** Encodes commands as they are stored in the log. */
 export const kvCommands: Codec<KvCommand> = {
   encode(command) {
-    const bytes = encodeLimited(command);
-    return holdsScript(command) ? joined([UNPREPARED], bytes) : bytes;
+    const isMarked = holdsScript(command);
+    const limits = command.limits === undefined ? null : valuesOf(command.limits);
+    const headBytes = (isMarked ? 1 : 0) + (limits === null ? 0 : 1 + limitFields.bytes(limits));
+    const transaction =
+      command.op === 'transaction'
+        ? encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep)
+        : null;
+    if (transaction !== null && headBytes === 0) return transaction;
+    const writer = new Latin1Writer(headBytes + (transaction?.length ?? operationBytes(command)));
+    if (isMarked) writer.u8(UNPREPARED);
+    if (limits !== null) limitFields.write(writer.u8(LIMITED), limits);
+    if (transaction === null) writeOperation(writer, command);
+    else writer.bytes(transaction);
+    return writer.finish();
   },
 
   decode(bytes) {
-    const marked = isUnprepared(bytes);
-    const command = decodeLimited(marked ? bytes.subarray(1) : bytes);
-    if (marked !== holdsScript(command))
+    const isMarked = isUnprepared(bytes);
+    const reader = new Latin1Reader(bytes);
+    if (isMarked) reader.u8();
+    const limits = bytes[isMarked ? 1 : 0] === LIMITED ? readLimits(reader) : null;
+    const command = readCommand(reader, bytes);
+    if (isMarked !== holdsScript(command))
       throw new DecodeError(`opcode ${UNPREPARED} must precede exactly the commands with a script`, 0);
+    if (limits !== null) (command as { limits?: KvLimits }).limits = limits;
     return command;
   },
 };
@@ -43,41 +68,22 @@ function isScript({ op }: KvStep): boolean {
   return op === 'eval';
 }
 
-function joined(head: ArrayLike<number>, bytes: Uint8Array): Uint8Array {
-  const whole = passingBytes(head.length + bytes.length);
-  whole.set(head);
-  whole.set(bytes, head.length);
-  return whole;
+function valuesOf({ work, allowance, spent, spare }: KvLimits): readonly [number, number, number, number] {
+  return [work, allowance, spent, spare];
 }
 
-function encodeLimited(command: KvCommand): Uint8Array {
-  const bytes = encodeCommand(command);
-  if (command.limits === undefined) return bytes;
-  const { work, allowance, spent, spare } = command.limits;
-  const limits = [work, allowance, spent, spare] as const;
-  const writer = new Latin1Writer(1 + limitFields.bytes(limits)).u8(LIMITED);
-  limitFields.write(writer, limits);
-  return joined(writer.finish(), bytes);
-}
-
-function decodeLimited(bytes: Uint8Array): KvCommand {
-  if (bytes[0] !== LIMITED) return decodeCommand(bytes);
-  const reader = new Latin1Reader(bytes);
+function readLimits(reader: Latin1Reader): KvLimits {
   reader.u8();
-  const [work, allowance, spent, spare] = limitFields.read(reader);
-  const command = decodeCommand(bytes.subarray(bytes.length - reader.remaining));
-  return { ...command, limits: { work, allowance, spent, spare } };
+  const { 0: work, 1: allowance, 2: spent, 3: spare } = limitFields.read(reader);
+  return { work, allowance, spent, spare };
 }
 
-function encodeCommand(command: KvCommand): Uint8Array {
-  if (command.op !== 'transaction') return encodeOperation(command);
-  return encodeTransaction(command.whole ? WHOLE_TRANSACTION : TRANSACTION, command, encodeStep);
-}
-
-function decodeCommand(bytes: Uint8Array): KvCommand {
-  const reader = new Latin1Reader(bytes);
-  const number = bytes[0] ?? 0;
-  if (isQueryNumber(opcodeOf(bytes))) throw new DecodeError(`unknown command opcode ${opcodeOf(bytes)}`, 0);
+/** Reads a command without limits. @param bytes is the reader's input. */
+function readCommand(reader: Latin1Reader, bytes: Uint8Array): KvCommand {
+  const at = bytes.length - reader.remaining;
+  const number = bytes[at] ?? 0;
+  if (isQueryNumber(opcodeOf(bytes, at)))
+    throw new DecodeError(`unknown command opcode ${opcodeOf(bytes, at)}`, 0);
   if (number !== TRANSACTION && number !== WHOLE_TRANSACTION) return decodeOperation(reader) as KvCommand;
   reader.u8();
   const transaction = decodeTransaction(reader, readStep);

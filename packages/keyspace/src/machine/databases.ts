@@ -59,9 +59,16 @@ export class Databases {
   }
 
   /** Returns the sum of a count over the numbered databases. */
-  total(count: 'size' | 'expiring' | 'memory'): number {
+  total(count: 'size' | 'expiring'): number {
     let sum = this.main[count];
     for (const state of this.#others.values()) sum += state[count];
+    return sum;
+  }
+
+  /** The estimated memory of all databases, including the system database, in bytes. */
+  get memory(): number {
+    let sum = this.main.memory + this.system.memory;
+    if (this.#others.size > 0) for (const state of this.#others.values()) sum += state.memory;
     return sum;
   }
 

@@ -127,7 +127,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /** The estimated memory of the state, in bytes. It is the same on all replicas. */
   get memory(): number {
-    return this.#databases.total('memory') + this.#system.memory;
+    return this.#databases.memory;
   }
 
   /**

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import { atLeast, databaseNumber, type Field } from '../operation/fields.ts';
-import type { AnyOperation, CommandFacts, Sent } from '../operation/operation.ts';
+import type { AnyOperation, CommandFacts, OperationCodec, Sent } from '../operation/operation.ts';
 import { type Latin1Reader, Latin1Writer, varintBytes } from '../storage/values/latin1-bytes.ts';
 import { hashCommands, hashQueries } from '../types/hashes/operations.ts';
 import { addCommands } from '../types/jobs/add.ts';
@@ -39,14 +39,17 @@ const scriptStep: Field<{ readonly op: string }> = {
       throw new RangeError(`${step.op} cannot be an effect of a script`);
     return varintBytes(length) + length;
   },
-  write: (writer, step) => writeOperation(writer.varint(operationBytes(step)), step),
-  read: (reader) =>
-    reader.within(reader.varint(), () =>
-      decodeOperation(reader, (row) => {
-        if (!isScriptStep(row)) throw new DecodeError(`${row.op} cannot be an effect of a script`, 0);
-      }),
-    ),
+  write: (writer, step) => writer.prefixed(step, writeOperation),
+  read: (reader) => reader.within(reader.varint(), readScriptStep),
 };
+
+function readScriptStep(reader: Latin1Reader): KvPlainCommand | KvQuery {
+  return decodeOperation(reader, checkScriptStep);
+}
+
+function checkScriptStep(row: AnyOperation): void {
+  if (!isScriptStep(row)) throw new DecodeError(`${row.op} cannot be an effect of a script`, 0);
+}
 
 function isScriptStep({ op, number, step }: AnyOperation): boolean {
   return op !== 'eval' && op !== 'effects' && step !== false && !isQueryNumber(number);
@@ -116,8 +119,37 @@ export type KvPlainCommand = Sent<(typeof commands)[number]> & InDatabase;
 /** A read of the state. A key that has expired by group time does not exist. */
 export type KvQuery = Sent<(typeof queries)[number]> & InDatabase;
 
+/** Every row starts from these properties. V8 then gives all rows one shape, and reads their properties much faster. */
+const BLANK_ROW: Record<keyof AnyOperation | 'client', undefined> = {
+  op: undefined,
+  number: undefined,
+  since: undefined,
+  touches: undefined,
+  grows: undefined,
+  reserve: undefined,
+  completesJob: undefined,
+  copiedBytes: undefined,
+  lighter: undefined,
+  priority: undefined,
+  step: undefined,
+  fields: undefined,
+  codec: undefined,
+  fallback: undefined,
+  cost: undefined,
+  shortens: undefined,
+  answerBytes: undefined,
+  run: undefined,
+  list: undefined,
+  batches: undefined,
+  events: undefined,
+  client: undefined,
+};
+
 /** The operation table. The codecs, the version check and the memory check are derived from it. */
-export const operations = [...commands, ...queries] as unknown as readonly AnyOperation[];
+export const operations = [...commands, ...queries].map((row) => ({
+  ...BLANK_ROW,
+  ...row,
+})) as unknown as readonly AnyOperation[];
 
 const queryNumbers: ReadonlySet<number> = new Set(queries.map(({ number }) => number));
 
@@ -127,14 +159,31 @@ const otherDatabase = atLeast(1, databaseNumber);
 
 interface Row {
   readonly operation: AnyOperation;
-  readonly fields: readonly { readonly name: string; readonly field: Field<unknown> }[];
+  readonly codec: OperationCodec<Readonly<Record<string, unknown>>>;
+}
+
+/** Returns the codec that encodes an operation's fields in order. */
+function codecOf({ op, fields: byName }: AnyOperation): Row['codec'] {
+  const fields = Object.entries(byName).map(([name, field]) => ({ name, field }));
+  return {
+    bytes(values) {
+      let length = 0;
+      for (const { name, field } of fields) length += field.bytes(values[name]);
+      return length;
+    },
+    write(writer, values) {
+      for (const { name, field } of fields) field.write(writer, values[name]);
+    },
+    decode(reader) {
+      const sent: { op: string; [name: string]: unknown } = { op };
+      for (const { name, field } of fields) sent[name] = field.read(reader);
+      return sent;
+    },
+  };
 }
 
 const rows = operations.map(
-  (operation): Row => ({
-    operation,
-    fields: Object.entries(operation.fields).map(([name, field]) => ({ name, field })),
-  }),
+  (operation): Row => ({ operation, codec: operation.codec ?? codecOf(operation) }),
 );
 const byOp: ReadonlyMap<string, Row> = new Map(rows.map((row) => [row.operation.op, row]));
 const byNumber: ReadonlyMap<number, Row> = new Map(rows.map((row) => [row.operation.number, row]));
@@ -149,55 +198,29 @@ export function isQueryNumber(number: number): boolean {
   return queryNumbers.has(number);
 }
 
-/** Returns the opcode of an encoded operation. */
-export function opcodeOf(bytes: Uint8Array): number {
-  return bytes[bytes[0] === IN_DATABASE ? 2 : 0] ?? 0;
+/** Returns the opcode of the encoded operation that starts at the offset `at`. */
+export function opcodeOf(bytes: Uint8Array, at = 0): number {
+  return bytes[bytes[at] === IN_DATABASE ? at + 2 : at] ?? 0;
 }
 
 /** Returns the length of the encoded operation. @throws RangeError if a value cannot be encoded. */
 export function operationBytes(sent: { readonly op: string } & InDatabase): number {
-  const row = rowOf(sent.op);
-  if (row.operation.codec !== undefined) return encodeOperation(sent).length;
   const prefix = sent.db === undefined || sent.db === 0 ? 0 : 1 + otherDatabase.bytes(sent.db);
-  return prefix + rowBytes(row, sent as { readonly op: string });
+  return prefix + 1 + rowOf(sent.op).codec.bytes(sent);
 }
 
-function rowBytes({ fields }: Row, values: Readonly<Record<string, unknown>>): number {
-  let length = 1;
-  for (const { name, field } of fields) length += field.bytes(values[name]);
-  return length;
-}
-
-/** Encodes the opcode, and then the fields in order. @throws RangeError if a value cannot be encoded. */
+/** Encodes the opcode, and then the fields. @throws RangeError if a value cannot be encoded. */
 export function encodeOperation(sent: { readonly op: string } & InDatabase): Uint8Array {
-  const bytes = encodeFields(sent);
-  if (sent.db === undefined || sent.db === 0) return bytes;
-  const whole = new Uint8Array(1 + otherDatabase.bytes(sent.db) + bytes.length);
-  whole.set([IN_DATABASE, sent.db]);
-  whole.set(bytes, 2);
-  return whole;
-}
-
-function encodeFields(sent: { readonly op: string }): Uint8Array {
-  const row = rowOf(sent.op);
-  const { operation } = row;
-  const values = sent as Readonly<Record<string, unknown>>;
-  if (operation.codec !== undefined) return operation.codec.encode(operation.number, values);
-  const writer = new Latin1Writer(rowBytes(row, values));
-  writeRow(writer, row, values);
+  const writer = new Latin1Writer(operationBytes(sent));
+  writeOperation(writer, sent);
   return writer.finish();
 }
 
 /** Writes the bytes of {@link encodeOperation} in place. The caller has measured the operation, which validates it. */
-function writeOperation(writer: Latin1Writer, sent: { readonly op: string } & InDatabase): void {
-  const row = rowOf(sent.op);
-  if (row.operation.codec !== undefined || sent.db) writer.bytes(encodeOperation(sent));
-  else writeRow(writer, row, sent as { readonly op: string });
-}
-
-function writeRow(writer: Latin1Writer, row: Row, values: Readonly<Record<string, unknown>>): void {
-  writer.u8(row.operation.number);
-  for (const { name, field } of row.fields) field.write(writer, values[name]);
+export function writeOperation(writer: Latin1Writer, sent: { readonly op: string } & InDatabase): void {
+  const { operation, codec } = rowOf(sent.op);
+  if (sent.db) writer.u8(IN_DATABASE).u8(sent.db);
+  codec.write(writer.u8(operation.number), sent);
 }
 
 /**
@@ -224,15 +247,9 @@ function decodeRow(
   const row = byNumber.get(number);
   if (row === undefined) throw new DecodeError(`unknown opcode ${number}`, 0);
   check?.(row.operation);
-  const sent = row.operation.codec?.decode(reader) ?? decodeFields(row, reader);
+  const sent = row.codec.decode(reader);
   reader.end();
   return sent as KvPlainCommand | KvQuery;
-}
-
-function decodeFields({ operation, fields }: Row, reader: Latin1Reader): object {
-  const sent: Record<string, unknown> = { op: operation.op };
-  for (const { name, field } of fields) sent[name] = field.read(reader);
-  return sent;
 }
 
 function rowOf(op: string): Row {

@@ -1,6 +1,6 @@
 import { DecodeError } from '@smalti/core';
 import { DATABASE_COUNT } from '../storage/limits.ts';
-import { compact, type KvInteger } from '../storage/values/integer.ts';
+import { inRange, type KvInteger } from '../storage/values/integer.ts';
 import {
   fieldBytes,
   type Latin1Reader,
@@ -77,12 +77,11 @@ export const databaseNumber: Field<number> = {
 /** A signed 64-bit integer. */
 export const integer: Field<KvInteger> = {
   bytes(value) {
-    const exact = typeof value === 'bigint' || Number.isSafeInteger(value);
-    if (!exact || BigInt.asIntN(64, BigInt(value)) !== BigInt(value)) throw unwritable(value);
+    if (typeof value === 'bigint' ? !inRange(value) : !Number.isSafeInteger(value)) throw unwritable(value);
     return 8;
   },
-  write: (writer, value) => writer.i64(BigInt(value)),
-  read: (reader) => compact(reader.i64()),
+  write: (writer, value) => writer.integer(value),
+  read: (reader) => reader.integer(),
 };
 
 /** A non-negative safe integer, such as a log index, a revision or a token. */
@@ -91,10 +90,10 @@ export const position: Field<number> = {
     if (!Number.isSafeInteger(value) || value < 0) throw unwritable(value);
     return 8;
   },
-  write: (writer, value) => writer.i64(BigInt(value)),
+  write: (writer, value) => writer.integer(value),
   read(reader) {
-    const value = Number(reader.i64());
-    if (!Number.isSafeInteger(value) || value < 0) throw new DecodeError('invalid index', 0);
+    const value = reader.integer();
+    if (typeof value === 'bigint' || value < 0) throw new DecodeError('invalid index', 0);
     return value;
   },
 };
@@ -139,14 +138,14 @@ export const expiry: Field<KvInteger | 'keep' | 'never'> = {
   write(writer, value) {
     if (value === 'never') writer.u8(0);
     else if (value === 'keep') writer.u8(1);
-    else writer.u8(2).i64(BigInt(value));
+    else writer.u8(2).integer(value);
   },
   read(reader) {
     const form = reader.u8();
     if (form < 2) return form === 0 ? 'never' : 'keep';
-    const time = form === 2 ? reader.i64() : 0n;
-    if (time <= 0n) throw new DecodeError('invalid expiry', 0);
-    return compact(time);
+    const time = form === 2 ? reader.integer() : 0;
+    if (time <= 0) throw new DecodeError('invalid expiry', 0);
+    return time;
   },
 };
 
@@ -171,6 +170,10 @@ export function oneOf<const Word extends string>(words: readonly Word[]): Field<
 export function flags<const Word extends string>(
   words: readonly Word[],
 ): Field<Readonly<Record<Word, boolean>>> {
+  /** The values that were read, by their bits. All commands share them. */
+  const known: Readonly<Record<Word, boolean>>[] = [];
+  const flagsOf = (bits: number) =>
+    Object.fromEntries(words.map((word, at) => [word, (bits & (1 << at)) !== 0])) as Record<Word, boolean>;
   return {
     bytes: () => 1,
     write(writer, value) {
@@ -180,9 +183,8 @@ export function flags<const Word extends string>(
       const bits = reader.u8();
       if (bits >= 1 << words.length)
         throw new DecodeError(`${bits} has flags other than ${words.join(', ')}`, 0);
-      const value = {} as Record<Word, boolean>;
-      for (const [at, word] of words.entries()) value[word] = (bits & (1 << at)) !== 0;
-      return value;
+      known[bits] ??= Object.freeze(flagsOf(bits));
+      return known[bits];
     },
   };
 }
@@ -206,15 +208,22 @@ export function optional<T>(field: Field<T>): Field<T | null> {
 /** A list of any length. */
 export function list<T>(field: Field<T>): Field<readonly T[]> {
   return {
-    bytes: (values) => values.reduce((sum, value) => sum + field.bytes(value), varintBytes(values.length)),
+    bytes(values) {
+      let bytes = varintBytes(values.length);
+      for (const value of values) bytes += field.bytes(value);
+      return bytes;
+    },
     write(writer, values) {
       writer.varint(values.length);
       for (const value of values) field.write(writer, value);
     },
     read(reader) {
+      const count = reader.varint();
+      // The first `push` onto an empty array would allocate 17 slots.
+      if (count === 1) return [field.read(reader)];
       const values: T[] = [];
       // Do not preallocate: the encoded count is untrusted.
-      for (let left = reader.varint(); left > 0; left--) values.push(field.read(reader));
+      for (let left = count; left > 0; left--) values.push(field.read(reader));
       return values;
     },
   };
@@ -226,13 +235,19 @@ export function tuple<const Fields extends readonly Field<unknown>[]>(
 ): Field<{ readonly [At in keyof Fields]: ValueOf<Fields[At]> }> {
   type Values = { readonly [At in keyof Fields]: ValueOf<Fields[At]> };
   return {
-    bytes: (values) => fields.reduce((sum, field, at) => sum + field.bytes(values[at]), 0),
-    write(writer, values) {
-      fields.forEach((field, at) => {
-        field.write(writer, values[at]);
-      });
+    bytes(values) {
+      let bytes = 0;
+      for (let at = 0; at < fields.length; at++) bytes += (fields[at] as Field<unknown>).bytes(values[at]);
+      return bytes;
     },
-    read: (reader) => fields.map((field) => field.read(reader)) as unknown as Values,
+    write(writer, values) {
+      for (let at = 0; at < fields.length; at++) (fields[at] as Field<unknown>).write(writer, values[at]);
+    },
+    read(reader) {
+      const values = new Array<unknown>(fields.length);
+      for (let at = 0; at < fields.length; at++) values[at] = (fields[at] as Field<unknown>).read(reader);
+      return values as unknown as Values;
+    },
   };
 }
 

@@ -1,4 +1,4 @@
-import type { Latin1Reader } from '../storage/values/latin1-bytes.ts';
+import { type Latin1Reader, Latin1Writer } from '../storage/values/latin1-bytes.ts';
 import type { Cost } from './cost.ts';
 import type { Database } from './database.ts';
 import type { EventRule } from './events.ts';
@@ -44,6 +44,27 @@ export interface ClientFacts<Values = Record<string, unknown>> {
   readonly mirror?: 'string' | 'hash' | 'set' | 'list';
 }
 
+/** Encodes the fields of an operation, which follow its opcode. The methods work like those of a `Field`. */
+export interface OperationCodec<Values, Op = string> {
+  bytes(operation: Values): number;
+  write(writer: Latin1Writer, operation: Values): void;
+  decode(reader: Latin1Reader): { readonly op: Op } & Values;
+}
+
+/** Completes the `codec` of a row. */
+export function packedCodec<Values, Op>(
+  codec: OperationCodec<Values, Op>,
+): OperationCodec<Values, Op> & { encode(number: number, operation: Values): Uint8Array } {
+  return {
+    ...codec,
+    encode(number, operation) {
+      const writer = new Latin1Writer(1 + codec.bytes(operation));
+      codec.write(writer.u8(number), operation);
+      return writer.finish();
+    },
+  };
+}
+
 /**
  * An operation is one row of the machine's table: a command or a query. Once an operation has been released, its encoding and its
  * behaviour must never change.
@@ -77,10 +98,10 @@ export interface Operation<Op extends string, F extends Fields> {
   /** False if the operation cannot be a step of a transaction. */
   readonly step?: false;
   readonly fields: F;
-  /** Replaces the field-by-field encoding, for an operation that packs its fields differently. `decode` starts after the opcode. */
-  readonly codec?: {
+  /** Replaces the field-by-field encoding, for an operation that packs its fields differently. See {@link packedCodec}. */
+  readonly codec?: OperationCodec<ValuesOf<F>, NoInfer<Op>> & {
+    /** @deprecated Use `kvCommands.encode` or `kvQueries.encode`. */
     encode(number: number, operation: ValuesOf<F>): Uint8Array;
-    decode(reader: Latin1Reader): { readonly op: NoInfer<Op> } & ValuesOf<F>;
   };
   /**
    * Returns the older operation that is sent instead while machine version `since` is not yet active. This function is an entry of

@@ -39,7 +39,7 @@ export function drawOperations(row: Row, count: number, names = NAMES): Operatio
   const reader = {
     u8: () => below([1, 2, 2, 4, 8][below(5)] as number),
     varint: () => below(4),
-    i64: () => BigInt(below(4)),
+    integer: () => below(4),
     f64: () => below(4),
     raw: (length: number) => '\0'.repeat(length),
     field: name,

@@ -1,4 +1,5 @@
 import { DecodeError } from '@smalti/core';
+import { compact, type KvInteger } from './integer.ts';
 import { PortableBuffer } from './portable-buffer.ts';
 
 /** The part of `Buffer` that this package needs from Node.js or a compatible host. No other API is as fast with latin1. */
@@ -54,6 +55,7 @@ export function writeText(bytes: HostBuffer, text: string, at: number): void {
 
 /** Returns the size of a varint: 1 byte up to 127, 2 up to 16,383, and so on. @throws RangeError above 2^53 - 1. */
 export function varintBytes(value: number): number {
+  if (value < 0x80) return 1;
   // For an infinite value, both this loop and the writer's loop would run forever.
   if (value > Number.MAX_SAFE_INTEGER) throw new RangeError(`${value} is too large for a varint`);
   let bytes = 1;
@@ -100,6 +102,18 @@ export class Latin1Writer {
     return this;
   }
 
+  /** Like {@link i64}, but without the cost of a bigint for a safe integer. */
+  integer(value: KvInteger): this {
+    if (typeof value === 'bigint' || !Number.isSafeInteger(value)) return this.i64(BigInt(value));
+    const high = Math.floor(value / 2 ** 32);
+    for (let i = 0; i < 4; i++) {
+      this.#bytes[this.#at + i] = value >>> (8 * i);
+      this.#bytes[this.#at + 4 + i] = high >>> (8 * i);
+    }
+    this.#at += 8;
+    return this;
+  }
+
   f64(value: number): this {
     this.#at = this.#bytes.writeDoubleLE(value, this.#at);
     return this;
@@ -119,6 +133,18 @@ export class Latin1Writer {
   /** Writes length-prefixed bytes. */
   part(bytes: Uint8Array): this {
     return this.varint(bytes.length).bytes(bytes);
+  }
+
+  /** Like {@link part}, for the bytes that `write` writes for `value`. Their length need not be known in advance. */
+  prefixed<T>(value: T, write: (writer: this, value: T) => void): this {
+    const start = this.#at++;
+    write(this, value);
+    const length = this.#at - start - 1;
+    if (length >= 0x80) this.#bytes.copyWithin(start + varintBytes(length), start + 1, this.#at);
+    this.#at = start;
+    this.varint(length);
+    this.#at += length;
+    return this;
   }
 
   /** Writes bytes without a length prefix. */
@@ -141,7 +167,10 @@ export function latin1Of(bytes: Uint8Array, from: number): string {
 /** This method accepts any `Uint8Array`, not only a `Buffer`. */
 const { latin1Slice } = Buffer.prototype;
 
+/** V8 copies a substring up to this length. A longer one would keep its parent in memory. */
 const MAX_WORD_LENGTH = 12;
+/** Words are sliced from a window of this many decoded bytes, because one native call costs as much as several slices. */
+const WINDOW_BYTES = 256;
 /** The strings that {@link Latin1Reader.word} has last returned, by a hash of their bytes. */
 const words = new Array<string>(256).fill('');
 
@@ -150,9 +179,15 @@ export class Latin1Reader {
   readonly #bytes: HostBuffer;
   #at = 0;
   #end: number;
+  /** The bytes from the offset `#windowAt` on, as a string. */
+  #window = '';
+  #windowAt = 0;
 
   constructor(bytes: Uint8Array) {
-    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    this.#bytes =
+      'latin1Slice' in bytes
+        ? (bytes as HostBuffer)
+        : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     this.#end = bytes.length;
   }
 
@@ -168,13 +203,15 @@ export class Latin1Reader {
   /** Reads a varint, which must be at most 2^32 - 1 and minimally encoded. */
   varint(): number {
     const start = this.#at;
-    let value = 0;
-    let scale = 1;
-    for (let i = 0; i < 5; i++) {
+    let value = this.u8();
+    if (value < 0x80) return value;
+    value &= 0x7f;
+    let scale = 0x80;
+    for (let i = 1; i < 5; i++) {
       const byte = this.u8();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
-        if (byte === 0 && i > 0) throw new DecodeError('a number has an overlong encoding', start);
+        if (byte === 0) throw new DecodeError('a number has an overlong encoding', start);
         if (value > 0xffff_ffff) break;
         return value;
       }
@@ -189,6 +226,23 @@ export class Latin1Reader {
     return int64.getBigInt64(0, true);
   }
 
+  /** Like {@link i64}, but returns a number if that is exact, and then avoids the cost of a bigint. */
+  integer(): KvInteger {
+    this.#need(8);
+    const low = this.#i32At(this.#at);
+    const high = this.#i32At(this.#at + 4);
+    if (Math.abs(high) >= 2 ** 20) return compact(this.i64());
+    this.#at += 8;
+    // V8 keeps a result of floating-point arithmetic on the heap, even if it is a small integer.
+    return high === low >> 31 ? low : high * 2 ** 32 + (low >>> 0);
+  }
+
+  #i32At(at: number): number {
+    let value = 0;
+    for (let i = 0; i < 4; i++) value |= (this.#bytes[at + i] as number) << (8 * i);
+    return value;
+  }
+
   f64(): number {
     this.#need(8);
     const value = this.#bytes.readDoubleLE(this.#at);
@@ -198,9 +252,14 @@ export class Latin1Reader {
 
   raw(length: number): string {
     this.#need(length);
-    const text = this.#bytes.latin1Slice(this.#at, this.#at + length);
+    const at = this.#at;
     this.#at += length;
-    return text;
+    if (length > MAX_WORD_LENGTH) return this.#bytes.latin1Slice(at, this.#at);
+    if (this.#at > this.#windowAt + this.#window.length) {
+      this.#window = this.#bytes.latin1Slice(at, Math.min(at + WINDOW_BYTES, this.#bytes.length));
+      this.#windowAt = at;
+    }
+    return this.#window.slice(at - this.#windowAt, this.#at - this.#windowAt);
   }
 
   field(): string {
@@ -250,7 +309,7 @@ export class Latin1Reader {
   }
 
   #need(length: number): void {
-    if (length > this.remaining) {
+    if (length > this.#end - this.#at) {
       throw new DecodeError(`${length} bytes expected, ${this.remaining} are left`, this.#at);
     }
   }

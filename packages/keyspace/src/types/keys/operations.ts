@@ -2,12 +2,11 @@ import { DecodeError } from '@smalti/core';
 import type { Database } from '../../operation/database.ts';
 import { emitExpiry, emitsExpiry } from '../../operation/events.ts';
 import { integer, list, natural, oneOf, optional, rest, text } from '../../operation/fields.ts';
-import { defineCommand, defineQuery } from '../../operation/operation.ts';
+import { defineCommand, defineQuery, packedCodec } from '../../operation/operation.ts';
 import { type KvResult, NO, NONE, OK, TOO_LATE, YES } from '../../operation/result.ts';
 import { groupTimeOf } from '../../operation/system/calendar.ts';
 import { readsKey, readsKeys, touchesAll, writesKey, writesKeys } from '../../operation/touches.ts';
 import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
-import { Latin1Writer } from '../../storage/values/latin1-bytes.ts';
 
 /**
  * The condition of an `expire`: always, only if the key has no expiry yet (`nx`), only if it has one (`xx`), only if the new expiry is
@@ -143,14 +142,13 @@ const scan = defineQuery({
   // and again.
   step: false,
   fields: { after: optional(rest), count: natural },
-  codec: {
-    encode: (number, { after, count }) =>
-      new Latin1Writer(2 + natural.bytes(count) + (after?.length ?? 0))
-        .u8(number)
+  codec: packedCodec<Readonly<{ after: string | null; count: number }>, 'scan'>({
+    bytes: ({ after, count }) => 1 + natural.bytes(count) + (after?.length ?? 0),
+    write: (writer, { after, count }) =>
+      writer
         .u8(after === null ? 0 : 1)
         .varint(count)
-        .raw(after ?? '')
-        .finish(),
+        .raw(after ?? ''),
     decode(reader) {
       const form = reader.u8();
       const count = reader.varint();
@@ -158,7 +156,7 @@ const scan = defineQuery({
       if (form > 1) throw new DecodeError(`unknown scan form ${form}`, 1);
       return { op: 'scan', after: form === 1 ? reader.rest() : null, count };
     },
-  },
+  }),
   run: (database, { after, count }) => ({ kind: 'page', ...database.page(after, count) }),
 });
 

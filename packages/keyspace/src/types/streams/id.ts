@@ -16,14 +16,25 @@ export function formatId(id: StreamId): string {
   return `${id >> 64n}-${id & MAX_SEQUENCE}`;
 }
 
+/** Most ID fields hold 0 or a length. Up to this value, they are encoded without the slow arithmetic of bigints. */
+const MAX_SMALL_ID = 2n ** 32n;
+
 export const idField: Field<StreamId> = {
   bytes(id) {
     if (typeof id !== 'bigint' || id < 0n || id > MAX_STREAM_ID)
       throw new RangeError(`invalid stream ID ${id}`);
     return ID_BYTES;
   },
-  write: (writer, id) => writer.i64(BigInt.asIntN(64, id >> 64n)).i64(BigInt.asIntN(64, id)),
-  read: (reader) => streamId(BigInt.asUintN(64, reader.i64()), BigInt.asUintN(64, reader.i64())),
+  write(writer, id) {
+    if (id <= MAX_SMALL_ID) writer.integer(0).integer(Number(id));
+    else writer.i64(BigInt.asIntN(64, id >> 64n)).i64(BigInt.asIntN(64, id));
+  },
+  read(reader) {
+    const high = reader.integer();
+    const low = reader.integer();
+    if (high === 0 && low >= 0) return BigInt(low);
+    return streamId(BigInt.asUintN(64, BigInt(high)), BigInt.asUintN(64, BigInt(low)));
+  },
 };
 
 const scratch = new DataView(new ArrayBuffer(8));

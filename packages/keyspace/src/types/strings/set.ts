@@ -2,15 +2,23 @@ import { DecodeError } from '@smalti/core';
 import type { Database } from '../../operation/database.ts';
 import { emitSet } from '../../operation/events.ts';
 import { boolean, expiry, integer, oneOf, rest, text } from '../../operation/fields.ts';
-import { defineCommand } from '../../operation/operation.ts';
+import { defineCommand, packedCodec } from '../../operation/operation.ts';
 import { type KvResult, NONE, OK, TOO_LATE } from '../../operation/result.ts';
 import { writesKey } from '../../operation/touches.ts';
-import { addIntegers, compact, type KvInteger } from '../../storage/values/integer.ts';
+import { addIntegers, type KvInteger } from '../../storage/values/integer.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { fieldBytes, type Latin1Reader, Latin1Writer } from '../../storage/values/latin1-bytes.ts';
+import { fieldBytes, type Latin1Reader } from '../../storage/values/latin1-bytes.ts';
 
 /** The condition of a `set`: always, only if the key is absent (`nx`), or only if it exists (`xx`). */
 export type KvSetIf = 'always' | 'nx' | 'xx';
+
+type SetFields = Readonly<{
+  when: KvSetIf;
+  expiry: KvInteger | 'keep' | 'never';
+  get: boolean;
+  key: string;
+  value: string;
+}>;
 
 const SET_IF: readonly KvSetIf[] = ['always', 'nx', 'xx'];
 /** The kinds of expiry. Only `in` is followed by 8 more bytes. */
@@ -31,16 +39,18 @@ export const set = defineCommand({
   batches: ({ get }) => !get,
   fields: { when: oneOf(SET_IF), expiry, get: boolean, key: text, value: rest },
   events: ({ key, expiry }, at) => emitSet(at(key), typeof expiry === 'number' || typeof expiry === 'bigint'),
-  codec: {
-    encode(number, { key, value, when, expiry, get }) {
+  codec: packedCodec<SetFields, 'set'>({
+    bytes: ({ key, value, expiry }) =>
+      1 +
+      (expiry === 'keep' || expiry === 'never' ? 0 : integer.bytes(expiry)) +
+      fieldBytes(key) +
+      value.length,
+    write(writer, { key, value, when, expiry, get }) {
       const timed = expiry !== 'keep' && expiry !== 'never';
       const kind = timed ? Expiry.in : Expiry[expiry];
-      const writer = new Latin1Writer(
-        2 + (timed ? integer.bytes(expiry) : 0) + fieldBytes(key) + value.length,
-      );
-      writer.u8(number).u8(SET_IF.indexOf(when) | (kind << 2) | (get ? GET_BIT : 0));
-      if (timed) writer.i64(BigInt(expiry));
-      return writer.field(key).raw(value).finish();
+      writer.u8(SET_IF.indexOf(when) | (kind << 2) | (get ? GET_BIT : 0));
+      if (timed) writer.integer(expiry);
+      writer.field(key).raw(value);
     },
     decode(reader) {
       const options = reader.u8();
@@ -49,7 +59,7 @@ export const set = defineCommand({
       const expiry = decodeExpiry(reader, (options & ~GET_BIT) >> 2);
       return { op: 'set', when, expiry, get: options >= GET_BIT, key: reader.field(), value: reader.rest() };
     },
-  },
+  }),
   answerBytes: (database, { key, get }) => (get ? lengthAt(database, key) : 0),
   run(database, { key, value, when, expiry, get }) {
     const before = get ? stringAt(database, key) : null;
@@ -83,7 +93,7 @@ function decodeExpiry(reader: Latin1Reader, kind: number): KvInteger | 'keep' | 
   if (kind === Expiry.never) return 'never';
   if (kind === Expiry.keep) return 'keep';
   if (kind !== Expiry.in) throw new DecodeError(`unknown expiry kind ${kind}`, 1);
-  const time = reader.i64();
-  if (time <= 0n) throw new DecodeError('a TTL must be at least one millisecond', 2);
-  return compact(time);
+  const time = reader.integer();
+  if (time <= 0) throw new DecodeError('a TTL must be at least one millisecond', 2);
+  return time;
 }
