@@ -190,6 +190,13 @@ groups:
         annotations:
           summary: >-
             The archive needs an operator, for example because of a second writer. `smalti status` lists the warnings.
+      - alert: SmaltiScriptsStopped
+        expr: >-
+          sum by (job, namespace) (increase(smalti_scripts_stopped_total[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            A Lua script exceeded a limit, so a queue that depends on it may stand still. The leader's log names the script and the setting.
       - alert: SmaltiCertificateExpiring
         expr: >-
           smalti_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400

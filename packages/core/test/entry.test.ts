@@ -11,6 +11,7 @@ import {
   encodeEnvelope,
   FRAME_HEADER_BYTES,
   Framer,
+  fromHex,
   isKnownKind,
   joinFrames,
   MAX_ENVELOPE_BYTES,
@@ -18,6 +19,7 @@ import {
   MAX_RUN_PARTS,
   payloadOf,
   readFrames,
+  sessionKeyAt,
   sessionKeyOf,
   toClientSessionId,
   toHex,
@@ -159,6 +161,26 @@ describe('command envelopes', () => {
     );
   });
 
+  it('keep their format for a part of a split command', () => {
+    const place = {
+      session: sessionKeyAt(new Uint8Array(16).fill(7), 0),
+      sequence: 2,
+      through: 1,
+      opening: null,
+    };
+    const part = {
+      type: 'command',
+      ...place,
+      part: 3,
+      of: 16,
+      isSplit: true,
+      command: Uint8Array.of(0xca),
+    } as const;
+    const sample = `19${'07'.repeat(16)}02000310ca`;
+    expect(toHex(encodeEnvelope(part))).toBe(sample);
+    expect(decodeEnvelope(fromHex(sample))).toEqual(part);
+  });
+
   it('are rejected if invalid', () => {
     const none = new Uint8Array(0);
     const place = { session, sequence: 2, through: 1, opening: null };
@@ -172,7 +194,7 @@ describe('command envelopes', () => {
     ];
     for (const envelope of wrong) expect(() => decodeEnvelope(encodeEnvelope(envelope))).toThrow(DecodeError);
     expect(() => decodeEnvelope(new Uint8Array(5))).toThrow(DecodeError);
-    for (const first of [4, 10, 11, 7, 16]) {
+    for (const first of [4, 10, 11, 7, 16, 17, 24, 57]) {
       expect(() => decodeEnvelope(new Uint8Array([first, ...new Uint8Array(40)])), `${first}`).toThrow(
         DecodeError,
       );

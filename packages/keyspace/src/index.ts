@@ -1,4 +1,4 @@
-export { type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
+export { ELEMENT_WORK, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from './machine/budget.ts';
 export { kvCommands, kvQueries } from './machine/codecs.ts';
 export { isDatabase } from './machine/databases.ts';
 export { type Demands, demandsOf, isBatchable, priorityOf, sizeOf, touchesOf } from './machine/demands.ts';
@@ -10,8 +10,16 @@ export type { NotificationSink } from './machine/notifier.ts';
 export { isQueryNumber, operations } from './machine/operations.ts';
 export { RANDOM_JOB_IDS_SINCE, withRandomJobIds } from './machine/random-job-ids.ts';
 export { downgrade, lighten, needsMemory, needsVersion } from './machine/requirements.ts';
-export { type Script, ScriptAborted, type ScriptEngine, type ScriptHost } from './machine/scripts/engine.ts';
-export { ScriptPreparer } from './machine/scripts/preparer.ts';
+export {
+  type PausableEngine,
+  SCRIPT_LIMITS,
+  type Script,
+  ScriptAborted,
+  type ScriptEngine,
+  type ScriptHost,
+  ScriptOverLimit,
+} from './machine/scripts/engine.ts';
+export { ScriptPreparer, SLOW_SCRIPTS_SINCE } from './machine/scripts/preparer.ts';
 export { conditionBytes } from './machine/transaction-codec.ts';
 export { MAX_ANSWER_BYTES } from './machine/turn.ts';
 export type {

@@ -7,6 +7,7 @@ export type {
   RootReport,
   TakenCheckpoint,
 } from './api/checkpoints.ts';
+export { largeCommandBytes } from './api/defaults.ts';
 export { GroupError, Overloaded, type OverloadFacts } from './api/errors.ts';
 export type { CatchUpNews, EventOptions, GroupEvent, GroupNews } from './api/events.ts';
 export type {
@@ -41,7 +42,13 @@ export type {
   Timing,
 } from './api/options.ts';
 export type { Order, OrderOptions } from './api/orders.ts';
-export type { CommandPreparer, MachineFork, PreparationLimits, Prepared } from './api/preparer.ts';
+export type {
+  CommandPreparer,
+  MachineFork,
+  PreparationLimits,
+  Prepared,
+  SlowCommandOptions,
+} from './api/preparer.ts';
 export type { Answerer, GroupQuestions } from './api/questions.ts';
 export type { RestoreRecord } from './api/restore-record.ts';
 export type {

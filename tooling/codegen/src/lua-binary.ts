@@ -1,5 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { brotliCompressSync } from 'node:zlib';
 import { patchLua } from './lua-patch.ts';
@@ -13,9 +16,44 @@ export const LUA_MODULE_PATH = join(
 
 const dist = dirname(createRequire(import.meta.url).resolve('lua-redis-wasm'));
 
+/** 256 MiB. A slow script's reply of 16 MiB is copied several times. Pages that a script does not touch take no memory. */
+const PAUSABLE_PAGES = 4_096;
+/**
+ * Binaryen's Asyncify pass lets the module unwind its stack at the given imports, and continue later. Binaryen has 100 MB and is needed only
+ * when the interpreter changes, so it is fetched then, and is not a dependency.
+ */
+const ASYNCIFY = [
+  ...['--yes', '--package=binaryen@132.0.0', 'wasm-opt', 'in.wasm', '-o', 'out.wasm'],
+  ...['--asyncify', '--pass-arg=asyncify-imports@env.exit,env.invoke_vii', '-O2'],
+  ...['bulk-memory', 'bulk-memory-opt', 'sign-ext', 'mutable-globals', 'nontrapping-float-to-int'].map(
+    (name) => `--enable-${name}`,
+  ),
+];
+
 /** Returns the WebAssembly module of lua-redis-wasm, with 64-bit integers and fuel metering added. */
-export function luaBinary(): Uint8Array {
-  return meterWasm(patchLua(readFileSync(join(dist, 'redis_lua.wasm'))));
+export function luaBinary(pages?: number): Uint8Array {
+  return meterWasm(patchLua(readFileSync(join(dist, 'redis_lua.wasm'))), pages);
+}
+
+/** Returns a hash of everything that the pausable interpreter is made from. */
+function pausableInputHash(): string {
+  return createHash('sha256').update(luaBinary(PAUSABLE_PAGES)).update(ASYNCIFY.join(' ')).digest('hex');
+}
+
+function pausableBinary(): Uint8Array {
+  const cwd = mkdtempSync(join(tmpdir(), 'smalti-lua-'));
+  try {
+    writeFileSync(join(cwd, 'in.wasm'), luaBinary(PAUSABLE_PAGES));
+    execFileSync('npx', ASYNCIFY, { cwd, stdio: 'inherit' });
+    return readFileSync(join(cwd, 'out.wasm'));
+  } finally {
+    rmSync(cwd, { recursive: true });
+  }
+}
+
+/** Returns true if the generated module was made from the pinned package. */
+export function isLuaModuleCurrent(): boolean {
+  return readFileSync(LUA_MODULE_PATH, 'utf8').includes(pausableInputHash());
 }
 
 /** Returns the source of the generated module. */
@@ -36,5 +74,9 @@ ${license.slice(license.indexOf('Copyright')).trim()}
 /** The Lua interpreter: a WebAssembly module with fuel metering, compressed with Brotli, in base64. */
 export const LUA_BINARY: string =
   '${brotliCompressSync(luaBinary()).toString('base64')}';
+
+/** The same interpreter with more memory, changed so that it can pause. Made from ${pausableInputHash()}. */
+export const PAUSABLE_LUA_BINARY: string =
+  '${brotliCompressSync(pausableBinary()).toString('base64')}';
 `;
 }

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { copyGenerated, writeGenerated } from './files.ts';
 import { generate, protoFiles } from './generate.ts';
-import { LUA_MODULE_PATH, luaModule } from './lua-binary.ts';
+import { isLuaModuleCurrent, LUA_MODULE_PATH, luaModule } from './lua-binary.ts';
 
 const usage = `usage, in the directory of a package: smalti-codegen <command>
 
@@ -18,7 +18,7 @@ if (command === 'generate') {
 } else if (command === 'copy') {
   copyGenerated(here);
 } else if (command === 'lua') {
-  writeFileSync(LUA_MODULE_PATH, luaModule());
+  if (!isLuaModuleCurrent()) writeFileSync(LUA_MODULE_PATH, luaModule());
 } else {
   process.stderr.write(usage);
   process.exitCode = 2;

@@ -6,10 +6,11 @@
  * See https://webassembly.github.io/spec/core/binary/ for the format. An unknown instruction is an error.
  */
 
-const Section = { imports: 2, globals: 6, exports: 7, code: 10 } as const;
+const Section = { imports: 2, memories: 5, globals: 6, exports: 7, code: 10 } as const;
 const [LOOP, IF, END, CALL, GLOBAL_GET, GLOBAL_SET, I32_CONST] = [0x03, 0x04, 0x0b, 0x10, 0x23, 0x24, 0x41];
 const [I32_LT_S, I32_SUB, I32_SHR_U, PREFIX, MEMORY_COPY, MEMORY_FILL] = [0x48, 0x6b, 0x76, 0xfc, 10, 11];
 const [I32, NO_RESULT, MUTABLE, GLOBAL_KIND, MINUS_ONE] = [0x7f, 0x40, 1, 3, 0x7f];
+const HAS_MAXIMUM = 1;
 
 export class Reader {
   readonly bytes: Uint8Array;
@@ -59,8 +60,12 @@ export function extended(section: Uint8Array, items: readonly number[][]): numbe
   return [...leb(reader.number() + items.length), ...section.subarray(reader.at), ...items.flat()];
 }
 
-/** Returns the module with fuel metering. It must import only functions, among them `exit(i32)`, and must have a global. */
-export function meterWasm(binary: Uint8Array): Uint8Array {
+/**
+ * Returns the module with fuel metering. It must import only functions, among them `exit(i32)`, and must have a global.
+ *
+ * @param pages replaces the fixed size of the module's only memory, in pages of 64 KiB.
+ */
+export function meterWasm(binary: Uint8Array, pages?: number): Uint8Array {
   const reader = new Reader(binary.subarray(8));
   let metered = [...binary.subarray(0, 8)];
   let [exit, fuel] = [-1, -1];
@@ -69,6 +74,8 @@ export function meterWasm(binary: Uint8Array): Uint8Array {
     const section = reader.sized();
     let content: Iterable<number> = section;
     if (id === Section.imports) exit = importedNames(section).indexOf('exit');
+    else if (id === Section.memories && pages !== undefined)
+      content = [1, HAS_MAXIMUM, ...leb(pages), ...leb(pages)];
     else if (id === Section.globals) {
       fuel = new Reader(section).number();
       const variable = [I32, MUTABLE, I32_CONST, 0, END];

@@ -4,7 +4,7 @@ import { brotliDecompressSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { readGenerated } from '../src/files.ts';
 import { generate, protoFiles } from '../src/generate.ts';
-import { LUA_MODULE_PATH, luaBinary } from '../src/lua-binary.ts';
+import { isLuaModuleCurrent, LUA_MODULE_PATH, luaBinary } from '../src/lua-binary.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const packages = ['packages', 'apps']
@@ -21,4 +21,5 @@ it.each(packages)(
 it("the embedded Lua interpreter matches the output of 'pnpm generate' for the pinned package", () => {
   const [, base64 = ''] = /'([\w+/=]{1000,})'/.exec(readFileSync(LUA_MODULE_PATH, 'utf8')) ?? [];
   expect(brotliDecompressSync(Buffer.from(base64, 'base64')).equals(luaBinary())).toBe(true);
+  expect(isLuaModuleCurrent()).toBe(true);
 });

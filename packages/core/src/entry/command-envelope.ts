@@ -47,6 +47,11 @@ export interface SessionPlace {
 export interface SessionCommand extends SessionPlace, RunPart {
   readonly type: 'command';
   readonly command: Uint8Array;
+  /**
+   * True if the run holds one split command: the command's bytes are those of all parts together, and it is applied at the run's last entry.
+   * Only a leader splits commands.
+   */
+  readonly isSplit?: boolean;
 }
 
 /** A no-op that uses up a sequence number, unless the number is already used. Sequence number 0 only opens the session. */
@@ -80,6 +85,7 @@ const [PLAIN, COMMAND, FILL, CLOSE] = [0, 1, 2, 3];
 /* The first byte holds the type in its low two bits, and these flags for optional fields. */
 const OPENING = 4;
 const RUN = 8;
+const SPLIT = 16;
 
 /** @param writer a writer to share between many envelopes. By default each envelope gets its own. */
 export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): Uint8Array {
@@ -91,7 +97,7 @@ export function encodeEnvelope(envelope: CommandEnvelope, writer?: ByteWriter): 
       writeCommand(out, envelope);
       break;
     case 'command':
-      writePlace(out, COMMAND | (envelope.of === 1 ? 0 : RUN), envelope);
+      writePlace(out, COMMAND | (envelope.of === 1 ? 0 : envelope.isSplit ? RUN | SPLIT : RUN), envelope);
       writeCommand(out, envelope);
       break;
     case 'fill':
@@ -140,7 +146,9 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
   const isCommand = type === 'plain' || type === 'command';
   const opens = (first & OPENING) !== 0;
   const isRun = (first & RUN) !== 0;
-  if (first >= 2 * RUN || (isRun && !isCommand) || (opens && (type === 'plain' || type === 'close'))) {
+  const isSplit = (first & ~OPENING) === (COMMAND | RUN | SPLIT);
+  const hasUnknownFlag = first >= SPLIT && !isSplit;
+  if (hasUnknownFlag || (isRun && !isCommand) || (opens && (type === 'plain' || type === 'close'))) {
     throw new DecodeError('unknown envelope type', 0);
   }
   switch (type) {
@@ -162,7 +170,8 @@ export function decodeEnvelope(bytes: Uint8Array, from = 0): CommandEnvelope {
         return { type, session, sequence, through, opening, part: 0, of: 1, command };
       }
       const { part, of } = readPart(reader, isRun);
-      return { type, session, sequence, through, opening, part, of, command: bytes.subarray(reader.offset) };
+      const command = bytes.subarray(reader.offset);
+      return { type, session, sequence, through, opening, part, of, command, ...(isSplit && { isSplit }) };
     }
     case 'fill': {
       const session = readKey(reader, bytes);

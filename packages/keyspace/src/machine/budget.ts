@@ -23,6 +23,9 @@ export interface KvLimits {
   readonly spare: number;
 }
 
+/** The work of decoding and applying one key or member that a command names. */
+export const ELEMENT_WORK = 4;
+
 /** The result of a step that would exceed the memory allowance. The wording is the same as in Redis. */
 export const OUT_OF_MEMORY = error("OOM command not allowed when used memory > 'maxmemory'.");
 /** The result of a step that would exceed the work limit. */

@@ -39,7 +39,7 @@ import { isQueryNumber, operationOf } from './operations.ts';
 import { needsMemory, needsVersion } from './requirements.ts';
 import { cacheSize } from './scripts/cache.ts';
 import { MISPLACED, type ScriptEffects, type ScriptRequest } from './scripts/operations.ts';
-import type { ScriptTarget } from './scripts/script-run.ts';
+import type { PendingScripts, ScriptTarget } from './scripts/script-run.ts';
 import { KvSnapshot } from './snapshot.ts';
 import { carryOut } from './transaction.ts';
 import { Turn } from './turn.ts';
@@ -245,25 +245,44 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
   }
 
   #apply(command: KvCommand, context: KvContext, evaluate?: Evaluate): KvResult {
-    const { time, version = KV_VERSION } = context;
-    if (version < KV_VERSION && version < needsVersion(command)) {
-      const needed = `needs version ${needsVersion(command)} of the state machine`;
-      throw new RejectCommand('version', `${command.op} ${needed}`);
-    }
-    this.#begin(context.at, version);
-    const budget = command.limits === undefined ? null : new Budget(this.#database, command.limits);
-    if (command.op !== 'transaction') return this.#run(command, time, budget, evaluate);
+    if (command.op !== 'transaction' && evaluate === undefined)
+      return this.#run(command, context.time, this.#beginCommand(command, context));
+    const scripts = this.#applyInSteps(command, context, evaluate !== undefined);
+    let next = scripts.next();
+    while (!next.done) next = scripts.next((evaluate as Evaluate)(...next.value));
+    return next.value;
+  }
+
+  /** Applies a command to a fork, like {@link apply} with `evaluate`, but lets the caller pause at each script. */
+  applyWithScripts(command: KvCommand, context: KvContext): PendingScripts<KvResult> {
+    return this.#applyInSteps(command, context, true);
+  }
+
+  *#applyInSteps(command: KvCommand, context: KvContext, runsScripts: boolean): PendingScripts<KvResult> {
+    const { time } = context;
+    const budget = this.#beginCommand(command, context);
+    const run = (step: KvStep): KvResult => this.#run(step, time, budget);
+    const runScript = (request: ScriptRequest) => this.#runScript(request, time, budget);
+    if (command.op !== 'transaction') return command.op === 'eval' ? yield* runScript(command) : run(command);
     this.#moveTo(time, REMOVED_BY_COMMAND);
     const { conditions, steps, whole } = command;
     if (!conditions.every((each) => this.holds(each))) return NONE;
-    const run = (step: KvStep): KvResult => this.#run(step, time, budget, evaluate);
     // A single step needs no rollback, because a step that fails changes nothing.
     const undoable =
       whole && steps.length > 1 ? /* mark: undoable-parts */ [this.#databases, this.#notifier] : [];
     for (const each of undoable) each?.begin();
-    const answer = carryOut(steps, this.#live, this.#turn, run, whole);
+    const answer = yield* carryOut(command, this.#live, this.#turn, run, runsScripts ? runScript : null);
     for (const each of undoable) each?.end(answer.results.at(-1)?.kind !== 'error');
     return answer;
+  }
+
+  #beginCommand(command: KvCommand, { at, version = KV_VERSION }: KvContext): Budget | null {
+    if (version < KV_VERSION && version < needsVersion(command)) {
+      const needed = `needs version ${needsVersion(command)} of the state machine`;
+      throw new RejectCommand('version', `${command.op} ${needed}`);
+    }
+    this.#begin(at, version);
+    return command.limits === undefined ? null : new Budget(this.#database, command.limits);
   }
 
   /** Every log entry starts here. The version is not part of a checkpoint, so it must never be left over from an earlier entry. */
@@ -272,12 +291,10 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     this.#turn.version = version;
   }
 
-  #run(step: KvStep, time: number, budget: Budget | null, evaluate?: Evaluate): KvResult {
+  #run(step: KvStep, time: number, budget: Budget | null): KvResult {
     const operation = operationOf(step.op);
     if (!isQueryNumber(operation.number)) this.#moveTo(time, REMOVED_BY_COMMAND);
     if (step.op === 'effects') return this.#replay(step, time, budget);
-    if (step.op === 'eval' && evaluate !== undefined)
-      return this.#finishScript(evaluate(step, this.#scriptTarget), budget);
     if (budget === null) return this.#execute(operation, step);
     const cost = this.#charge(budget, step);
     if ('kind' in cost) return cost;
@@ -292,6 +309,11 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return this.#notifier === null
       ? operation.run(database, step)
       : this.#notifier.run(operation, database, step);
+  }
+
+  *#runScript(request: ScriptRequest, time: number, budget: Budget | null): PendingScripts<KvResult> {
+    this.#moveTo(time, REMOVED_BY_COMMAND);
+    return this.#finishScript(yield [request, this.#scriptTarget], budget);
   }
 
   #replay(effects: ScriptEffects, time: number, budget: Budget | null): KvResult {

@@ -21,7 +21,7 @@ import {
   type Touches,
   touchesOf,
 } from '../../src/index.ts';
-import { ScriptFork } from '../../src/machine/scripts/preparer.ts';
+import { ScriptFork } from '../../src/machine/scripts/script-fork.ts';
 import { DATA_TYPES } from '../../src/storage/data-types.ts';
 import { textItem } from '../../src/storage/items/value.ts';
 import { QUEUE_PARTS } from '../../src/types/jobs/queue-keys.ts';

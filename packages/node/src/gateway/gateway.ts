@@ -2,6 +2,7 @@ import { RejectCommand, type SmaltiError } from '@smalti/core';
 import {
   type Demands,
   downgrade,
+  ELEMENT_WORK,
   type KvCommand,
   type KvLimits,
   type KvMachine,
@@ -35,8 +36,6 @@ const MAX_OVERSHOOT_BYTES = 1024 * 1024;
 const MAX_WORK = 400_000;
 const WORK_PER_MS = 800;
 const DEFAULT_ELECTION_MS = 1_000;
-/** The work of decoding and applying one key or member that a command names. */
-const ELEMENT_WORK = 4;
 /** The memory of one key or member of a decoded command. */
 const DECODED_ELEMENT_BYTES = 64;
 /**

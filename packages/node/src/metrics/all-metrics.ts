@@ -1,3 +1,4 @@
+import { SCRIPT_LIMITS } from '@smalti/keyspace';
 import { backupTrouble, CALL_ERROR_CODES, KEYSPACE_SIGNATURE, MAX_QUEUES_SCANNED } from '../service/index.ts';
 import type { ServerCounts } from '../service/kv-traffic.ts';
 import { eventLoopDelaySeconds } from './event-loop-delay.ts';
@@ -258,6 +259,19 @@ export const METRICS: Readonly<Record<string, readonly Metric[]>> = {
       'Commands and reads that failed, or that the node refused.',
       (from) => countsBy(from, 'group.errors', 'code', CALL_ERROR_CODES),
       { code: 'the error code, such as `OVERLOADED`' },
+    ),
+    counter(
+      'scripts.slow',
+      '{script}',
+      'Lua scripts, and transactions with scripts, that this node ran in time slices as leader. All writes wait for such a script.',
+      ({ told }) => told.total('scripts.slow'),
+    ),
+    counter(
+      'scripts.stopped',
+      '{script}',
+      'Lua scripts that this node stopped as leader, because they exceeded a limit. Its log has their hashes.',
+      (from) => countsBy(from, 'scripts.stopped', 'limit', SCRIPT_LIMITS),
+      { limit: '`time`, `work`, `size` or `memory`' },
     ),
     ofStatus(
       'pending.commands',

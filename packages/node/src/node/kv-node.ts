@@ -384,6 +384,12 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
           loadEngine,
           now: () => platform.clock.now(),
           receiversOf: ({ kind, channel }) => brokerOf(this).receiversOf(kind, channel),
+          timeLimitMs: settings.scriptTimeLimitMs,
+          ranSlowly: () => platform.meter.count('scripts.slow'),
+          stopped: (sha, { limit, message }) => {
+            platform.meter.count('scripts.stopped', 1, { limit });
+            logger.warn(`script ${sha} exceeded a limit: ${message}`, { script: sha, limit });
+          },
         })
       : null;
     const ordered = (order: Order): void => this.#ordered(order);

@@ -451,6 +451,13 @@ export const SETTINGS = {
     defaultText: '7',
     help: 'The number of previous days for which the archive also keeps the last checkpoint of the day.',
   },
+  scriptTimeLimitMs: {
+    flag: 'script-time-limit',
+    option: 'scriptTimeLimitMs',
+    type: duration(4_000),
+    defaultText: '2000',
+    help: 'How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile.',
+  },
   timing: {
     fileKey: 'timing',
     option: 'timing',

@@ -83,6 +83,8 @@ export interface MemberSettings extends SettingsOrigin {
   readonly servers: Partial<ServerLimits>;
   /** The node's memory limit in bytes; null or absent for three quarters of what is available to Node.js. */
   readonly maxMemoryBytes?: number | null;
+  /** The time limit of a slow Lua script, in milliseconds. */
+  readonly scriptTimeLimitMs?: number | undefined;
   /** The flags of keyspace notifications, as in Redis. Default: none. */
   readonly notifyKeyspaceEvents?: string;
   /** The master names that `SENTINEL MASTERS` lists. Default: `mymaster`. */

@@ -183,6 +183,11 @@ const SCENARIOS: readonly Scenario[] = [
   },
   { name: 'the log grows', all: { smalti_checkpoint_distance: 4_000_000 }, fires: ['NoCheckpoint'] },
   {
+    name: 'a script exceeds a limit',
+    nodes: { n1: { 'smalti_scripts_stopped_total{limit="time"}': from(10, 0, 1) } },
+    fires: ['ScriptsStopped'],
+  },
+  {
     name: 'a certificate is old',
     all: { smalti_tls_certificate_expiry_timestamp_seconds: 86_400 },
     fires: ['CertificateExpiring'],

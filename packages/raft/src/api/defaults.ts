@@ -15,6 +15,10 @@ export const DEFAULT_TIMEOUT_MS = 10_000;
 export const MAX_BATCH_ENTRIES = 16_384;
 /** The maximum bytes of commands in one proposal, or in one batch forwarded to the leader. A single command may be larger. */
 export const MAX_BATCH_BYTES = 4 * MIB;
+/** A large command, and the effects of a slow command, may have this many times `maxCommandBytes`. */
+export const LARGE_COMMAND_FACTOR = 4;
+/** The size of the largest command that fits into one entry. */
+const MAX_ENTRY_COMMAND_BYTES = MAX_PAYLOAD_BYTES - 1024;
 
 function bad(option: string, value: unknown, rule: string): never {
   throw new SmaltiError('BAD_OPTION', `option ${option} is ${String(value)}, but must be ${rule}`, {
@@ -96,7 +100,7 @@ export function limitsOf(
   for (const [option, value] of Object.entries(limits)) {
     if (!Number.isSafeInteger(value) || value < 1) bad(option, value, 'an integer of at least 1');
   }
-  const most = MAX_PAYLOAD_BYTES - 1024;
+  const most = MAX_ENTRY_COMMAND_BYTES;
   if (limits.maxCommandBytes > most) bad('maxCommandBytes', limits.maxCommandBytes, `at most ${most}`);
   if (limits.maxCommandBytes > carriedBytes) {
     const why = `the transport carries messages of ${maxMessageBytes} bytes (its maxMessageBytes)`;
@@ -104,6 +108,15 @@ export function limitsOf(
   }
   const maxAppendBytes = Math.min(limits.maxAppendBytes, Math.floor(carriedBytes * FRAMES_SHARE));
   return { ...limits, maxAppendBytes, carriedBytes };
+}
+
+/** Returns the maximum size of a large command. It travels to the leader in one message, and a leader may append it as one entry. */
+export function largeCommandBytes(limits: {
+  readonly maxCommandBytes: number;
+  readonly carriedBytes?: number;
+}): number {
+  const { maxCommandBytes, carriedBytes = Number.POSITIVE_INFINITY } = limits;
+  return Math.min(LARGE_COMMAND_FACTOR * maxCommandBytes, carriedBytes, MAX_ENTRY_COMMAND_BYTES);
 }
 
 /**

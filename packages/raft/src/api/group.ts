@@ -213,6 +213,11 @@ export interface CommandOptions extends CallOptions {
   readonly through?: number;
   /** With `as`, promises that this id has never been sent before, on any node. Earlier strong queries on this handle then do not see the command. */
   readonly first?: boolean;
+  /**
+   * Allows a single command of up to four times `maxCommandBytes`, as far as one message can carry it. A leader whose preparer has
+   * `slowCommands` splits it over several entries.
+   */
+  readonly large?: boolean;
 }
 
 /** Options for `openSession`. */

@@ -7,8 +7,7 @@ import type { ApplyContext } from '@smalti/core';
  * The leader waits until it has applied every command in its log, runs the waiting commands in order on a fork of the machine, and appends
  * their effects directly after the last entry of that log. A command that cannot be prepared is appended unchanged: a duplicate, a command
  * sent with `feed`, a command in an atomic run (`executeMany`), or any command on a leader without a preparer. The machine must answer such
- * a command with
- * an error result.
+ * a command with an error result.
  */
 export interface CommandPreparer<Command> {
   /** Returns true if the encoded command must be prepared. It is called for every command, so it should read only the first bytes. */
@@ -20,14 +19,29 @@ export interface CommandPreparer<Command> {
   isReady(loaded: () => void): boolean;
   /** Returns a private copy of the machine's current state. */
   fork(limits: PreparationLimits): MachineFork<Command>;
+  /** Enables slow commands. The forks must then have {@link MachineFork.prepareSlowly}. */
+  readonly slowCommands?: SlowCommandOptions;
+}
+
+/**
+ * A command that exceeds the limits of a round is slow. The leader runs it again in time slices, appends nothing else meanwhile, and splits
+ * its effects over several entries. While a slow command waits for its turn, the commands of other client sessions overtake it.
+ */
+export interface SlowCommandOptions {
+  /** The first machine version with slow commands. Every release that knows this version must be able to apply split commands. */
+  readonly since: number;
+  /** The maximum duration of a slow command, in milliseconds. */
+  readonly maxMs: number;
 }
 
 /** The bounds on preparing one command. */
 export interface PreparationLimits {
   /** The maximum encoded size of the prepared command. */
   readonly maxCommandBytes: number;
-  /** The maximum duration, in milliseconds. It is a quarter of the minimum election timeout. */
+  /** The maximum duration, in milliseconds. Except for a slow command, it is a quarter of the minimum election timeout. */
   readonly maxMs: number;
+  /** Set if the group has slow commands. A command that can pause should not run for longer than this without doing so. */
+  readonly inlineMs?: number;
 }
 
 /**
@@ -43,6 +57,11 @@ export interface MachineFork<Command> {
   tick(context: ApplyContext, jumpMs: number, leadMs?: number): void;
   /** Runs a command for which the preparer's `wants` returned true, and returns the command to log in its place. */
   prepare(command: Command, context: ApplyContext): Prepared<Command>;
+  /**
+   * Runs a slow command. Each call of `next` must return within a few milliseconds, and the last one returns the command to log. If the
+   * fork's `maxMs` is 0, the command has waited too long: it must not run, and its result should tell the caller to try again.
+   */
+  prepareSlowly?(command: Command, context: ApplyContext): Iterator<void, Command>;
   /** Releases the copy. Called once. */
   close(): void;
 }
@@ -52,4 +71,6 @@ export interface Prepared<Command> {
   readonly command: Command;
   /** True if the fork holds changes that applying `command` would not make. The leader then prepares nothing more on this fork. */
   readonly diverged: boolean;
+  /** True if the command must run again as a slow command. `command` is then not logged. */
+  readonly isSlow?: boolean;
 }

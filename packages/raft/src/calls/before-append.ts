@@ -19,6 +19,7 @@ export function onlyReadable({
     if (from === null) return envelope;
     try {
       const opened = decodeEnvelope(envelope);
+      if ('isSplit' in opened) throw new RangeError('only a leader may split a command');
       if ('command' in opened) commands.decode(opened.command);
       return envelope;
     } catch (error) {

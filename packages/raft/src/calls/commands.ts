@@ -16,7 +16,7 @@ import {
 } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { aborted, offline, overtaken, sessionUnknown, unknownOutcome } from '../api/errors.ts';
-import type { CallOptions } from '../api/options.ts';
+import type { CommandOptions } from '../api/group.ts';
 import type { CommandPreparer } from '../api/preparer.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Admission } from './admission.ts';
@@ -37,6 +37,7 @@ import {
   type Settle,
   sizeOf,
 } from './request.ts';
+import { SessionBarriers } from './session-barriers.ts';
 
 /** The number of settled requests that may accumulate before the queue is swept. */
 const SWEEP_THRESHOLD = 1024;
@@ -46,7 +47,7 @@ const ENVELOPES_BYTES = 16 * 1024;
 
 /**
  * A command that the leader must prepare (such as a script) may itself crash leaders. It is no longer resent once this many leaders were
- * lost before confirming it.
+ * lost before it was applied.
  */
 const MAX_LOST_LEADERS = 2;
 
@@ -68,9 +69,11 @@ export class Commands {
   readonly origin: string;
   readonly #context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>;
   readonly #admission: Admission;
-  readonly #preparer: Pick<CommandPreparer<unknown>, 'wants'> | undefined;
+  readonly #preparer: Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'> | undefined;
   /** The number of pending requests that the leader must prepare. */
   #unprepared = 0;
+  /** Null if the group has no slow commands. */
+  readonly #barriers: SessionBarriers | null;
   readonly #open = new InFlightMap<number, Request>();
   #queue: Request[] = [];
   #sweepAt = SWEEP_THRESHOLD;
@@ -90,9 +93,14 @@ export class Commands {
     origin: string,
     context: Pick<GroupContext, 'platform' | 'limits' | 'applied' | 'offlineReason' | 'wake'>,
     admission: Admission,
-    preparer?: Pick<CommandPreparer<unknown>, 'wants'>,
+    preparer?: Pick<CommandPreparer<unknown>, 'wants' | 'slowCommands'>,
   ) {
     this.#preparer = preparer;
+    const release = (requests: readonly Request[]): void => {
+      this.back(requests);
+      context.wake();
+    };
+    this.#barriers = preparer?.slowCommands === undefined ? null : new SessionBarriers(release);
     this.origin = origin;
     this.#context = context;
     this.#admission = admission;
@@ -118,6 +126,17 @@ export class Commands {
     return this.#queue.length;
   }
 
+  /** The number of the newest request. */
+  get newest(): number {
+    return this.#numbers;
+  }
+
+  /** Returns true if a request up to this number is still queued. */
+  hasQueued(through: number): boolean {
+    const oldest = this.#queue.find(({ state }) => state === 'queued');
+    return oldest !== undefined && oldest.number <= through;
+  }
+
   /** True if a queued command must be prepared. */
   get hasUnprepared(): boolean {
     return this.#unprepared > 0 && this.#queue.some((each) => each.unprepared && each.state === 'queued');
@@ -133,20 +152,23 @@ export class Commands {
     commands: readonly Uint8Array[],
     kind: RequestKind,
     calls: HandleCalls | null,
-    options: CallOptions,
+    options: CommandOptions,
     settle: Settle,
   ): Request {
     const { signal, timeoutMs } = options;
     if (signal?.aborted) throw aborted(kind.type === 'fill' ? 'unknown' : 'not-applied');
     if (kind.type === 'fill') this.#sessions.checkGiven(kind.id);
-    const bytes = sizeOf(commands, kind, this.#context.limits);
+    const { limits } = this.#context;
+    const only = commands.length === 1 && kind.type !== 'feed' ? commands[0] : undefined;
+    const bytes = sizeOf(commands, kind, limits, only !== undefined && options.large);
     const inMs = kind.type === 'fill' ? null : (timeoutMs ?? DEFAULT_TIMEOUT_MS);
     this.#admission.admit(calls?.share ?? null, bytes, inMs);
     const request = this.#add(commands, kind, calls, bytes, settle);
-    if (commands.length === 1 && kind.type !== 'feed' && this.#preparer?.wants(commands[0] as Uint8Array)) {
+    if (only !== undefined && (only.length > limits.maxCommandBytes || this.#preparer?.wants(only))) {
       request.unprepared = true;
       this.#unprepared += 1;
     }
+    if (this.#barriers?.holds(request) !== true) this.#enqueue(request);
     if (!this.#isAwake) this.#wake();
     request.deadline = timeoutMs === undefined ? this.#usual : this.#deadlines.in(timeoutMs);
     if (signal !== undefined) {
@@ -178,12 +200,15 @@ export class Commands {
     this.#numbers += 1;
     const request = new Request(this.#numbers, kind, commands, calls, bytes, settle);
     this.#open.set(request.number, request);
+    return request;
+  }
+
+  #enqueue(request: Request): void {
     if (this.#queue.length >= this.#sweepAt) {
       this.#queue = this.#queue.filter(({ state }) => state === 'queued');
       this.#sweepAt = 2 * this.#queue.length + SWEEP_THRESHOLD;
     }
     this.#queue.push(request);
-    return request;
   }
 
   /** Returns an envelope for a command whose result no caller waits for. */
@@ -296,7 +321,8 @@ export class Commands {
       request.copies = true;
       lost.push(request);
       // A reconnect or a checkpoint install also requeues requests, so count at most one lost leader per term.
-      if (!request.unprepared || request.state !== 'sent' || request.lostTerm === request.term) continue;
+      // A request that the leader has accepted counts too, because it may be a slow command that has yet to run.
+      if (!request.unprepared || request.lostTerm === request.term) continue;
       request.lostTerm = request.term;
       if (++request.lostLeaders === /* mark: lost-leaders-limit */ MAX_LOST_LEADERS) suspects.push(request);
     }
@@ -538,10 +564,9 @@ export class Commands {
   closeSession(key: SessionKey): void {
     if (this.#closing.has(key)) return;
     this.#admission.take(0);
-    this.#closing.set(
-      key,
-      this.#add([], { type: 'close', session: key }, null, 0, () => {}),
-    );
+    const request = this.#add([], { type: 'close', session: key }, null, 0, () => {});
+    this.#enqueue(request);
+    this.#closing.set(key, request);
     this.#context.wake();
   }
 
@@ -550,6 +575,7 @@ export class Commands {
     request.state = 'done';
     this.#open.delete(request.number);
     if (request.unprepared) this.#unprepared -= 1;
+    this.#barriers?.settled(request);
     this.#admission.give(request.calls?.share ?? null, request.bytes);
     this.#tell(request, error, settlement);
   }

@@ -1,59 +1,76 @@
 import {
-  type ApplyContext,
+  type Codec,
+  type CommandEnvelope,
   decodeEnvelope,
-  type Entry,
-  EntryKind,
   encodeEnvelope,
   type Index,
-  payloadOf,
   RejectCommand,
   type SessionCommand,
-  type SessionPreview,
-  type Term,
 } from '@smalti/core';
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
-import type { CommandPreparer, MachineFork } from '../api/preparer.ts';
-import { leadIn } from '../engine/calendar.ts';
+import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import { jumpIn } from '../engine/time-jumps.ts';
 import type { GroupContext } from '../group/context.ts';
-import type { Driver } from '../group/driver.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
-import type { Applier } from '../machine/applier.ts';
 import type { Room } from './backlog.ts';
+import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 
 /** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
 const MAX_ROUND_MS = 25;
 /** The share of the minimum election timeout that preparing one command may take. */
 const COMMAND_SHARE = 1 / 4;
-/** The maximum bytes of unapplied entries that a preparation round examines. If there are more, the round waits until they are applied. */
-const MAX_TAIL_BYTES = 16 * 1024;
+/** The share if the command can run again as a slow command. A pause of this length does not count as a slow event loop. */
+const INLINE_SHARE = 0.08;
 
 /** The parts of a group that a preparation round reads. */
 export interface RoundDeps extends Pick<GroupContext, 'platform' | 'limits' | 'note' | 'wake'> {
   readonly options: Pick<RuntimeOptions, 'machine' | 'timing'>;
-  readonly replica: { readonly driver: Driver; readonly applier: Applier } | null;
+  readonly replica: ForkedReplica | null;
 }
 
 /** Opens the rounds in which a leader prepares commands: see {@link CommandPreparer}. */
 export class PreparedRounds {
+  readonly preparer: CommandPreparer<unknown>;
   readonly #deps: RoundDeps;
-  readonly #preparer: CommandPreparer<unknown>;
 
   constructor(deps: RoundDeps, preparer: CommandPreparer<unknown>) {
     this.#deps = deps;
-    this.#preparer = preparer;
+    this.preparer = preparer;
   }
 
-  /** Returns true if the envelope holds a command that must be prepared. */
+  /** True if the active machine version has slow commands. */
+  get #allowsSlow(): boolean {
+    const since = this.preparer.slowCommands?.since;
+    return since !== undefined && since <= (this.#deps.replica?.applier.version.now ?? 0);
+  }
+
+  /** The limits of a command in a round. */
+  get limits(): PreparationLimits {
+    const { electionMinMs } = this.#deps.options.timing;
+    const limits = {
+      maxCommandBytes: this.#deps.limits.maxCommandBytes,
+      maxMs: electionMinMs * COMMAND_SHARE,
+    };
+    return this.#allowsSlow ? { ...limits, inlineMs: electionMinMs * INLINE_SHARE } : limits;
+  }
+
+  /** Returns true if the envelope holds a command that must be prepared or split. */
   wants(payload: Uint8Array): boolean {
     try {
       const envelope = decodeEnvelope(payload);
-      return envelope.type === 'command' && envelope.of === 1 && this.#preparer.wants(envelope.command);
+      return isSingle(envelope) && (this.preparer.wants(envelope.command) || this.mustSplit(payload));
     } catch {
       // An unreadable envelope is rejected later, by the `BeforeAppend` check.
       return false;
     }
+  }
+
+  /** Returns true if the envelope holds a large command, and the group can apply split commands. */
+  mustSplit(payload: Uint8Array): boolean {
+    const { maxCommandBytes } = this.#deps.limits;
+    if (payload.length <= maxCommandBytes || !this.#allowsSlow) return false;
+    const envelope = decodeEnvelope(payload);
+    return isSingle(envelope) && envelope.command.length > maxCommandBytes;
   }
 
   /**
@@ -63,64 +80,44 @@ export class PreparedRounds {
   open(room: Room): PreparedRound | null {
     const deps = this.#deps;
     if (deps.replica === null) return null;
-    const { driver, applier } = deps.replica;
+    const { applier } = deps.replica;
     // If the state machine is stopped or paused, waiting for it would block every write.
-    if (applier.stopped || applier.paused) return passing(() => true);
-    if (!this.#preparer.isReady(() => deps.wake())) return passing((payload) => !this.wants(payload));
-    const stamp = driver.reserveStamp();
-    const ticks = stamp === null ? null : unappliedTicks(driver, applier);
-    if (stamp === null || ticks === null) return null;
-    const position = { after: driver.last.index, stamp };
-    return new ForkedRound(deps, this.#preparer, applier, { position, term: driver.term, ticks, room });
+    if (applier.stopped || applier.paused) return PLAIN_ROUND;
+    if (!this.preparer.isReady(() => deps.wake()))
+      return { ...PLAIN_ROUND, next: (payload) => (this.wants(payload) ? null : payload) };
+    const fork = LogEndFork.open(deps.replica, this.preparer, this.limits);
+    return fork && new ForkedRound(deps, this.preparer, fork, room);
   }
+}
+
+/** Returns true for a session's command that is not part of an atomic run. */
+function isSingle(envelope: CommandEnvelope): envelope is SessionCommand {
+  return envelope.type === 'command' && envelope.of === 1;
 }
 
 /** Decides the payloads of one proposal, in log order. */
 export interface PreparedRound {
   /** The proposal is valid only at this position; undefined if the proposal holds no prepared command. */
   readonly position?: ProposalPosition;
-  /** Returns the payload to append for an envelope, or null if that envelope, and all later ones from its sender, must wait. */
-  next(payload: Uint8Array): Uint8Array | null;
+  /**
+   * Returns the payload to append for an envelope, or null if that envelope, and all later ones from its sender, must wait. Returns `slow`
+   * if the command must run again as a slow command.
+   */
+  next(payload: Uint8Array): Uint8Array | null | 'slow';
+  /** Records that the next entry of the proposal is empty. */
+  skip(): void;
   close(): void;
 }
 
-function passing(passes: (payload: Uint8Array) => boolean): PreparedRound {
-  return { next: (payload) => (passes(payload) ? payload : null), close() {} };
-}
-
-/**
- * Returns the tick entries after the applied index, or null if any other unapplied entry changes the state machine. Ticks are replayed
- * on the fork rather than awaited, because a tick is nearly always in flight while keys expire.
- */
-function unappliedTicks(driver: Driver, applier: Applier): readonly Entry[] | null {
-  const [applied, last] = [applier.at.index, driver.last.index];
-  if (applied === last) return [];
-  const tail = driver.recent((applied + 1) as Index, last, MAX_TAIL_BYTES);
-  if (tail === null || tail.at(-1)?.index !== last || tail.some(changesMachine)) return null;
-  return tail.filter(({ kind }) => kind === EntryKind.tick);
-}
-
-function changesMachine({ kind }: Entry): boolean {
-  const { command, version, skip, genesis } = EntryKind;
-  return kind === command || kind === version || kind === skip || kind === genesis;
-}
-
-interface RoundStart {
-  readonly position: ProposalPosition;
-  readonly term: Term;
-  readonly ticks: readonly Entry[];
-  readonly room: Room;
-}
+/** A round that appends every envelope unchanged. */
+export const PLAIN_ROUND: PreparedRound = { next: (payload) => payload, skip() {}, close() {} };
 
 /** Runs the commands of one proposal on a fork of the machine. */
 class ForkedRound implements PreparedRound {
   readonly position: ProposalPosition;
   readonly #deps: RoundDeps;
   readonly #preparer: CommandPreparer<unknown>;
-  readonly #applier: Applier;
-  readonly #term: Term;
-  readonly #sessions: SessionPreview;
-  readonly #fork: MachineFork<unknown>;
+  readonly #fork: LogEndFork;
   readonly #endsAt: number;
   /** Ticks and plain commands are applied to the fork only when a later command is prepared. */
   #deferred: (() => void)[];
@@ -131,55 +128,50 @@ class ForkedRound implements PreparedRound {
   /** False once the fork (the leader's copy of the state machine) may differ from the replicas. */
   #inStep = true;
 
-  constructor(
-    deps: RoundDeps,
-    preparer: CommandPreparer<unknown>,
-    applier: Applier,
-    { position, term, ticks, room }: RoundStart,
-  ) {
+  constructor(deps: RoundDeps, preparer: CommandPreparer<unknown>, fork: LogEndFork, room: Room) {
     this.#deps = deps;
     this.#preparer = preparer;
-    this.#applier = applier;
-    this.#term = term;
-    this.#index = position.after;
+    this.#fork = fork;
+    this.position = fork.position;
+    this.#index = fork.position.after;
     this.#entriesLeft = room.entries;
     this.#bytesLeft = Math.min(MAX_BATCH_BYTES, room.bytes);
-    this.position = position;
-    this.#sessions = applier.sessions.preview(this.position.stamp);
     this.#endsAt = deps.platform.clock.now() + MAX_ROUND_MS;
-    const maxMs = deps.options.timing.electionMinMs * COMMAND_SHARE;
-    this.#fork = preparer.fork({ maxCommandBytes: deps.limits.maxCommandBytes, maxMs });
-    const replay = (): void => {
-      for (const tick of /* mark: unapplied-ticks */ ticks) {
-        const payload = payloadOf(tick);
-        this.#fork.tick(applier.contextOf(tick.index, tick), jumpIn(payload), leadIn(payload) ?? undefined);
-      }
-    };
-    this.#deferred = [replay];
+    this.#deferred = [() => fork.applyTicks()];
   }
 
-  next(payload: Uint8Array): Uint8Array | null {
+  next(payload: Uint8Array): Uint8Array | null | 'slow' {
     const envelope = decodeEnvelope(payload);
+    const { sessions, machine } = this.#fork;
     const index = (this.#index + 1) as Index;
     let appended = payload;
-    if (envelope.type === 'close') this.#sessions.close(envelope.session);
-    else if (envelope.type === 'fill') this.#sessions.take(envelope, index);
+    if (envelope.type === 'close') sessions.close(envelope.session);
+    else if (envelope.type === 'fill') sessions.take(envelope, index);
     // Atomic runs (`executeMany`) are rare, so the fork does not apply them. After such a run, the fork no longer matches the replicas.
     else if (envelope.of > 1) this.#inStep = false;
     else if (envelope.type === 'command' && this.#preparer.wants(envelope.command)) {
       if (!this.#catchUp()) return null;
-      if (this.#sessions.take(envelope, index)) appended = this.#prepare(envelope, index) ?? payload;
-    } else if (envelope.type === 'plain' || this.#sessions.take(envelope, index)) {
-      this.#deferred.push(() => this.#fork.apply(this.#decode(envelope.command), this.#contextAt(index)));
+      const prepared = sessions.take(envelope, index) ? this.#prepare(envelope, index) : null;
+      if (prepared === 'slow') return prepared;
+      appended = prepared ?? payload;
+    } else if (envelope.type === 'plain' || sessions.take(envelope, index)) {
+      const { commands } = this.#deps.options.machine;
+      this.#deferred.push(() =>
+        machine.apply(commands.decode(envelope.command), this.#fork.contextAt(index)),
+      );
     }
-    this.#index = /* mark: round-index */ index;
-    this.#entriesLeft -= 1;
+    this.skip();
     this.#bytesLeft -= appended.length;
     return appended;
   }
 
+  skip(): void {
+    this.#index = /* mark: round-index */ (this.#index + 1) as Index;
+    this.#entriesLeft -= 1;
+  }
+
   close(): void {
-    this.#fork.close();
+    this.#fork.machine.close();
   }
 
   /** Applies the deferred entries to the fork. Returns false if the round cannot prepare another command. */
@@ -204,20 +196,19 @@ class ForkedRound implements PreparedRound {
     return this.#inStep;
   }
 
-  /**
-   * Returns null if the preparer fails. That includes a result that is unreadable or too large for a message, because such an entry
-   * would block the group for good.
-   */
-  #prepare(envelope: SessionCommand, index: Index): Uint8Array | null {
+  /** Returns null if the preparer fails. */
+  #prepare(envelope: SessionCommand, index: Index): Uint8Array | null | 'slow' {
     const { options, limits } = this.#deps;
+    const { commands } = options.machine;
     this.#hasRun = true;
     try {
-      const prepared = this.#fork.prepare(this.#decode(envelope.command), this.#contextAt(index));
-      const command = options.machine.commands.encode(prepared.command);
-      if (command.length > limits.maxCommandBytes)
-        throw new RangeError(`its effects have ${command.length} bytes, more than maxCommandBytes`);
-      this.#decode(command);
-      if (/* mark: fork-has-diverged */ prepared.diverged) this.#inStep = false;
+      const prepared = this.#fork.machine.prepare(
+        commands.decode(envelope.command),
+        this.#fork.contextAt(index),
+      );
+      if (/* mark: fork-has-diverged */ prepared.diverged || prepared.isSlow) this.#inStep = false;
+      if (prepared.isSlow) return 'slow';
+      const command = encodePrepared(commands, prepared.command, limits.maxCommandBytes);
       return encodeEnvelope({ ...envelope, command });
     } catch (error) {
       this.#deps.note('warn', `could not prepare the command for entry ${index}: ${String(error)}`);
@@ -225,12 +216,13 @@ class ForkedRound implements PreparedRound {
       return null;
     }
   }
+}
 
-  #decode(command: Uint8Array): unknown {
-    return this.#deps.options.machine.commands.decode(command);
-  }
-
-  #contextAt(index: Index): ApplyContext {
-    return this.#applier.contextOf(index, { term: this.#term, stamp: this.position.stamp });
-  }
+/** @throws if the result is unreadable or too large for a message, because such an entry would block the group for good. */
+export function encodePrepared(codec: Codec<unknown>, prepared: unknown, maxBytes: number): Uint8Array {
+  const command = codec.encode(prepared);
+  if (command.length > maxBytes)
+    throw new RangeError(`its effects have ${command.length} bytes, more than maxCommandBytes allows`);
+  codec.decode(command);
+  return command;
 }

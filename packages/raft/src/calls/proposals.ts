@@ -13,14 +13,17 @@ import type { Backlog, Room } from './backlog.ts';
 import type { BeforeAppend } from './before-append.ts';
 import type { Commands } from './commands.ts';
 import { ForwardReplies } from './forward-replies.ts';
-import type { PreparedRound, PreparedRounds } from './prepared-round.ts';
+import { PLAIN_ROUND, type PreparedRound } from './prepared-round.ts';
 import type { Request } from './request.ts';
+import type { MarkQueues, SlowCommands } from './slow-commands.ts';
 
 /** Commands that a follower has forwarded, and that wait to be proposed. */
 interface Foreign {
   /** Null if the sender no longer waits for the reply. */
   from: MemberKey | null;
   readonly id: number;
+  /** The batch's position among all that this node has accepted. */
+  readonly serial: number;
   readonly term: Term;
   readonly envelopes: readonly Uint8Array[];
   readonly bytes: number;
@@ -48,22 +51,22 @@ const MAX_ROUND_ENTRIES = 1_024;
 
 /**
  * Batches a leader's own and forwarded commands into proposals. A batch is proposed at the end of an event loop turn, once the previous
- * batch is on this
- * node's disk, so batches grow while a write is in flight.
+ * batch is on this node's disk, so batches grow while a write is in flight.
  *
  * After one forward (a follower's batch of commands) is refused, all that follow are refused too, so that later commands cannot overtake
  * the refused ones. The sender ends the refusals by skipping a forward number.
  *
- * While a command waits to be prepared, all commands are proposed in rounds: see {@link PreparedRounds}. Effects exist only in the drafts of
- * their round, so a command that is requeued or resent is prepared again.
+ * While a command waits to be prepared, all commands are proposed in rounds: see `PreparedRounds`. Effects exist only in the drafts of
+ * their round, so a command that is requeued or resent is prepared again. Commands that do not fit into a round are left to {@link SlowCommands}.
  */
 export class Proposals {
-  readonly #context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'note'>;
+  readonly #context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'note' | 'wake'>;
   readonly #commands: Commands;
   readonly #backlog: Backlog;
   readonly #beforeAppend: BeforeAppend;
   readonly #replies: ForwardReplies;
-  readonly #rounds: PreparedRounds | null;
+  /** Null if the group has no preparer. */
+  readonly #slow: SlowCommands | null;
   /**
    * Preparation rounds start alternately with forwarded commands and with this node's own commands, so that neither kind can use up the
    * time of every round.
@@ -71,17 +74,18 @@ export class Proposals {
   #foreignFirst = false;
   #foreign: Foreign[] = [];
   #foreignBytes = 0;
+  #accepted = 0;
   /** The last refused forwarded batch of each sender. */
   readonly #refused = new Map<MemberKey, { readonly term: Term; readonly id: number }>();
 
   constructor(
-    context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'send' | 'note'>,
+    context: Pick<GroupContext, 'consensus' | 'limits' | 'propose' | 'send' | 'note' | 'wake'>,
     commands: Commands,
     backlog: Backlog,
     beforeAppend: BeforeAppend,
-    rounds: PreparedRounds | null = null,
+    slow: SlowCommands | null = null,
   ) {
-    this.#rounds = rounds;
+    this.#slow = slow;
     this.#context = context;
     this.#commands = commands;
     this.#backlog = backlog;
@@ -110,10 +114,11 @@ export class Proposals {
     this.#refused.delete(from);
     let bytes = 0;
     for (const envelope of envelopes) bytes += envelope.length + OVERHEAD_BYTES;
-    const unprepared = envelopes.some((envelope) => this.#rounds?.wants(envelope));
+    const unprepared = envelopes.some((envelope) => this.#slow?.rounds.wants(envelope));
     this.#foreign.push({
       from,
       id,
+      serial: ++this.#accepted,
       term,
       envelopes: ownPieces(envelopes),
       bytes,
@@ -146,8 +151,14 @@ export class Proposals {
   /** Called at the end of each event loop turn. `busy` is true while commands must wait, as when a batch is being written. */
   turn(busy: boolean): void {
     this.#replies.pay();
-    if (this.#context.consensus.leads && !busy) this.#propose();
+    this.#slow?.turn(busy || !hasRoom(this.#backlog.room), this.#markQueues);
+    if (this.#context.consensus.leads && !busy && !this.#slow?.holdsLog) this.#propose();
   }
+
+  readonly #markQueues: MarkQueues = () => {
+    const [own, foreign] = [this.#commands.newest, this.#accepted];
+    return () => !this.#commands.hasQueued(own) && !this.#foreign.some(({ serial }) => serial <= foreign);
+  };
 
   #propose(): void {
     const { room } = this.#backlog;
@@ -155,23 +166,35 @@ export class Proposals {
       this.#backlog.setFull(this.#commands.queued > 0);
       return;
     }
-    const needsRound = this.#commands.hasUnprepared || this.#foreign.some((item) => item.unprepared);
-    const round = needsRound ? (this.#rounds?.open(room) ?? null) : null;
-    if (needsRound && round === null) return;
+    const parked = this.#slow?.parked;
+    const needsRound =
+      this.#commands.hasUnprepared || parked?.hasReleased || this.#foreign.some((item) => item.unprepared);
+    let round = parked?.isEmpty === false ? PLAIN_ROUND : null;
+    if (needsRound && this.#slow !== null) {
+      round = this.#slow.rounds.open(room);
+      if (round === null) return;
+    }
     const drafts: EntryDraft[] = [];
+    if (round !== null) parked?.drain(drafts, round, room);
+    const takesMore = !this.#slow?.isFull;
     // Leave half of the capacity for forwarded commands.
     const share = this.#foreign.length > 0 ? Math.ceil(room.entries / 2) : room.entries;
     this.#foreignFirst = round === null ? false : !this.#foreignFirst;
-    let pieces = this.#foreignFirst ? this.#takeForeign(drafts, room.entries, round) : [];
+    let pieces = takesMore && this.#foreignFirst ? this.#takeForeign(drafts, room.entries, round) : [];
     const ownAt = drafts.length;
-    const own = this.#takeOwn(drafts, share, room.bytes, round);
-    if (!this.#foreignFirst) pieces = this.#takeForeign(drafts, room.entries, round);
+    const own = takesMore ? this.#takeOwn(drafts, share, room.bytes, round) : [];
+    if (takesMore && !this.#foreignFirst) pieces = this.#takeForeign(drafts, room.entries, round);
     round?.close();
-    if (drafts.length === 0) return;
+    if (drafts.length === 0) {
+      // A parked command may have turned out to be slow.
+      if (parked?.endProposal(true)) this.#context.wake();
+      return;
+    }
     const foreign = pieces.map(({ item }) => item);
     const writers = foreign.flatMap(({ from }) => (from === null ? [] : [from]));
     const entries = this.#context.propose(drafts, writers, round?.position);
     const head = entries?.[0];
+    parked?.endProposal(head !== undefined);
     if (head === undefined) {
       this.#commands.back(own);
       // A leader refuses proposals during a leadership transfer, so keep the forwarded commands until the transfer has ended.
@@ -202,10 +225,12 @@ export class Proposals {
     this.#backlog.setFull(this.#commands.queued > 0);
     for (const [at, request] of own.entries()) {
       const refusal = this.#draft(round === null ? drafts : [], request.envelopes, null);
-      if (refusal !== null) this.#commands.refuse(request, refusal);
       // The sequence number of a refused request must still be consumed.
-      else if (round === null) continue;
-      if (addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length) continue;
+      if (refusal !== null) this.#commands.refuse(request, refusal);
+      if (round === null && refusal !== null)
+        drafts.push(...request.envelopes.map((payload) => ({ kind: EntryKind.command, payload })));
+      if (round === null || this.#addDrafts(drafts, request.envelopes, 0, round) === request.envelopes.length)
+        continue;
       this.#commands.back(own.slice(at));
       return own.slice(0, at);
     }
@@ -242,13 +267,31 @@ export class Proposals {
       const at = drafts.length;
       if (item.done === 0 && !this.#accept(round === null ? drafts : [], item)) continue;
       const end =
-        round === null ? item.envelopes.length : addDrafts(drafts, item.envelopes, item.done, round);
+        round === null ? item.envelopes.length : this.#addDrafts(drafts, item.envelopes, item.done, round);
       if (end === item.done) this.#keep([item]);
       else taken.push({ item, at, end });
       if (end < item.envelopes.length) break;
       bytes += item.bytes;
     }
     return taken;
+  }
+
+  /**
+   * Adds draft entries for the envelopes from `start` on, until the preparation round defers an envelope. Returns the position of the
+   * first envelope that was not added.
+   */
+  #addDrafts(
+    drafts: EntryDraft[],
+    envelopes: readonly Uint8Array[],
+    start: number,
+    round: PreparedRound,
+  ): number {
+    for (let at = start; at < envelopes.length; at++) {
+      const draft = this.#slow?.parked.draftOf(envelopes[at] as Uint8Array, round) ?? null;
+      if (draft === null) return at;
+      drafts.push(draft);
+    }
+    return envelopes.length;
   }
 
   /** Adds the drafts of a forwarded batch, or refuses the batch and returns false. */
@@ -292,23 +335,4 @@ export class Proposals {
 
 function hasRoom({ entries, bytes }: Room): boolean {
   return entries > 0 && bytes > 0;
-}
-
-/**
- * Adds draft entries for the envelopes from `start` on, until the preparation round defers an envelope. Returns the position of the
- * first envelope that was not added.
- */
-function addDrafts(
-  drafts: EntryDraft[],
-  envelopes: readonly Uint8Array[],
-  start: number,
-  round: PreparedRound | null,
-): number {
-  for (let at = start; at < envelopes.length; at++) {
-    const envelope = envelopes[at] as Uint8Array;
-    const payload = round === null ? envelope : round.next(envelope);
-    if (payload === null) return at;
-    drafts.push({ kind: EntryKind.command, payload });
-  }
-  return envelopes.length;
 }

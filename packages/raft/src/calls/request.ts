@@ -12,7 +12,7 @@ import {
   type Term,
   toClientSessionId,
 } from '@smalti/core';
-import type { GroupLimits } from '../api/defaults.ts';
+import { type GroupLimits, largeCommandBytes } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
 import { type ClientSession, OwnSession, type Waiter } from './client-sessions.ts';
 import type { HandleCalls } from './handle-calls.ts';
@@ -70,7 +70,7 @@ export class Request implements Waiter {
   sequence = 0;
   /** True if an earlier copy may be in flight even though the request is queued. */
   copies = false;
-  /** True if the leader must prepare the command. */
+  /** True if the leader must prepare or split the command. */
   unprepared = false;
   /** The number of leaders that were lost after they may have begun to prepare the command. */
   lostLeaders = 0;
@@ -178,6 +178,7 @@ export function sizeOf(
   commands: readonly Uint8Array[],
   kind: RequestKind,
   limits: Pick<GroupLimits, 'maxCommandBytes' | 'carriedBytes'>,
+  large = false,
 ): number {
   if (commands.length === 0 && kind.type !== 'fill')
     throw callError('NO_COMMANDS', 'no commands were given', 'not-applied');
@@ -187,7 +188,7 @@ export function sizeOf(
   }
   let bytes = 0;
   for (const command of commands) bytes += command.length;
-  const most = limits.maxCommandBytes;
+  const most = large ? largeCommandBytes(limits) : limits.maxCommandBytes;
   if (bytes > most) {
     const text = `${bytes} bytes of commands in one call, at most ${most} are allowed (maxCommandBytes)`;
     throw callError('COMMAND_TOO_LARGE', text, 'not-applied');

@@ -124,6 +124,8 @@ export interface SyncPort extends Pick<GroupContext, 'platform' | 'wake' | 'fail
   send(to: PeerId, envelope: SyncEnvelope, role: SyncRole): boolean;
   /** Sends this node's offers (supported strategies and versions) on the control lane. With `ask`, the peer replies with its own. */
   offer(to: PeerId, offers: readonly SyncOffer[], ask: boolean): void;
+  /** Returns true while a slow command keeps this leader from appending. The group is woken afterwards. */
+  holdsLog?(): boolean;
   /** Proposes entries, if this node leads. */
   propose(drafts: readonly EntryDraft[]): void;
   /** Encodes a state machine command as a draft log entry that originates from this node. @throws any error from the command codec. */

@@ -252,7 +252,7 @@ export class SyncHost {
       this.#catchUp.turn();
       this.#turning = false;
     }
-    const fed = this.#fed.splice(0);
+    const fed = this.#port.holdsLog?.() ? [] : this.#fed.splice(0);
     if (fed.length > 0 && this.#port.leads()) this.#port.propose(fed);
     if (this.#closed || this.#nextTurn || !this.#hasWork()) return;
     this.#nextTurn = true;

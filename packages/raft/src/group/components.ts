@@ -7,6 +7,7 @@ import type { Commands } from '../calls/commands.ts';
 import type { Forwarding } from '../calls/forwarding.ts';
 import type { Proposals } from '../calls/proposals.ts';
 import type { Reads } from '../calls/reads.ts';
+import type { SlowCommands } from '../calls/slow-commands.ts';
 import type { SyncChannels } from '../catch-up/sync-channel.ts';
 import type { SyncHost } from '../catch-up/sync-host.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
@@ -74,6 +75,7 @@ export interface GroupComponents extends GroupContext {
   ageMs(): number | null;
   /** Resends the commands that were sent to the previous leader, because they may be lost. */
   leaderLost(): void;
+  readonly slowCommands: Pick<SlowCommands, 'holdsLog' | 'close'> | null;
   /** Retries the forwarded commands and reads that were held back. */
   release(): void;
 }

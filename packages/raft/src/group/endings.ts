@@ -162,5 +162,6 @@ export class Endings implements GroupEndings {
     commands.failAll(explain);
     reads.close();
     commands.close();
+    this.#group.slowCommands?.close();
   }
 }

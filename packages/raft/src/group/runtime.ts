@@ -29,6 +29,7 @@ import { Forwarding } from '../calls/forwarding.ts';
 import { PreparedRounds } from '../calls/prepared-round.ts';
 import { Proposals } from '../calls/proposals.ts';
 import { Reads } from '../calls/reads.ts';
+import { SlowCommands } from '../calls/slow-commands.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
 import { bornOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
@@ -95,6 +96,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   readonly reads: Reads;
   readonly forwarding: Forwarding;
   readonly proposals: Proposals;
+  readonly slowCommands: SlowCommands | null;
   readonly endings = new Endings(this);
   transportGroup: TransportGroup | null = null;
   replica: Replica | null = null;
@@ -141,8 +143,16 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     this.commands = new Commands(options.boot, this, this.admission, options.preparer);
     this.reads = new Reads(this, this.admission, (id) => this.replica?.read(id));
     this.forwarding = new Forwarding(this, this.commands, this.backlog, this.retry);
-    const rounds = options.preparer === undefined ? null : new PreparedRounds(this, options.preparer);
-    this.proposals = new Proposals(this, this.commands, this.backlog, onlyReadable(machine), rounds);
+    const { preparer } = options;
+    this.slowCommands =
+      preparer === undefined ? null : new SlowCommands(this, new PreparedRounds(this, preparer));
+    this.proposals = new Proposals(
+      this,
+      this.commands,
+      this.backlog,
+      onlyReadable(machine),
+      this.slowCommands,
+    );
     this.membership = new Membership(options, this, {
       bonds: this.bonds,
       memory: this.memory,
@@ -216,6 +226,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     writers?: readonly MemberKey[],
     position?: ProposalPosition,
   ): readonly Entry[] | null {
+    if (/* mark: log-is-held */ this.slowCommands?.holdsLog) return null;
     return this.replica?.driver.propose(drafts, writers, position) ?? null;
   }
 

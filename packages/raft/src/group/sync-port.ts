@@ -47,6 +47,7 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
       if (bond !== undefined)
         wire.sendControl(bond, { type: 'sync-offers', offers, ask, ...(codecs && { codecs }) });
     },
+    holdsLog: () => group.slowCommands?.holdsLog === true,
     propose: (drafts) => void group.propose(drafts),
     commandDraft: (command) => {
       const payload = commands.stray(machine.commands.encode(command));

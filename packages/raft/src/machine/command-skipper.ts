@@ -136,7 +136,10 @@ export class CommandSkipper {
     if (entry instanceof SmaltiError) return entry;
     const payload = encodeSkip({ entry, by: memberId(this.#context.self), reason });
     if (this.#context.propose([{ kind: EntryKind.skip, payload }]) !== null) return null;
-    return skipRefused('not-leader', 'this node is transferring leadership: try again');
+    return skipRefused(
+      'not-leader',
+      'this node is transferring leadership, or running a slow command: try again',
+    );
   }
 
   /** Returns the entry if it may be skipped, and otherwise the refusal. */

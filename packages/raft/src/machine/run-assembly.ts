@@ -1,4 +1,4 @@
-import type { Cursor, Entry, PlainCommand, SessionCommand } from '@smalti/core';
+import { ByteWriter, type Cursor, type Entry, type PlainCommand, type SessionCommand } from '@smalti/core';
 
 /** A standalone command, or one command of an atomic run. */
 export type Part = PlainCommand | SessionCommand;
@@ -12,7 +12,16 @@ export interface Interrupted {
 function isOneRun(a: Part, b: Part): boolean {
   if (a.of !== b.of) return false;
   if (a.type === 'plain') return b.type === 'plain' && a.origin === b.origin && a.request === b.request;
-  return b.type === 'command' && a.session === b.session && a.sequence === b.sequence;
+  return (
+    b.type === 'command' && a.session === b.session && a.sequence === b.sequence && a.isSplit === b.isSplit
+  );
+}
+
+/** Returns the command that a leader has split over a run. */
+function joined(last: SessionCommand, pieces: readonly Part[]): SessionCommand {
+  const writer = new ByteWriter(pieces.reduce((bytes, { command }) => bytes + command.length, 0));
+  for (const { command } of pieces) writer.raw(command);
+  return { ...last, part: 0, of: 1, isSplit: false, command: writer.finish() };
 }
 
 /** Assembles atomic runs from consecutive entries of one term. A run that another entry interrupts has no effect on any replica. */
@@ -22,7 +31,7 @@ export class RunAssembly {
   #parts: Part[] = [];
   #start: Cursor | null = null;
 
-  /** Adds one command of an atomic run that has several. @returns the whole run if this was its last command. */
+  /** Adds one part of an atomic run that has several. @returns the run's commands if this was its last part. */
   add(part: Part, entry: Entry): readonly Part[] | null {
     const [before] = this.#parts;
     if (before === undefined) {
@@ -34,7 +43,7 @@ export class RunAssembly {
     if (this.#parts.length < part.of) return null;
     const run = this.#parts;
     this.clear();
-    return run;
+    return part.type === 'command' && part.isSplit ? [joined(part, run)] : run;
   }
 
   /** Discards the incomplete run, for example when a checkpoint replaces the state. */

@@ -16,6 +16,9 @@ import type { WaitQueues } from './wait-queues.ts';
 import { WeakReads } from './weak-reads.ts';
 import type { WriteBatcher } from './write-batcher.ts';
 
+/** `Transaction` limits the size of a transaction, by the active machine version. */
+const LARGE: CommandOptions = { large: true };
+
 /** The state of a connection between commands. */
 export class ConnectionState {
   /** The connection's id, counted from 1. */
@@ -76,7 +79,7 @@ export class ConnectionState {
     this.service = service;
     this.server = server;
     this.authenticated = !server.access.needsPassword;
-    this.transaction = new Transaction(server.maxCommandBytes);
+    this.transaction = new Transaction(server);
     this.run = new CommandRun(server, (command, answered) => this.submit(command, answered));
   }
 
@@ -121,14 +124,14 @@ export class ConnectionState {
         answered(error, executed === null ? null : executed.result);
         settled();
       },
-      number,
+      number ?? (command.op === 'transaction' ? LARGE : undefined),
     );
   }
 
   /** Discards the executed or aborted transaction, and its watched keys. */
   endTransaction(): void {
     this.transaction.release();
-    this.transaction = new Transaction(this.server.maxCommandBytes);
+    this.transaction = new Transaction(this.server);
   }
 
   /** Restores the state of a new connection. */
@@ -226,6 +229,8 @@ export interface ServerFacts {
   readonly maxReplyBytes: number;
   /** The maximum size of a command that the group accepts. */
   readonly maxCommandBytes: number;
+  /** The maximum size of the commands between `MULTI` and `EXEC`. */
+  readonly maxTransactionBytes: number;
   /** The state machine version that is active on this node. */
   readonly machineVersion: number;
   readonly gateway: Gateway;

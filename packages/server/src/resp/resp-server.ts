@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
+import { SLOW_SCRIPTS_SINCE } from '@smalti/keyspace';
 import {
   Access,
   boundAddress,
@@ -13,6 +14,7 @@ import {
   type ServerCounts,
   type TopicBroker,
 } from '@smalti/node/internal';
+import { largeCommandBytes } from '@smalti/raft';
 import { DescriptorReserve } from '../sockets/descriptor-reserve.ts';
 import { TlsAcceptor } from '../sockets/tls-acceptor.ts';
 import { turnAway } from '../sockets/turn-away.ts';
@@ -124,6 +126,13 @@ export class RespServer implements ServerFacts {
 
   get maxCommandBytes(): number {
     return this.#limits.maxBulkBytes;
+  }
+
+  get maxTransactionBytes(): number {
+    const { maxCommandBytes } = this;
+    return this.machineVersion < SLOW_SCRIPTS_SINCE
+      ? maxCommandBytes
+      : largeCommandBytes({ maxCommandBytes });
   }
 
   get machineVersion(): number {

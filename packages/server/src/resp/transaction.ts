@@ -1,5 +1,6 @@
 import { conditionBytes, type KeyWatch, type KvMachine } from '@smalti/keyspace';
 import type { RespCommand } from './commands/command.ts';
+import type { ServerFacts } from './connection-state.ts';
 import { WORD_OVERHEAD } from './resp-parser.ts';
 
 /** The overhead added for each argument, so that a request's computed size is an upper bound on its size in the log. */
@@ -18,8 +19,7 @@ export interface QueuedCommand {
 
 /** A connection's next transaction: its watched keys, and the commands since `MULTI`. */
 export class Transaction {
-  /** The maximum size of a log entry, in bytes. */
-  readonly #maxBytes: number;
+  readonly #server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>;
   #watch: KeyWatch | null = null;
   #released = false;
   #queue: QueuedCommand[] = [];
@@ -28,8 +28,8 @@ export class Transaction {
   #open = false;
   #spoiled = false;
 
-  constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+  constructor(server: Pick<ServerFacts, 'maxCommandBytes' | 'maxTransactionBytes'>) {
+    this.#server = server;
   }
 
   /** True between `MULTI` and `EXEC`. */
@@ -74,7 +74,7 @@ export class Transaction {
       if (condition === null) continue;
       this.#bytes += guarded ? GUARD_BYTES + key.length : conditionBytes(condition);
       this.#words += WATCHED_KEY_WORDS;
-      if (this.#bytes > this.#maxBytes) return false;
+      if (this.#bytes > this.#server.maxCommandBytes) return false;
     }
     return true;
   }
@@ -101,7 +101,7 @@ export class Transaction {
     if (this.#spoiled) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
     this.#words += words.length;
-    if (this.#bytes > this.#maxBytes) this.spoil();
+    if (this.#bytes > this.#server.maxTransactionBytes) this.spoil();
     else this.#queue.push({ command, words });
     return !this.#spoiled;
   }

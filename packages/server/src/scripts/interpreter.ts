@@ -1,8 +1,8 @@
 import { createHash, randomInt } from 'node:crypto';
 import { brotliDecompressSync } from 'node:zlib';
-import { ScriptAborted } from '@smalti/keyspace';
+import { ScriptOverLimit } from '@smalti/keyspace';
 import type { Protocol } from '../resp/reply.ts';
-import { LUA_BINARY } from './generated/lua-binary.ts';
+import { LUA_BINARY, PAUSABLE_LUA_BINARY } from './generated/lua-binary.ts';
 import { PRELUDE } from './prelude.ts';
 import { HEAD_BYTES, replyBytes, Tag, writeReply, writeWord } from './reply-bytes.ts';
 
@@ -21,7 +21,8 @@ const OUT_OF_FUEL = -1;
 /** V8 copies a substring up to this length. A longer one refers to its parent, and is slow to compare. */
 const MAX_COPIED_LENGTH = 12;
 
-const OUT_OF_MEMORY = 'ERR the script was stopped and has no effect: it needs more than 56 MiB of Lua memory';
+/** The space for the local variables of a paused script. They take less space than on the native stack, which has about 1 MiB. */
+const PAUSED_STACK_BYTES = 4 * 1024 * 1024;
 
 /** The calls that a running script makes. An exception ends the script: Lua cannot catch it. */
 export interface LuaHost {
@@ -56,6 +57,19 @@ interface Exports {
   setThrew(threw: number, value: number): void;
   emscripten_stack_get_current(): number;
   _emscripten_stack_restore(pointer: number): void;
+  /** Only the pausable module has these. `frames` points to the start and the end of the space for local variables. */
+  asyncify_start_unwind(frames: number): void;
+  asyncify_stop_unwind(): void;
+  asyncify_start_rewind(frames: number): void;
+  asyncify_stop_rewind(): void;
+}
+
+/** A piece of Lua code and its arguments, which follow each other in the module's memory. */
+interface PreparedCall {
+  readonly start: number;
+  readonly codeBytes: number;
+  readonly wordBytes: number;
+  readonly keys: number;
 }
 
 /** The types of Node.js do not declare WebAssembly. */
@@ -69,12 +83,12 @@ declare const WebAssembly: {
 /** Unwinds the WebAssembly stack for a Lua error, as `longjmp` does. It is not an `Error`, because a stack trace would be slow. */
 const LONG_JUMP = Symbol('longjmp');
 
-let compiledModule: object | null = null;
+const compiledModules = new Map<string, object>();
 
 const IDLE: LuaHost = { call: () => '_\r\n', setProtocol() {}, log() {}, usedSlice() {} };
 
 /**
- * One instance of Redis's Lua 5.1, in 64 MiB of WebAssembly memory. It can reach only its {@link LuaHost}: every system call throws. After
+ * One instance of Redis's Lua 5.1, in a fixed amount of WebAssembly memory. It can reach only its {@link LuaHost}: every system call throws. After
  * a method has thrown, the instance must not be used again.
  */
 export class Interpreter {
@@ -82,10 +96,25 @@ export class Interpreter {
   readonly #memory: Buffer;
   /** Receives the results of `eval_with_args`. */
   readonly #result: number;
+  readonly #isSliceOver: (() => boolean) | null;
+  readonly #frames: number = 0;
   #host = IDLE;
+  /**
+   * A script pauses by returning from all WebAssembly functions (`unwinding`), and continues by calling them again (`rewinding`). That is
+   * possible only while it is `running`, and not while an import has called back into the module.
+   */
+  #state: 'unpausable' | 'running' | 'unwinding' | 'rewinding' = 'unpausable';
+  /** The stack pointers of the protected calls that a pause has unwound, outermost last. */
+  readonly #unwoundStacks: number[] = [];
 
-  constructor() {
-    compiledModule ??= new WebAssembly.Module(brotliDecompressSync(Buffer.from(LUA_BINARY, 'base64')));
+  /** @param isSliceOver selects the pausable module, which has more memory and is slower. */
+  constructor(isSliceOver: (() => boolean) | null = null) {
+    this.#isSliceOver = isSliceOver;
+    const binary = isSliceOver === null ? LUA_BINARY : PAUSABLE_LUA_BINARY;
+    const compiledModule =
+      compiledModules.get(binary) ??
+      new WebAssembly.Module(brotliDecompressSync(Buffer.from(binary, 'base64')));
+    compiledModules.set(binary, compiledModule);
     const imports = this.#imports();
     for (const { name } of WebAssembly.Module.imports(compiledModule)) {
       imports[name] ??= () => {
@@ -99,6 +128,11 @@ export class Interpreter {
     wasm.__wasm_call_ctors();
     wasm._emscripten_stack_restore((this.#allocate(STACK_BYTES) + STACK_BYTES) & ~15);
     this.#result = this.#allocate(8);
+    if (isSliceOver !== null) {
+      this.#frames = this.#allocate(PAUSED_STACK_BYTES);
+      const end = this.#memory.writeUInt32LE(this.#frames + 8, this.#frames);
+      this.#memory.writeUInt32LE(this.#frames + PAUSED_STACK_BYTES, end);
+    }
     // Redis 7.0 has no `os` and no `print`. The module's own instruction limit is lifted, because `pcall` can catch the error that it
     // raises.
     wasm.set_compat(0);
@@ -116,7 +150,33 @@ export class Interpreter {
     return this.#evaluate(`return __redis__run'${sha}'`, keys, args, host) ?? '';
   }
 
+  /** Like {@link run}, but yields when a time slice is over. */
+  *runInSlices(
+    sha: string,
+    keys: readonly string[],
+    args: readonly string[],
+    host: LuaHost,
+  ): Generator<void, string> {
+    const call = this.#prepare(`return __redis__run'${sha}'`, keys, args, host);
+    this.#state = 'running';
+    while (this.#enter(call) === 'unwinding') {
+      this.#wasm.asyncify_stop_unwind();
+      yield;
+      this.#state = 'rewinding';
+      this.#wasm.asyncify_start_rewind(this.#frames);
+    }
+    this.#state = 'unpausable';
+    return this.#finish(call) ?? '';
+  }
+
   #evaluate(code: string, keys: readonly string[], args: readonly string[], host: LuaHost): string | null {
+    const call = this.#prepare(code, keys, args, host);
+    this.#enter(call);
+    return this.#finish(call);
+  }
+
+  /** Copies a call into the module's memory. */
+  #prepare(code: string, keys: readonly string[], args: readonly string[], host: LuaHost): PreparedCall {
     const [wasm, memory] = [this.#wasm, this.#memory];
     this.#host = host;
     wasm.fuel.value = FUEL_PER_SLICE;
@@ -125,7 +185,17 @@ export class Interpreter {
     const start = this.#allocate(code.length + wordBytes);
     let at = memory.writeUInt32LE(words.length, start + memory.write(code, start, 'latin1'));
     for (const word of words) at = writeWord(memory, at, word);
-    wasm.eval_with_args(this.#result, start, code.length, start + code.length, wordBytes, keys.length);
+    return { start, codeBytes: code.length, wordBytes, keys: keys.length };
+  }
+
+  /** Starts or continues a call, and returns the state in which the module has returned. */
+  #enter({ start, codeBytes, wordBytes, keys }: PreparedCall): string {
+    this.#wasm.eval_with_args(this.#result, start, codeBytes, start + codeBytes, wordBytes, keys);
+    return this.#state;
+  }
+
+  #finish({ start }: PreparedCall): string | null {
+    const [wasm, memory] = [this.#wasm, this.#memory];
     const reply = memory.readUInt32LE(this.#result);
     const tag = memory[reply];
     const text = memory.toString('latin1', reply + HEAD_BYTES, reply + memory.readUInt32LE(this.#result + 4));
@@ -137,9 +207,58 @@ export class Interpreter {
   }
 
   #allocate(bytes: number): number {
-    const pointer = this.#wasm.alloc(bytes);
-    if (pointer === 0) throw new ScriptAborted(OUT_OF_MEMORY);
+    const pointer = this.#withoutPause(() => this.#wasm.alloc(bytes));
+    if (pointer === 0) throw this.#outOfMemory();
     return pointer;
+  }
+
+  #outOfMemory(): ScriptOverLimit {
+    const mib = (this.#memory.length - STACK_BYTES - (this.#frames && PAUSED_STACK_BYTES)) / 2 ** 20;
+    return new ScriptOverLimit(
+      'memory',
+      `it needs more than ${mib} MiB of Lua memory. Process less data in one call`,
+    );
+  }
+
+  /** The module calls this when its fuel has run out, and again when it continues after a pause. */
+  #refuel(): void {
+    const wasm = this.#wasm;
+    if (this.#state === 'rewinding') {
+      wasm.asyncify_stop_rewind();
+      this.#state = 'running';
+      return;
+    }
+    this.#host.usedSlice();
+    wasm.fuel.value = FUEL_PER_SLICE;
+    if (this.#state !== 'running' || !this.#isSliceOver?.()) return;
+    this.#state = 'unwinding';
+    wasm.asyncify_start_unwind(this.#frames);
+  }
+
+  /** Every protected call of Lua passes through here. Only Lua's own errors are caught. */
+  #callProtected(index: number, a: number, b: number): void {
+    const wasm = this.#wasm;
+    let stack: number;
+    if (this.#state === 'rewinding') stack = this.#unwoundStacks.pop() as number;
+    else stack = this.#withoutPause(wasm.emscripten_stack_get_current);
+    try {
+      wasm.__indirect_function_table.get(index)(a, b);
+      if (this.#state === 'unwinding') this.#unwoundStacks.push(stack);
+    } catch (error) {
+      if (error !== LONG_JUMP) throw error;
+      this.#withoutPause(() => {
+        wasm._emscripten_stack_restore(stack);
+        wasm.setThrew(1, 0);
+      });
+    }
+  }
+
+  #withoutPause<Result>(callModule: () => Result): Result {
+    const state = this.#state;
+    this.#state = 'unpausable';
+    const result = callModule();
+    this.#state = state;
+    return result;
   }
 
   /** Allocates the bytes of a result, which the module frees, and returns their address. */
@@ -174,6 +293,8 @@ export class Interpreter {
       host_redis_pcall: (result: number, words: number, bytes: number) => {
         const reply = this.#host.call(this.#wordsAt(words, bytes));
         writeReply(reply, this.#memory, this.#allocateResult(result, replyBytes(reply)));
+        // A command uses no fuel, however long it takes.
+        if (this.#isSliceOver?.()) this.#wasm.fuel.value = -1;
       },
       host_sha1hex: (result: number, start: number, length: number) => {
         this.#wasm.fuel.value -= length;
@@ -186,27 +307,15 @@ export class Interpreter {
       host_redis_setresp: (protocol: Protocol) => this.#host.setProtocol(protocol),
       exit: (code: number) => {
         if (code !== OUT_OF_FUEL) throw new Error(`the interpreter exited with ${code}`);
-        this.#host.usedSlice();
-        this.#wasm.fuel.value = FUEL_PER_SLICE;
+        this.#refuel();
       },
       emscripten_resize_heap: () => {
-        throw new ScriptAborted(OUT_OF_MEMORY);
+        throw this.#outOfMemory();
       },
       _emscripten_throw_longjmp: () => {
         throw LONG_JUMP;
       },
-      // Every protected call of Lua passes through here. Only Lua's own errors are caught.
-      invoke_vii: (index: number, a: number, b: number) => {
-        const wasm = this.#wasm;
-        const stack = wasm.emscripten_stack_get_current();
-        try {
-          wasm.__indirect_function_table.get(index)(a, b);
-        } catch (error) {
-          if (error !== LONG_JUMP) throw error;
-          wasm._emscripten_stack_restore(stack);
-          wasm.setThrew(1, 0);
-        }
-      },
+      invoke_vii: (index: number, a: number, b: number) => this.#callProtected(index, a, b),
     };
   }
 }

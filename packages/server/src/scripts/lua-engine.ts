@@ -1,10 +1,12 @@
 import type { Logger } from '@smalti/core';
 import {
   OUT_OF_MEMORY,
+  type PausableEngine,
   type Script,
   ScriptAborted,
   type ScriptEngine,
   type ScriptHost,
+  ScriptOverLimit,
 } from '@smalti/keyspace';
 import { failure } from '../resp/reply.ts';
 import { FUEL_PER_SLICE, Interpreter, type LuaHost } from './interpreter.ts';
@@ -30,7 +32,8 @@ const FLAGS = ['no-writes', 'allow-oom', 'allow-stale', 'no-cluster', 'allow-cro
 /** Runs Lua scripts as Redis 7.0 does. */
 export class LuaEngine implements ScriptEngine {
   readonly #logger: Logger;
-  #interpreter: Interpreter | null = new Interpreter();
+  readonly #isSliceOver: (() => boolean) | null;
+  #interpreter: Interpreter | null;
   /**
    * The shebang flags of each compiled script; null if it has no shebang. The replicated script cache, not this map, decides whether a
    * script exists.
@@ -38,8 +41,19 @@ export class LuaEngine implements ScriptEngine {
   readonly #compiled = new Map<string, readonly string[] | null>();
   #compiledBytes = 0;
 
-  constructor(logger: Logger) {
+  /** @param isSliceOver is given for the engine of a slow command: see {@link pausable}. */
+  constructor(logger: Logger, isSliceOver: (() => boolean) | null = null) {
     this.#logger = logger;
+    this.#isSliceOver = isSliceOver;
+    this.#interpreter = new Interpreter(isSliceOver);
+  }
+
+  pausable(isSliceOver: () => boolean): PausableEngine {
+    const engine = new LuaEngine(this.#logger, isSliceOver);
+    return {
+      compile: (script, host) => engine.compile(script, host),
+      run: (script, host) => engine.#runInSlices(script, host),
+    };
   }
 
   compile(script: Script, host: ScriptHost): string | null {
@@ -56,27 +70,40 @@ export class LuaEngine implements ScriptEngine {
   }
 
   run(script: Script, host: ScriptHost): string {
-    const { sha, keys, args } = script;
-    const flags = this.#compiled.get(sha) ?? null;
+    const luaHost = this.#admit(script, host);
+    if (typeof luaHost === 'string') return luaHost;
+    return replyOf(
+      script,
+      this.#use((lua) => lua.run(script.sha, script.keys, script.args, luaHost)),
+    );
+  }
+
+  *#runInSlices(script: Script, host: ScriptHost): Generator<void, string> {
+    const luaHost = this.#admit(script, host);
+    if (typeof luaHost === 'string') return luaHost;
+    const slices = this.#use((lua) => lua.runInSlices(script.sha, script.keys, script.args, luaHost));
+    for (;;) {
+      const { done, value } = this.#use(() => slices.next());
+      if (done) return replyOf(script, value);
+      yield;
+    }
+  }
+
+  /** Returns the host of a script that may run, or else the error reply. */
+  #admit(script: Script, host: ScriptHost): LuaHost | string {
+    const flags = this.#compiled.get(script.sha) ?? null;
     const noWrites = flags?.includes('no-writes') ?? false;
     if (flags !== null && !noWrites) {
       if (script.readOnly) return failure('ERR Can not execute a script with write flag using *_ro command.');
       if (host.isFull && !flags.includes('allow-oom')) return failure(OUT_OF_MEMORY.message);
     }
-    const result = this.#use((lua) =>
-      lua.run(sha, keys, args, this.#hostOf(script, host, script.readOnly || noWrites)),
-    );
-    if (!result.startsWith('E')) return result;
-    const space = result.indexOf(' ');
-    const line = Number(result.slice(1, space)) || lineOfTailCall(script.source);
-    const message = result.slice(space + 1).replace('user_script:0:', `user_script:${line}:`);
-    return failure(`${message} script: ${sha}, on @user_script:${line}.`);
+    return this.#hostOf(script, host, script.readOnly || noWrites);
   }
 
   /** An exception leaves the interpreter in the middle of its work, so the interpreter is then discarded. */
   #use<Result>(work: (lua: Interpreter) => Result): Result {
     try {
-      this.#interpreter ??= new Interpreter();
+      this.#interpreter ??= new Interpreter(this.#isSliceOver);
       return work(this.#interpreter);
     } catch (error) {
       this.#discard();
@@ -108,12 +135,23 @@ export class LuaEngine implements ScriptEngine {
         fuel += FUEL_PER_SLICE;
         if (fuel > UNTIMED_FUEL) host.checkTime();
         if (fuel < host.maxMs * FUEL_PER_MS) return;
-        throw new ScriptAborted(
-          'ERR the script was stopped and has no effect: it exceeded the instruction limit',
+        const advice = 'Do less in one call, or raise script-time-limit (scriptTimeLimitMs)';
+        throw new ScriptOverLimit(
+          'time',
+          `it exceeded the instruction limit for ${host.maxMs} ms. ${advice}`,
         );
       },
     };
   }
+}
+
+/** Converts the interpreter's result, which may describe an error, to a reply. */
+function replyOf({ sha, source }: Script, result: string): string {
+  if (!result.startsWith('E')) return result;
+  const space = result.indexOf(' ');
+  const line = Number(result.slice(1, space)) || lineOfTailCall(source);
+  const message = result.slice(space + 1).replace('user_script:0:', `user_script:${line}:`);
+  return failure(`${message} script: ${sha}, on @user_script:${line}.`);
 }
 
 /**
@@ -141,7 +179,5 @@ function parseShebang(source: string): { code: string; flags: readonly string[] 
  * reported at the first line with such a tail call.
  */
 function lineOfTailCall(source: string): number {
-  return source
-    .slice(0, Math.max(0, source.search(/return\s+(redis\.|string\.format|struct\.|tonumber)/)))
-    .split('\n').length;
+  return source.slice(0, Math.max(0, source.search(/return\s+redis\./))).split('\n').length;
 }

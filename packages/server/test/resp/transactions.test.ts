@@ -206,7 +206,7 @@ describe('a transaction over the Redis protocol', () => {
       'EXEC',
     );
     expect(queued).toBe(
-      `+OK\r\n+QUEUED\r\n+QUEUED\r\n-ERR the transaction exceeds maxCommandBytes (10000): split it\r\n+QUEUED\r\n${ABORTED}`,
+      `+OK\r\n+QUEUED\r\n+QUEUED\r\n-ERR the transaction exceeds 10000 bytes, a limit that follows from maxCommandBytes: split it\r\n+QUEUED\r\n${ABORTED}`,
     );
     expect(group.applied).toBe(0);
   });

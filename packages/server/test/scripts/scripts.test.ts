@@ -74,7 +74,7 @@ it('a script that exceeds a limit has no effect, nor has the transaction around 
   const greedy = evaluate(
     "redis.call('set', 'a', 1) pcall(function() local s = 'x' while true do s = s .. s end end)",
   );
-  const large = [...evaluate("for i = 1, 5 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
+  const large = [...evaluate("for i = 1, 17 do redis.pcall('set', 'a', ARGV[1]) end"), 'x'.repeat(2 ** 20)];
   const replies = await send([
     greedy,
     large,
@@ -87,7 +87,7 @@ it('a script that exceeds a limit has no effect, nor has the transaction around 
   ]);
   expect(replies).toEqual([
     expect.stringMatching(/^-ERR the script was stopped and has no effect: .* Lua memory/),
-    expect.stringMatching(/^-ERR .* exceed maxCommandBytes, 4194304/),
+    expect.stringMatching(/^-ERR .* exceed 16777216 bytes.* limits.maxCommandBytes/),
     '+OK',
     '+QUEUED',
     '+QUEUED',
@@ -95,6 +95,23 @@ it('a script that exceeds a limit has no effect, nor has the transaction around 
     ':0',
     ':2',
   ]);
+  const script = shaOf(large[1] as string);
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining(script), { script, limit: 'size' });
+});
+
+it('a script and a transaction may be larger than one entry', async () => {
+  const value = 'x'.repeat(2 ** 20);
+  const keys = ['a', 'b', 'c', 'd', 'e'];
+  const replies = await send([
+    ['EVAL', "for _, key in ipairs(KEYS) do redis.call('set', key, ARGV[1]) end", '5', ...keys, value],
+    ['MULTI'],
+    ...keys.map((key) => ['APPEND', key, value]),
+    ['EVAL', "return redis.call('strlen', 'e')", '0'],
+    ['EXEC'],
+    ['EVAL_RO', "return redis.call('mget', 'a', 'b', 'c')", '0'],
+  ]);
+  expect(replies.at(-2)).toBe(`*6${'\n:2097152'.repeat(6)}`);
+  expect(replies.at(-1) === `*3${`\n"${value}${value}"`.repeat(3)}`).toBe(true);
 });
 
 it('a script cannot publish to a channel whose name is too long', async () => {
@@ -103,14 +120,22 @@ it('a script cannot publish to a channel whose name is too long', async () => {
   ]);
 });
 
-it('time stands still in a script', async () => {
+it('no key expires in a script, but TIME advances', async () => {
   const source = `
     redis.call('set', 'k', 1, 'px', 1)
     local before = redis.call('time')
     for i = 1, 1e6 do end
-    return {redis.call('pttl', 'k'), redis.call('time')[2] - before[2]}`;
-  expect(await send([evaluate(source)])).toEqual(['*2\n:1\n:0']);
+    return {redis.call('pttl', 'k'), redis.call('time')[2] ~= before[2]}`;
+  expect(await send([evaluate(source)])).toEqual(['*2\n:1\n:1']);
 });
+
+it.for([[evaluate("return redis.call('time')")], [['TIME']]])(
+  '%s never returns the same time twice',
+  async ([call]) => {
+    const replies = await send(Array(200).fill(call));
+    expect(new Set(replies).size).toBe(200);
+  },
+);
 
 it('a script leaves no settings behind', async () => {
   const third = 'return cjson.encode(1/3)';

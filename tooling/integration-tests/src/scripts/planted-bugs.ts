@@ -16,7 +16,7 @@ export const BUGS: readonly Bug[] = [
     {
       'run-before-the-log-is-applied': {
         what: 'Scripts run although a command in the log is not applied',
-        file: ROUND,
+        file: 'packages/raft/src/calls/log-end-fork.ts',
         find: 'kind === command || ',
         replace: '',
         symptom: /the fork differs|two commands counted|was not run/,
@@ -34,15 +34,15 @@ export const BUGS: readonly Bug[] = [
       'plain-commands-skipped': {
         what: 'The fork skips the plain commands of its round',
         file: ROUND,
-        find: "envelope.type === 'plain' || this.#sessions.take(envelope, index)",
-        replace: "envelope.type !== 'plain' && this.#sessions.take(envelope, index) && false",
+        find: "envelope.type === 'plain' || sessions.take(envelope, index)",
+        replace: "envelope.type !== 'plain' && sessions.take(envelope, index) && false",
       },
       'duplicate-run': {
         what: 'A resent script runs on the fork, although replicas drop it',
         seed: 2,
         file: ROUND,
-        find: 'if (this.#sessions.take(envelope, index)) appended',
-        replace: 'if (this.#sessions.take(envelope, index) || true) appended',
+        find: 'sessions.take(envelope, index) ? this.#prepare',
+        replace: 'sessions.take(envelope, index) || true ? this.#prepare',
       },
       'another-stamp': {
         what: 'The entries get a later stamp than the scripts ran at',
@@ -58,9 +58,9 @@ export const BUGS: readonly Bug[] = [
       'writes-kept-after-a-limit': {
         what: 'The writes of a script that hit a limit are logged',
         file: RUN,
-        find: 'const reply = engine.run(script, this);',
+        find: 'const reply = engine.run(opened.script, this);',
         replace: `let reply;
-      try { reply = engine.run(script, this); } catch (error) { if (this.#limits.entryBytes < 0) throw error; reply = '-ERR stopped\\r\\n'; }`,
+      try { reply = engine.run(opened.script, this); } catch (error) { if (this.#limits.entryBytes < 0) throw error; reply = '-ERR stopped\\r\\n'; }`,
         symptom: /ERR stopped/,
       },
       'limit-not-logged': {
@@ -141,5 +141,74 @@ export const BUGS: readonly Bug[] = [
     file: 'packages/raft/src/calls/commands.ts',
     find: 'if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome',
     replace: 'this.#giveUp(request, unknownOutcome',
+  },
+  ...foundBy(
+    scenario('slow scripts, large transactions and plain writes form one history, and none starts over'),
+    /the fork differs|another log entry/,
+    {
+      'split-at-first-index': {
+        what: 'A slow script runs at the index of its first entry, but is applied at its last',
+        marks: { 'split-index': '1' },
+      },
+      'parked-session-goes-on': {
+        what: "A session's later commands are appended while its slow script waits",
+        marks: { 'session-is-parked': 'false' },
+        symptom: /commands timed out|hardly any script/,
+      },
+      'log-not-held': {
+        what: 'The leader appends ticks and checkpoint markers while a slow script runs',
+        marks: { 'log-is-held': 'false' },
+        symptom: /started over|commands timed out/,
+      },
+      'no-work-limit': {
+        what: 'A slow script may make more writes than replicas can apply at once',
+        marks: { 'script-work-left': '0' },
+        symptom: /its reply says 0/,
+      },
+    },
+  ),
+  {
+    id: 'interrupted-effects-kept',
+    what: "The first entries of a crashed leader's effects are joined with those of the next leader",
+    run: scenario(
+      'effects whose leader crashes after some of their entries are applied once, by the next leader',
+    ),
+    symptom: /the outcome is|was applied|the fork differs|MACHINE_FAILED/,
+    file: 'packages/raft/src/machine/run-assembly.ts',
+    find: 'if (goesOn) return null;',
+    replace: 'return null;',
+  },
+  {
+    id: 'effects-after-the-log-moved',
+    what: 'The effects of a slow script are appended although the log has grown meanwhile',
+    run: scenario('a slow script starts over if the members change meanwhile'),
+    symptom: /another log entry/,
+    marks: { 'fork-is-useless': 'false' },
+    also: [
+      { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
+    ],
+  },
+  {
+    id: 'slow-script-skips-ticks',
+    what: 'A slow script runs without the ticks that are in the log, but not applied',
+    run: scenario('a slow script runs behind a tick that is not applied yet'),
+    symptom: /the fork differs/,
+    file: 'packages/raft/src/calls/slow-commands.ts',
+    find: 'fork.applyTicks();',
+    replace: '',
+  },
+  {
+    id: 'other-session-overtakes',
+    what: "A handle's command in another session overtakes its slow script",
+    run: scenario('the commands of one handle keep their order behind a slow script, in any session'),
+    symptom: /were reordered/,
+    marks: { 'other-session-waits': 'false' },
+  },
+  {
+    id: 'slow-scripts-back-to-back',
+    what: 'The next slow script starts before the queued renewals are proposed',
+    run: scenario('a lock with the default TTL outlasts a queue of endless scripts, and no election follows'),
+    symptom: /a renewal waited/,
+    marks: { 'slow-command-waits': 'false' },
   },
 ];

@@ -2,8 +2,21 @@ import type { KvResult } from '../../operation/result.ts';
 import type { KvMachine } from '../machine.ts';
 import type { KvStep } from '../types.ts';
 
-/** Thrown when a script exceeds a limit. The whole command then has no effect, and `message` is the error that the client receives. */
+/** Thrown to stop a script. The whole command then has no effect, and `message` is the error that the client receives. */
 export class ScriptAborted extends Error {}
+
+/** The limits that are higher for a slow script. */
+export const SCRIPT_LIMITS = ['time', 'work', 'size', 'memory'] as const;
+
+/** Thrown when a script exceeds one of {@link SCRIPT_LIMITS}. */
+export class ScriptOverLimit extends ScriptAborted {
+  readonly limit: (typeof SCRIPT_LIMITS)[number];
+
+  constructor(limit: ScriptOverLimit['limit'], reason: string) {
+    super(`ERR the script was stopped and has no effect: ${reason}`);
+    this.limit = limit;
+  }
+}
 
 /** A script with the arguments of one call. */
 export interface Script {
@@ -38,6 +51,8 @@ export interface ScriptHost {
   publish(message: ScriptMessage): number;
   /** Throws if the time limit has passed. */
   checkTime(): void;
+  /** Returns the calendar time in microseconds. Unlike the machine's time it advances while scripts run, and no two calls return the same. */
+  microseconds?(): number;
 }
 
 /** Runs scripts on the leader. An engine need not be deterministic. Replies are latin1 strings in RESP3. */
@@ -46,4 +61,12 @@ export interface ScriptEngine {
   compile(script: Script, host: ScriptHost): string | null;
   /** Runs a script for which `compile` has just returned null, and returns its reply. */
   run(script: Script, host: ScriptHost): string;
+  /** Returns a new engine for the scripts of one slow command. A script pauses soon after `isSliceOver` has returned true. */
+  pausable?(isSliceOver: () => boolean): PausableEngine;
+}
+
+/** Runs scripts in time slices. It is dropped after one command, so a script that was stopped leaves nothing behind. */
+export interface PausableEngine extends Pick<ScriptEngine, 'compile'> {
+  /** Like {@link ScriptEngine.run}, but yields at each pause. */
+  run(script: Script, host: ScriptHost): Generator<void, string>;
 }

@@ -10,11 +10,13 @@ import { isQueryNumber, operationBytes, operationOf } from '../operations.ts';
 import type { KvStep } from '../types.ts';
 import { cachedScript, scriptBytes } from './cache.ts';
 import {
+  type PausableEngine,
   type Script,
   ScriptAborted,
   type ScriptEngine,
   type ScriptHost,
   type ScriptMessage,
+  ScriptOverLimit,
 } from './engine.ts';
 import type { ScriptEffects, ScriptRequest } from './operations.ts';
 
@@ -23,6 +25,8 @@ const NO_SCRIPT = '-NOSCRIPT No matching script. Please use EVAL.\r\n';
 const EFFECTS_BYTES = 128;
 /** The maximum size of the length prefix of a step or a string, in bytes. */
 const LENGTH_BYTES = 5;
+/** The work of decoding and applying one write of a slow script, besides its elements. In other scripts, the time limit bounds this work. */
+const WRITE_WORK = 4;
 
 /** Gives a script access to the fork (the leader's copy of the machine) while the leader runs that script. */
 export interface ScriptTarget {
@@ -33,15 +37,36 @@ export interface ScriptTarget {
   charge(budget: Budget, step: KvStep): Cost | KvError;
 }
 
+/** A command that is being applied to a fork. It yields each script that it reaches, and continues with that script's effects. */
+export type PendingScripts<Result> = Generator<readonly [ScriptRequest, ScriptTarget], Result, ScriptEffects>;
+
 /** The limits that all scripts of one command share. */
 export interface ScriptLimits extends KvLimits {
   readonly maxMs: number;
-  readonly maxCommandBytes: number;
+  /** The maximum size of the effects. */
+  readonly maxBytes: number;
+  /** True for a slow command. Only its writes then add up to `work`, because the leader can pause between two reads. */
+  readonly isSlow: boolean;
+  /** The maximum work of one read of a slow command. */
+  readonly readWork: number;
   /** Returns true once `maxMs` have passed. */
   isLate(): boolean;
   /** The remaining work budget, and the remaining bytes of the log entry. */
   work: number;
   entryBytes: number;
+}
+
+/** What scripts ask the leader's process. */
+export interface ScriptSurroundings {
+  receiversOf(message: ScriptMessage): number;
+  /** Returns the group time in microseconds: see {@link ScriptHost.microseconds}. */
+  microseconds(): number;
+}
+
+/** A compiled script that is about to run. */
+interface Opened {
+  readonly script: Script;
+  readonly isCached: boolean;
 }
 
 /** One script on the leader's fork. It enforces the limits, and records the writes. */
@@ -51,13 +76,13 @@ export class ScriptRun implements ScriptHost {
   readonly #limits: ScriptLimits;
   readonly #steps: KvStep[] = [];
   readonly #messages: ScriptEffects['messages'][number][] = [];
-  readonly #receiversOf: (message: ScriptMessage) => number;
+  readonly #surroundings: ScriptSurroundings;
   readonly #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
 
-  constructor(target: ScriptTarget, limits: ScriptLimits, receiversOf: (message: ScriptMessage) => number) {
-    this.#receiversOf = receiversOf;
+  constructor(target: ScriptTarget, limits: ScriptLimits, surroundings: ScriptSurroundings) {
+    this.#surroundings = surroundings;
     this.machine = target.machine;
     this.#target = target;
     this.#limits = limits;
@@ -78,10 +103,24 @@ export class ScriptRun implements ScriptHost {
   }
 
   /** Runs or loads the script, and returns its effects. The writes have then been made on the fork. @throws ScriptAborted */
-  evaluate(
+  evaluate(request: ScriptRequest, engine: ScriptEngine): ScriptEffects {
+    const opened = this.#open(request, engine);
+    if (!('script' in opened)) return opened;
+    const reply = engine.run(opened.script, this);
+    return this.#finish(opened, reply);
+  }
+
+  /** Like {@link evaluate}, but yields whenever the script pauses. */
+  *evaluateInSlices(request: ScriptRequest, engine: PausableEngine): Generator<void, ScriptEffects> {
+    const opened = this.#open(request, engine);
+    return 'script' in opened ? this.#finish(opened, yield* engine.run(opened.script, this)) : opened;
+  }
+
+  /** Returns the effects of a request that has no script to run. */
+  #open(
     { mode, sha, source: given, keys, args, db = 0 }: ScriptRequest,
-    engine: ScriptEngine,
-  ): ScriptEffects {
+    engine: Pick<ScriptEngine, 'compile'>,
+  ): Opened | ScriptEffects {
     const cached = cachedScript(this.#target.database, sha);
     const source = given ?? cached?.source;
     if (source === undefined) return this.#effects(NO_SCRIPT);
@@ -93,11 +132,14 @@ export class ScriptRun implements ScriptHost {
         return this.#effects(`-${OUT_OF_MEMORY.message}\r\n`);
       return this.#effects(`$${sha.length}\r\n${sha}\r\n`, cached?.pinned ? null : [sha, source, true]);
     }
-    const reply = engine.run(script, this);
+    return { script, isCached: cached !== null };
+  }
+
+  #finish({ script: { sha, source }, isCached }: Opened, reply: string): ScriptEffects {
     if (this.#grownBytes > this.#allowance) throw new ScriptAborted(OUT_OF_MEMORY.message);
     // Caching is optional, so it never makes a script fail.
     const room = Math.min(this.#allowance - this.#grownBytes, this.#limits.entryBytes - reply.length);
-    return this.#effects(reply, cached === null && scriptBytes(source) <= room ? [sha, source, false] : null);
+    return this.#effects(reply, !isCached && scriptBytes(source) <= room ? [sha, source, false] : null);
   }
 
   run(step: KvStep): KvResult {
@@ -107,9 +149,13 @@ export class ScriptRun implements ScriptHost {
     if (bytes > 0 && this.isFull && this.#steps.every(({ op }) => op === 'publish')) return OUT_OF_MEMORY;
     const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
     if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
-    this.#limits.work -= elements;
-    if (dependsOnState) this.#charge(step, room);
-    if (this.#limits.work < 0) throw new ScriptAborted(TOO_MUCH_WORK.message);
+    const limits = this.#limits;
+    const isSummed = isWrite || !limits.isSlow;
+    let left = (isSummed ? limits.work : limits.readWork) - elements;
+    if (isWrite && limits.isSlow) left -= WRITE_WORK;
+    if (dependsOnState && left >= 0) left -= this.#stateWork(step, left, room);
+    if (/* mark: script-work-left */ left < 0) throw tooMuchWork(isSummed);
+    if (isSummed) limits.work = left;
     // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
     const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
     const result = this.#target.run(step);
@@ -128,30 +174,37 @@ export class ScriptRun implements ScriptHost {
       this.#target.run(step);
       this.#steps.push(step);
     } else this.#messages.push([kind, channel, payload]);
-    return this.#receiversOf(message);
+    return this.#surroundings.receiversOf(message);
+  }
+
+  microseconds(): number {
+    return this.#surroundings.microseconds() - 1_000 * this.machine.leadMs;
   }
 
   checkTime(): void {
     if (/* mark: script-has-time */ !this.#limits.isLate()) return;
-    throw new ScriptAborted(
-      `ERR the script was stopped and has no effect: it timed out after ${this.maxMs} ms, a quarter of the election timeout`,
+    const setting = this.#limits.isSlow ? 'script-time-limit (scriptTimeLimitMs)' : 'timing.electionMinMs';
+    throw new ScriptOverLimit(
+      'time',
+      `it timed out after ${this.maxMs} ms. Do less in one call, or raise ${setting}`,
     );
   }
 
-  #charge(step: KvStep, allowance: number): void {
+  /** Returns the work of a step that depends on the state, or infinity if that exceeds `work`. */
+  #stateWork(step: KvStep, work: number, allowance: number): number {
     const { database } = this.#target;
-    const limits = { work: this.#limits.work, allowance, spent: spentBytes(database), spare: 0 };
+    const limits = { work, allowance, spent: spentBytes(database), spare: 0 };
     const cost = this.#target.charge(new Budget(database, limits), step);
+    if (cost === TOO_MUCH_WORK) return Number.POSITIVE_INFINITY;
     if ('kind' in cost) throw new ScriptAborted(cost.message);
-    this.#limits.work -= cost.work;
+    return cost.work;
   }
 
   #reserveEntry(bytes: number): void {
     this.#limits.entryBytes -= bytes;
     if (/* mark: script-bytes-left */ this.#limits.entryBytes >= 0) return;
-    throw new ScriptAborted(
-      `ERR the script was stopped and has no effect: its writes and its reply exceed maxCommandBytes, ${this.#limits.maxCommandBytes}`,
-    );
+    const reason = `its writes and its reply exceed ${this.#limits.maxBytes} bytes`;
+    throw new ScriptOverLimit('size', `${reason}. Do less in one call, or raise limits.maxCommandBytes`);
   }
 
   #effects(reply: string, cache: ScriptEffects['cache'] = null): ScriptEffects {
@@ -170,4 +223,12 @@ export class ScriptRun implements ScriptHost {
       messages: /* mark: script-messages */ this.#messages,
     };
   }
+}
+
+function tooMuchWork(isSummed: boolean): ScriptOverLimit {
+  const reason = `${isSummed ? 'its commands are' : 'one of its reads is'} too large, and would block the nodes for too long`;
+  return new ScriptOverLimit(
+    'work',
+    `${reason}. Process fewer members in one call, or raise timing.electionMinMs`,
+  );
 }

@@ -1,4 +1,4 @@
-import { calendarTimeOf } from '@smalti/node/internal';
+import { calendarTimeOf, type KvService, timeOf } from '@smalti/node/internal';
 import { array, bulk, failure, integer, map, nil, type Protocol, set, simple, verbatim } from '../reply.ts';
 import { type Arguments, parsing, reject } from './arguments.ts';
 import { type Call, fitsArity, type RespCommand, word } from './command.ts';
@@ -74,7 +74,7 @@ export function serverCommands(table: () => Table): readonly RespCommand[] {
       arity: 1,
       flags: ['loading', 'stale', 'fast'],
       summary: 'Returns the time, in seconds and microseconds.',
-      run: ({ connection }) => time(calendarTimeOf(connection.service)),
+      run: ({ connection, script }) => time(script?.microseconds?.() ?? microsecondsOf(connection.service)),
     },
   ];
 }
@@ -86,8 +86,20 @@ function wait({ connection }: Call, args: Arguments): string {
   return integer(Math.floor(members.filter(({ role }) => role !== 'learner').length / 2));
 }
 
-function time(now: number): string {
-  return array([bulk(String(Math.floor(now / 1_000))), bulk(String((now % 1_000) * 1_000))]);
+/** The group time that each node has last returned, in microseconds. */
+const lastTimes = new WeakMap<KvService, number>();
+
+/** Returns the calendar time. Group time counts milliseconds, but clients use the microseconds of `TIME` as unique values. */
+function microsecondsOf(service: KvService): number {
+  const now = timeOf(service) * 1_000;
+  const last = lastTimes.get(service) ?? 0;
+  const unique = last >= now && last < now + 999 ? last + 1 : now;
+  lastTimes.set(service, unique);
+  return unique - service.machine.leadMs * 1_000;
+}
+
+function time(microseconds: number): string {
+  return array([bulk(String(Math.floor(microseconds / 1e6))), bulk(String(microseconds % 1e6))]);
 }
 
 function commandSubcommands(table: () => Table): (call: Call) => string | null {

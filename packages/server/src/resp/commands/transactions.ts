@@ -15,7 +15,7 @@ const GUARDS_SINCE = 4;
 const common = { keys: [0, 0, 0], group: 'transactions', inTransaction: 'now' } as const;
 const flags = ['noscript', 'loading', 'stale', 'fast'];
 
-/** The transaction commands. A transaction is one log entry. */
+/** The transaction commands. A transaction is one command of the state machine. */
 export const transactionCommands: readonly RespCommand[] = [
   {
     ...common,
@@ -38,7 +38,6 @@ export const transactionCommands: readonly RespCommand[] = [
     arity: 1,
     flags: ['noscript', 'loading', 'stale'],
     summary: 'Runs all queued commands atomically.',
-    differs: 'The whole transaction is one log entry.',
     run: execute,
   },
   {
@@ -83,7 +82,9 @@ export function queue(call: Call, command: RespCommand): string {
   const refusal = refuseQueueing(call, command);
   if (refusal !== null) return spoil(call, command.name, refusal);
   if (transaction.add(command, call.words)) return QUEUED;
-  return failure(`ERR the transaction exceeds maxCommandBytes (${server.maxCommandBytes}): split it`);
+  return failure(
+    `ERR the transaction exceeds ${server.maxTransactionBytes} bytes, a limit that follows from maxCommandBytes: split it`,
+  );
 }
 
 /** Aborts the open transaction because of an invalid command, and returns that command's reply. */
@@ -129,14 +130,31 @@ function execute(call: Call): string | null {
       return result.kind === 'value' ? nullArray(connection.protocol) : plain(result);
     });
   };
-  if (watched === null) return send([]);
+  const sendInTurn = (conditions: readonly KvCondition[]): string | null =>
+    bytes > connection.server.maxCommandBytes ? whenIdle(call, () => send(conditions)) : send(conditions);
+  if (watched === null) return sendInTurn([]);
   const { changed, guards } = watched;
   if (!changed && guards.length > 0 && connection.isServed) {
     sendUnlessChanged(call, watched, send);
     return null;
   }
   watched.release();
-  return changed ? nullArray(connection.protocol) : send(watched.conditions);
+  return changed ? nullArray(connection.protocol) : sendInTurn(watched.conditions);
+}
+
+/** Sends a large transaction once the connection's earlier commands are answered, because together they could exceed its handle's limit. */
+function whenIdle(call: Call, send: () => string | null): string | null {
+  const { connection } = call;
+  const { handle } = connection;
+  if (handle === null) return send();
+  call.weigh(ALL_BYTES);
+  const letGo = connection.retainHandle();
+  handle.ask(READ_BARRIER, (error) => {
+    const reply = error === null ? send() : errorReply(error);
+    letGo();
+    if (reply !== null) call.reply(reply);
+  });
+  return null;
 }
 
 /**

@@ -1,0 +1,97 @@
+import {
+  type ApplyContext,
+  type Entry,
+  EntryKind,
+  type Index,
+  payloadOf,
+  type SessionPreview,
+  type Term,
+} from '@smalti/core';
+import type { CommandPreparer, MachineFork, PreparationLimits } from '../api/preparer.ts';
+import { leadIn } from '../engine/calendar.ts';
+import type { ProposalPosition } from '../engine/io.ts';
+import { jumpIn } from '../engine/time-jumps.ts';
+import type { Driver } from '../group/driver.ts';
+import type { Applier } from '../machine/applier.ts';
+
+/** The maximum bytes of unapplied entries that are examined. If there are more, the leader waits until they are applied. */
+const MAX_TAIL_BYTES = 16 * 1024;
+
+/** The parts of a replica that a fork is made from. */
+export interface ForkedReplica {
+  readonly driver: Driver;
+  readonly applier: Applier;
+}
+
+/** A leader's copy of the state machine and the client sessions, as they will be at the end of its log. */
+export class LogEndFork {
+  /** What is computed on this fork is valid only at this position. */
+  readonly position: ProposalPosition;
+  readonly machine: MachineFork<unknown>;
+  readonly sessions: SessionPreview;
+  readonly #applier: Applier;
+  readonly #term: Term;
+  readonly #ticks: readonly Entry[];
+
+  /** Returns null while the log holds commands that are not applied, and during a leadership transfer. */
+  static open(
+    replica: ForkedReplica,
+    preparer: CommandPreparer<unknown>,
+    limits: PreparationLimits,
+  ): LogEndFork | null {
+    // Reserving the timestamp may append a tick.
+    const stamp = replica.driver.reserveStamp();
+    const ticks = stamp === null ? null : unappliedTicks(replica);
+    return stamp === null || ticks === null
+      ? null
+      : new LogEndFork(replica, preparer.fork(limits), stamp, ticks);
+  }
+
+  private constructor(
+    { driver, applier }: ForkedReplica,
+    machine: MachineFork<unknown>,
+    stamp: number,
+    ticks: readonly Entry[],
+  ) {
+    this.position = { after: driver.last.index, stamp };
+    this.machine = machine;
+    this.sessions = applier.sessions.preview(stamp);
+    this.#applier = applier;
+    this.#term = driver.term;
+    this.#ticks = ticks;
+  }
+
+  /** Applies the ticks at the end of the log. Call it once, before the first command. */
+  applyTicks(): void {
+    for (const tick of /* mark: unapplied-ticks */ this.#ticks) {
+      const payload = payloadOf(tick);
+      this.machine.tick(
+        this.#applier.contextOf(tick.index, tick),
+        jumpIn(payload),
+        leadIn(payload) ?? undefined,
+      );
+    }
+  }
+
+  /** Returns the context in which an entry of the next proposal will be applied. */
+  contextAt(index: Index): ApplyContext {
+    return this.#applier.contextOf(index, { term: this.#term, stamp: this.position.stamp });
+  }
+}
+
+/**
+ * Returns the tick entries after the applied index, or null if any other unapplied entry changes the state machine. Ticks are replayed
+ * on the fork rather than awaited, because a tick is nearly always in flight while keys expire.
+ */
+function unappliedTicks({ driver, applier }: ForkedReplica): readonly Entry[] | null {
+  const [applied, last] = [applier.at.index, driver.last.index];
+  if (applied === last) return [];
+  const tail = driver.recent((applied + 1) as Index, last, MAX_TAIL_BYTES);
+  if (tail === null || tail.at(-1)?.index !== last || tail.some(changesMachine)) return null;
+  return tail.filter(({ kind }) => kind === EntryKind.tick);
+}
+
+function changesMachine({ kind }: Entry): boolean {
+  const { command, version, skip, genesis } = EntryKind;
+  return kind === command || kind === version || kind === skip || kind === genesis;
+}

@@ -1,0 +1,56 @@
+import type { HandleCalls } from './handle-calls.ts';
+import type { Request } from './request.ts';
+
+/** The requests of a handle since it sent a command that may be slow. */
+interface Barrier {
+  readonly session: string;
+  /** The pending requests of that session. */
+  readonly ahead: Set<Request>;
+  /** The first request of another session, and all later ones. */
+  readonly held: Request[];
+}
+
+/**
+ * Keeps the commands of a handle in order across client sessions. While a slow command waits on the leader, other sessions overtake it and
+ * the rest of its session. So a handle's command in another session, or in none, is held until those have settled.
+ */
+export class SessionBarriers {
+  readonly #barriers = new Map<HandleCalls, Barrier>();
+  readonly #release: (requests: readonly Request[]) => void;
+
+  /** @param release receives the held requests that may now be sent. */
+  constructor(release: (requests: readonly Request[]) => void) {
+    this.#release = release;
+  }
+
+  /** Returns true if a new request must wait. */
+  holds(request: Request): boolean {
+    const { calls } = request;
+    if (calls === null || (this.#barriers.size === 0 && !request.unprepared)) return false;
+    const barrier = this.#barriers.get(calls);
+    if (barrier === undefined) {
+      if (request.unprepared)
+        this.#barriers.set(calls, { session: sessionOf(request), ahead: new Set([request]), held: [] });
+      return false;
+    }
+    const isHeld =
+      /* mark: other-session-waits */ barrier.held.length > 0 || barrier.session !== sessionOf(request);
+    if (isHeld) barrier.held.push(request);
+    else barrier.ahead.add(request);
+    return isHeld;
+  }
+
+  settled(request: Request): void {
+    const { calls } = request;
+    if (calls === null || this.#barriers.size === 0) return;
+    const barrier = this.#barriers.get(calls);
+    if (!barrier?.ahead.delete(request) || barrier.ahead.size > 0) return;
+    this.#barriers.delete(calls);
+    const released = barrier.held.filter((each) => each.state !== 'done' && !this.holds(each));
+    if (released.length > 0) this.#release(released);
+  }
+}
+
+function sessionOf({ kind }: Request): string {
+  return 'id' in kind ? kind.id.session : kind.type;
+}

@@ -1,0 +1,207 @@
+import {
+  decodeEnvelope,
+  type EntryDraft,
+  EntryKind,
+  encodeEnvelope,
+  type Index,
+  type SessionCommand,
+  type Term,
+  type Timer,
+} from '@smalti/core';
+import { DEFAULT_TIMEOUT_MS, LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
+import type { ProposalPosition } from '../engine/io.ts';
+import type { GroupContext } from '../group/context.ts';
+import type { Backlog } from './backlog.ts';
+import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
+import { type Parked, ParkedSessions } from './parked-sessions.ts';
+import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-round.ts';
+
+/**
+ * A slow command always takes this many entries, and is applied at the last. Its index is therefore known before it runs. Followers receive
+ * the entries in several messages, so they keep hearing from the leader on a slow link.
+ */
+const SPLIT_ENTRIES = 16;
+/** A slow command that has waited this long is refused, because it could no longer finish before its caller times out. */
+const MAX_WAIT_MS = DEFAULT_TIMEOUT_MS * 0.7;
+/** After a slow command, the next one waits for this share of its duration, and at least long enough for a due tick to be proposed. */
+const REST_SHARE = 1 / 4;
+const MIN_REST_MS = 30;
+/** The pause between two time slices, in milliseconds. */
+const SLICE_GAP_MS = 1;
+
+/** The parts of a group that slow commands use. */
+export interface SlowDeps extends RoundDeps, Pick<GroupContext, 'consensus'> {
+  readonly backlog: Pick<Backlog, 'proposed'>;
+}
+
+/** Returns a function that tells whether the commands that are queued now have all left their queues. */
+export type MarkQueues = () => () => boolean;
+
+/** The time during which the leader appends nothing but one slow command. */
+interface Hold {
+  readonly since: number;
+  /** Null until the earlier entries are applied. */
+  fork: LogEndFork | null;
+}
+
+/**
+ * Runs a leader's slow commands, one at a time and in time slices. Effects are valid only at the index and timestamp for which they were
+ * computed, so the leader holds its log meanwhile. The hold only avoids wasted work: the engine refuses effects if the log has moved.
+ *
+ * Between two slow commands, everything that was queued meanwhile is proposed, so that leases are renewed in time.
+ */
+export class SlowCommands {
+  readonly parked: ParkedSessions;
+  readonly rounds: PreparedRounds;
+  readonly #deps: SlowDeps;
+  #term = 0 as Term;
+  #hold: Hold | null = null;
+  #timer: Timer | null = null;
+  #isResting = false;
+  /** Returns true once the commands that waited for the last slow command have been proposed. */
+  #othersHaveGone = (): boolean => true;
+  #markQueues: MarkQueues = () => () => true;
+
+  constructor(deps: SlowDeps, rounds: PreparedRounds) {
+    this.#deps = deps;
+    this.rounds = rounds;
+    this.parked = new ParkedSessions(
+      () => deps.platform.clock.now(),
+      (payload) => rounds.mustSplit(payload),
+    );
+  }
+
+  /** True while nothing else may be proposed. */
+  get holdsLog(): boolean {
+    return this.#hold !== null;
+  }
+
+  /** True if no further envelope may be parked. Slow commands are then refused at once, until there is room again. */
+  get isFull(): boolean {
+    const { bytes, nextSlow } = this.parked;
+    return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
+  }
+
+  /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
+  turn(busy: boolean, markQueues: MarkQueues): void {
+    const { consensus, replica, platform } = this.#deps;
+    if (!consensus.leads || consensus.term !== this.#term) {
+      if (!this.parked.isEmpty || this.#timer !== null) this.close();
+      this.#term = consensus.term;
+    }
+    if (this.parked.isEmpty) return;
+    const next = this.parked.nextSlow;
+    if (next === undefined || replica === null || busy || this.#hold?.fork != null) return;
+    const isRefused = this.isFull || platform.clock.now() - next.since > MAX_WAIT_MS;
+    const mustWait = this.#isResting || !this.#othersHaveGone();
+    if (this.#hold === null && /* mark: slow-command-waits */ mustWait && !isRefused) return;
+    this.#markQueues = markQueues;
+    this.#hold ??= { since: platform.clock.now(), fork: null };
+    this.#begin(this.#hold, replica, next, isRefused);
+  }
+
+  /** Drops the slow commands, because this node no longer leads in their term. */
+  close(): void {
+    this.#hold?.fork?.machine.close();
+    this.#hold = null;
+    this.#timer?.cancel();
+    this.#timer = null;
+    this.#isResting = false;
+    this.parked.clear();
+  }
+
+  #begin(hold: Hold, replica: ForkedReplica, { payload }: Parked, isRefused: boolean): void {
+    const { preparer, limits } = this.rounds;
+    const envelope = decodeEnvelope(payload) as SessionCommand;
+    if (!preparer.wants(envelope.command) || replica.applier.stopped || replica.applier.paused) {
+      this.#append(replica, envelope);
+      return;
+    }
+    if (!preparer.isReady(() => this.#deps.wake())) return;
+    const maxMs = Math.max(preparer.slowCommands?.maxMs ?? 0, limits.maxMs);
+    const maxCommandBytes = LARGE_COMMAND_FACTOR * limits.maxCommandBytes;
+    // Without a fork, the applier or the end of a leadership transfer wakes the group.
+    const fork = LogEndFork.open(replica, preparer, {
+      ...limits,
+      maxCommandBytes,
+      maxMs: isRefused ? 0 : maxMs,
+    });
+    if (fork === null) return;
+    hold.fork = fork;
+    this.#slice(replica, fork, envelope, this.#prepare(fork, envelope, maxCommandBytes));
+  }
+
+  /** Returns the bytes of the command to log. A duplicate, and a command that cannot be prepared, stay as they are. */
+  *#prepare(fork: LogEndFork, envelope: SessionCommand, maxBytes: number): Generator<void, Uint8Array> {
+    const { commands } = this.#deps.options.machine;
+    const index = (fork.position.after + /* mark: split-index */ SPLIT_ENTRIES) as Index;
+    if (!fork.sessions.take(envelope, index)) return envelope.command;
+    try {
+      fork.applyTicks();
+      const run = fork.machine.prepareSlowly?.(commands.decode(envelope.command), fork.contextAt(index));
+      if (run === undefined) throw new TypeError('the fork has no prepareSlowly');
+      const prepared: unknown = yield* { [Symbol.iterator]: () => run };
+      return encodePrepared(commands, prepared, maxBytes);
+    } catch (error) {
+      this.#deps.note('warn', `could not prepare the command for entry ${index}: ${String(error)}`);
+      return envelope.command;
+    }
+  }
+
+  #slice(
+    replica: ForkedReplica,
+    fork: LogEndFork,
+    envelope: SessionCommand,
+    run: Generator<void, Uint8Array>,
+  ): void {
+    const { driver, applier } = replica;
+    // A change of members, or a repair of this replica, makes the fork useless. The command then starts over.
+    const isUseless = driver.last.index !== fork.position.after || applier.stopped || applier.paused;
+    if (!driver.leads || driver.term !== this.#term || /* mark: fork-is-useless */ isUseless) {
+      this.#release();
+      return;
+    }
+    const { done, value } = run.next();
+    if (done) this.#append(replica, { ...envelope, command: value }, fork.position);
+    else this.#after(SLICE_GAP_MS, () => this.#slice(replica, fork, envelope, run));
+  }
+
+  #append({ driver }: ForkedReplica, envelope: SessionCommand, position?: ProposalPosition): void {
+    const entries = driver.propose(split(envelope), undefined, position);
+    if (entries !== null) {
+      this.#deps.backlog.proposed(entries);
+      this.parked.removeSlow();
+    }
+    this.#release();
+  }
+
+  #release(): void {
+    const heldMs = this.#deps.platform.clock.now() - (this.#hold?.since ?? 0);
+    this.#hold?.fork?.machine.close();
+    this.#hold = null;
+    this.#othersHaveGone = this.#markQueues();
+    this.#isResting = true;
+    this.#after(Math.max(MIN_REST_MS, heldMs * REST_SHARE), () => {
+      this.#isResting = false;
+      this.#deps.wake();
+    });
+    this.#deps.wake();
+  }
+
+  #after(ms: number, work: () => void): void {
+    this.#timer?.cancel();
+    this.#timer = this.#deps.platform.clock.setTimer(ms, () => {
+      this.#timer = null;
+      work();
+    });
+  }
+}
+
+function split(envelope: SessionCommand): EntryDraft[] {
+  const size = Math.ceil(envelope.command.length / SPLIT_ENTRIES);
+  return Array.from({ length: SPLIT_ENTRIES }, (_, part) => {
+    const command = envelope.command.subarray(part * size, (part + 1) * size);
+    const payload = encodeEnvelope({ ...envelope, part, of: SPLIT_ENTRIES, isSplit: true, command });
+    return { kind: EntryKind.command, payload };
+  });
+}
