@@ -1,8 +1,28 @@
 import type { Heap } from './heap.ts';
 
+/** A rise of the heap beside the state is doubted if it exceeds this, and this share of the free memory. */
+const MIN_RISE_BYTES = 1024 * 1024;
+const MIN_RISE_SHARE = 1 / 8;
+/** A rise counts as lasting after this long, in milliseconds. No script may run that long. */
+const DOUBT_MS = 8_000;
+/** A rise is measured again after these times, in milliseconds, until it has gone. */
+const RECHECK_MS = [500, 3_000, 6_500, 20_000];
+
+/** A measurement that was much higher than the estimate. */
+interface Rise {
+  readonly at: number;
+  /** The heap beside the state before the rise. */
+  readonly overhead: number;
+  /** The rise has gone once the heap beside the state is at most this. */
+  readonly goneAt: number;
+}
+
 /**
  * Estimates the live heap. V8 knows the live size only after a full collection, which is rare. So the meter takes that last measurement,
  * and adds the amount by which the state machine's memory estimate has changed since then.
+ *
+ * A collection during a large script or transaction also counts its working memory, which is garbage a moment later. So the meter asks for
+ * further collections after a sudden rise, and has a second estimate that leaves the rise out until it has lasted.
  */
 export class HeapMeter {
   readonly #heap: Pick<Heap, 'used' | 'lasting'>;
@@ -10,6 +30,10 @@ export class HeapMeter {
   #needed: number;
   /** The size of the state at the last measurement. */
   #stateThen: number;
+  /** The recent rises that have not gone, oldest first. */
+  #rises: Rise[] = [];
+  /** The number of rechecks that were asked for since the last rise. */
+  #rechecks = 0;
 
   /** @param state provides an estimate of its own memory. */
   constructor(heap: Pick<Heap, 'used' | 'lasting'>, state: { readonly memory: number }) {
@@ -24,9 +48,32 @@ export class HeapMeter {
     return Math.max(0, this.#needed + this.#state.memory - this.#stateThen);
   }
 
-  /** Call this after a full collection, when everything that survived is live. */
-  collected(): void {
-    this.#is(this.#heap.lasting);
+  /** Like {@link needed}, without the rises that are too recent to count as lasting. */
+  settled(now: number): number {
+    const rise = this.#rises.find(({ at }) => now < at + DOUBT_MS);
+    return rise === undefined ? this.needed : Math.max(0, rise.overhead + this.#state.memory);
+  }
+
+  /** Call this after a full collection, when everything that survived is live. @param limit the limit of the heap, in bytes. */
+  collected(now: number, limit: number): void {
+    const { lasting } = this.#heap;
+    const margin = Math.max(MIN_RISE_BYTES, (limit - this.needed) * MIN_RISE_SHARE);
+    if (lasting > this.needed + margin) {
+      const overhead = this.needed - this.#state.memory;
+      this.#rises = this.#rises.filter(({ at }) => now < at + DOUBT_MS);
+      this.#rises.push({ at: now, overhead, goneAt: overhead + margin });
+      this.#rechecks = 0;
+    }
+    this.#is(lasting);
+  }
+
+  /** Call this periodically. Returns true if a collection should now show whether a rise has lasted. */
+  wantsRecheck(now: number): boolean {
+    const rise = this.#rises.at(-1);
+    const afterMs = RECHECK_MS[this.#rechecks];
+    if (rise === undefined || afterMs === undefined || now < rise.at + afterMs) return false;
+    this.#rechecks++;
+    return true;
   }
 
   /** Call this periodically: it caps the estimate at the heap that is actually in use. */
@@ -38,5 +85,6 @@ export class HeapMeter {
   #is(needed: number): void {
     this.#needed = needed;
     this.#stateThen = this.#state.memory;
+    this.#rises = this.#rises.filter(({ goneAt }) => needed - this.#stateThen > goneAt);
   }
 }

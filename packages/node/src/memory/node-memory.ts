@@ -80,7 +80,7 @@ export class NodeMemory implements KvMemory {
     this.#processMeter = new ProcessMeter(deps.heap, deps.state);
     this.#allowSpareHeap();
     this.#stopObserving = deps.heap.collected(() => {
-      this.#heapMeter.collected();
+      this.#heapMeter.collected(deps.clock.now(), this.#heapLimit);
       this.#report();
     });
     this.#timer = this.#scheduleTick();
@@ -180,9 +180,13 @@ export class NodeMemory implements KvMemory {
 
   /** Short strings, and those of more than a megabyte, are outside the heap, so the state has a limit of its own. */
   #uses(): readonly [heap: MemoryUse, state: MemoryUse, whole: MemoryUse] {
-    const { heap, state } = this.#deps;
+    const { clock, heap, state } = this.#deps;
     return [
-      useOf(this.#heapMeter.needed, this.#heapLimit),
+      // Exceeding V8's limit would crash the process, so only the configured limit can wait to see whether a rise lasts.
+      tightestOf([
+        useOf(this.#heapMeter.settled(clock.now()), this.#heapLimit),
+        useOf(this.#heapMeter.needed, heap.limit * SHARE),
+      ]),
       useOf(state.memory, Math.min(this.#limit ?? Number.MAX_SAFE_INTEGER, heap.machine * SHARE)),
       useOf(this.#processMeter.needed, heap.machine * PROCESS_SHARE),
     ];
@@ -203,6 +207,7 @@ export class NodeMemory implements KvMemory {
       this.#report();
       this.#noteGrowth();
       this.#collectIfFull();
+      if (this.#heapMeter.wantsRecheck(this.#deps.clock.now())) this.#deps.heap.collect();
       this.#timer = this.#scheduleTick();
     });
   }

@@ -73,7 +73,7 @@ function group(): KvGroup {
 beforeEach(() => {
   [now, reported, warned] = [0, [], []];
   asked.length = 0;
-  Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, resident: 0, allocated: 0 });
+  Object.assign(heap, { used: 100, lasting: 100, limit: 1_600, machine: 80_000, resident: 0, allocated: 0 });
   tightest = null;
   isOnline = true;
   Object.assign(state, { memory: 0, writtenBytes: 0, gainedBytes: 0 });
@@ -199,6 +199,50 @@ describe('the memory of a node', () => {
     now += 200;
     timer?.();
     expect(asked).toHaveLength(8);
+  });
+
+  describe('after a collection that finds much more than the state', () => {
+    const MIB = 2 ** 20;
+    const find = (mib: number): void => {
+      Object.assign(heap, { used: mib * MIB, lasting: mib * MIB });
+      looks();
+    };
+    const waitUntil = (end: number): void => {
+      for (; now <= end; now += 100) timer?.();
+    };
+
+    beforeEach(() => {
+      Object.assign(heap, { used: 20 * MIB, limit: 400 * MIB, machine: 4_000 * MIB });
+      memory = make(100 * MIB);
+      memory.serve(group());
+    });
+
+    it('does not count the working memory of a script that has ended', () => {
+      find(120);
+      expect([memory.full, memory.use.used]).toEqual([[], 20 * MIB]);
+      waitUntil(2_000);
+      find(22);
+      waitUntil(30_000);
+      expect([asked, memory.use.used]).toEqual([[500], 22 * MIB]);
+    });
+
+    it('counts a rise that lasts, and still doubts a further one', () => {
+      find(60);
+      waitUntil(7_000);
+      find(60);
+      state.memory = MIB;
+      expect([asked, memory.use.used]).toEqual([[500, 3_000, 6_500], 21 * MIB]);
+      find(150);
+      waitUntil(8_000);
+      expect([memory.full, memory.use.used]).toEqual([[], 61 * MIB]);
+      waitUntil(16_000);
+      expect(memory.full).toEqual(['n1']);
+    });
+
+    it('is full at once near the limit of V8', () => {
+      find(300);
+      expect(memory.full).toEqual(['n1']);
+    });
   });
 
   it('reports growth when it is applied, without waiting for the timer', async () => {

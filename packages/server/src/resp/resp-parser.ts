@@ -34,6 +34,7 @@ const KEEP_BYTES = 64 * 1024;
 
 /** An oversized request is read and discarded up to this size, so that its connection can stay open. */
 const MAX_PASSED_BYTES = 1024 * 1024 * 1024;
+const MAX_PASSED_ARGUMENTS = 64 * 1024 * 1024;
 
 const CR = 13;
 const LF = 10;
@@ -151,7 +152,8 @@ export class RespParser {
   #header(): string[] | null {
     const count = this.#number('too big mbulk count string');
     if (count === null) return null;
-    if (Number.isNaN(count) || count > this.limits.maxArguments) {
+    const most = this.limits === STRANGER_LIMITS ? this.limits.maxArguments : MAX_PASSED_ARGUMENTS;
+    if (Number.isNaN(count) || count > most) {
       throw new ProtocolError(`${this.#refusal(count)} multibulk length`);
     }
     // Redis skips arrays with a zero or negative length.
@@ -227,7 +229,10 @@ export class RespParser {
   }
 
   #beyondLimits(length: number): string | null {
-    const { maxBulkBytes, maxRequestBytes } = this.limits;
+    const { maxArguments, maxBulkBytes, maxRequestBytes } = this.limits;
+    const kept = this.#arguments.length;
+    if (kept > 0 && kept + this.#missing > maxArguments)
+      return `a request of more than ${maxArguments} arguments`;
     if (length > maxBulkBytes) {
       return `an argument of ${length} bytes is longer than maxCommandBytes, ${maxBulkBytes}`;
     }

@@ -73,7 +73,7 @@ describe('RespParser', () => {
     ['*abc\r\n', 'invalid multibulk length'],
     ['*\r\n', 'invalid multibulk length'],
     ['*01\r\n', 'invalid multibulk length'],
-    ['*101\r\n', 'invalid multibulk length'],
+    ['*99999999\r\n', 'invalid multibulk length'],
     ['*1\n$4\r\nPING\r\n', 'invalid multibulk length'],
     [`*${'1'.repeat(40)}`, 'too big mbulk count string'],
     ['*1\r\nPING\r\n', "expected '$', got 'P'"],
@@ -101,6 +101,7 @@ describe('RespParser', () => {
       ['SET', 'a'],
       'an argument of 1001 bytes is longer than maxCommandBytes, 1000',
     ],
+    [['DEL', ...Array<string>(100).fill('k')], ['DEL'], 'a request of more than 100 arguments'],
     [['x'.repeat(9_000), 'a'], [''], 'an argument of 9000 bytes is longer than maxCommandBytes, 1000'],
     [
       ['MGET', ...Array<string>(7).fill('x'.repeat(999))],
