@@ -105,6 +105,42 @@ describe('replies match those of Redis', needs('redisServer'), () => {
   it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(drawnCalls(seed, 1_000)));
 });
 
+describe('replies inside MULTI match those of Redis', needs('redisServer'), () => {
+  /** Scans need a leader that runs scripts, and the other commands control transactions or the connection themselves. */
+  const LEFT_OUT = /^(?:[HSZ]?SCAN|KEYS|RANDOMKEY|MULTI|EXEC|DISCARD|WATCH|RESET|QUIT)\b/i;
+
+  /** Returns the replies to each line and to its `EXEC`. The transaction's array is taken off, so that unordered replies can be sorted. */
+  async function queued(at: number, protocol: 2 | 3, lines: readonly string[]): Promise<string[]> {
+    const replies = await answers(
+      at,
+      protocol,
+      lines.flatMap((line) => ['MULTI', line, 'EXEC']),
+    );
+    return lines.map((line, index) => {
+      const items = withoutTimes(line, replies[3 * index + 2] ?? '').split(/\s/);
+      const isUnordered = (line.split(' ')[0] ?? '').toUpperCase() in UNORDERED;
+      return `${replies[3 * index + 1]} ${(isUnordered ? items.sort() : items).join(' ')}`;
+    });
+  }
+
+  it.each([2, 3] as const)('in RESP%i', async (protocol) => {
+    const types = [stringCalls, hashCalls, listCalls, setCalls, sortedSetCalls, bitCalls, streamCalls];
+    for (const calls of [
+      ...types,
+      databaseCalls,
+      sortCalls,
+      blockingCalls,
+      generalCalls,
+      edgeCalls,
+      commonCalls,
+      inspectionCalls,
+    ]) {
+      const lines = calls.filter((line) => !LEFT_OUT.test(line));
+      expect(await queued(port, protocol, lines)).toEqual(await queued(portOf(redis), protocol, lines));
+    }
+  });
+});
+
 /** What exists before `WATCH k`, and what another client does between `WATCH` and `EXEC`. */
 const WATCHED: readonly (readonly [before: string, between: string])[] = [
   ['PING', 'RPUSH k job;LPOP k'],

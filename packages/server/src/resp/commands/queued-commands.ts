@@ -4,16 +4,20 @@ import type { ConnectionState } from '../connection-state.ts';
 import { failure, isFailure, sharingArray } from '../reply.ts';
 import type { QueuedCommand } from '../transaction.ts';
 import { rendererOf } from './calls.ts';
-import type { Call, RespCommand } from './command.ts';
+import type { Call, Render, RespCommand } from './command.ts';
 import { endsWhenRefused } from './ends-when-refused.ts';
 import { refuseVersion } from './refuse-command.ts';
 import { readOnLeader, SCRIPTS_SINCE } from './scripts.ts';
 
 /** The errors of a subcommand that Redis reports when it is queued. */
 const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
+const DRY_RUN = { isDryRun: true } as const;
 
-/** Returns the reply to a queued command, or null if it passes the reply to `later`. */
-type Answer = (results: readonly KvResult[], later: (reply: string) => void) => string | null;
+/** A queued command that waits for the transaction to be applied. */
+interface Answer {
+  /** Returns the reply, or null if it passes the reply to `later`. */
+  answer(results: readonly KvResult[], later: (reply: string) => void): string | null;
+}
 
 /** The queued commands of a transaction, as steps for the log. */
 export interface Prepared {
@@ -37,11 +41,7 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   const isShort = command.flags.includes('write') && gateway.isFull;
   if (!isShort && !command.hasSubcommands) return null;
   const steps: KvStep[] = [];
-  const reply = command.run({
-    ...callOf(call.connection, call.words),
-    isDryRun: true,
-    collect: (step) => steps.push(step),
-  });
+  const reply = command.run(Object.assign(new StepCall(call.connection, call.words, steps), DRY_RUN));
   if (reply !== null && INVALID_SUBCOMMAND.test(reply)) return reply;
   const [step] = steps;
   if (!isShort || !(step === undefined ? command.flags.includes('denyoom') : needsMemory(step as KvCommand)))
@@ -78,7 +78,7 @@ function answerFrom(
     if (whole !== null) call.reply(whole);
   };
   for (let at = replies.length; at < answers.length; at++) {
-    const reply = answers[at]?.(results, later) ?? null;
+    const reply = answers[at]?.answer(results, later) ?? null;
     if (reply !== null) replies.push(reply);
     isWaiting = replies.length === at;
     if (isWaiting) return null;
@@ -94,42 +94,62 @@ function runsAfter({ command, words }: QueuedCommand): boolean {
 /** Adds a queued command to `steps` if it needs the state machine. */
 function prepare(connection: ConnectionState, queued: QueuedCommand, steps: KvStep[]): Answer {
   const { command, words } = queued;
-  const at = steps.length;
-  let answer: Answer = () => '';
-  const call: Call = {
-    ...callOf(connection, words),
-    collect(step, render) {
-      steps.push(step);
-      answer = (results) => {
-        const result = results[at];
-        invariant(result !== undefined, 'a transaction must have a result for each step');
-        return render(result, rendererOf(call)) ?? '';
-      };
-    },
+  if (runsAfter(queued) && command.inTransaction === 'after') return runLater(connection, queued);
+  const call = new StepCall(connection, words, steps);
+  const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
+  if (command.inTransaction === 'twice') return { answer: () => command.run(call) };
+  return reply === null ? call : { answer: () => reply };
+}
+
+function runLater(connection: ConnectionState, { command, words }: QueuedCommand): Answer {
+  return {
+    answer: (results, later) =>
+      command.run({
+        words,
+        connection,
+        followsEntry: results.length > 0,
+        weigh() {},
+        hold() {},
+        hangUp: () => connection.link.kill(true),
+        reply(reply) {
+          invariant(typeof reply === 'string', 'a command that is not a step does not stream its reply');
+          later(reply);
+        },
+      }),
   };
-  if (!runsAfter(queued)) {
-    const reply = command.inTransaction === 'script' ? readOnLeader(call) : command.run(call);
-    return reply === null ? answer : () => reply;
-  }
-  if (command.inTransaction === 'twice') {
-    command.run(call);
-    return () => command.run(call);
-  }
-  return (results, later) =>
-    command.run({
-      ...callOf(connection, words),
-      followsEntry: results.length > 0,
-      hangUp: () => connection.link.kill(true),
-      reply(reply) {
-        invariant(typeof reply === 'string', 'a command that is not a step does not stream its reply');
-        later(reply);
-      },
-    });
 }
 
-/** The methods can be no-ops, because `EXEC` sends all replies together. */
-function callOf(connection: ConnectionState, words: readonly string[]): Call {
-  return { words, connection, weigh: ignore, hold: ignore, reply: ignore, hangUp: ignore };
-}
+/** Collects the step of a queued command. It is a class because a transaction can have 100,000 of them, and closures take far more memory. */
+class StepCall implements Call, Answer {
+  readonly connection: ConnectionState;
+  readonly words: readonly string[];
+  readonly #steps: KvStep[];
+  #at = 0;
+  #render: Render | null = null;
 
-function ignore(): void {}
+  constructor(connection: ConnectionState, words: readonly string[], steps: KvStep[]) {
+    this.connection = connection;
+    this.words = words;
+    this.#steps = steps;
+  }
+
+  collect(step: KvStep, render: Render): void {
+    this.#at = this.#steps.push(step) - 1;
+    this.#render = render;
+  }
+
+  answer(results: readonly KvResult[]): string {
+    const result = results[this.#at];
+    invariant(
+      result !== undefined && this.#render !== null,
+      'a transaction must have a result for each step',
+    );
+    return this.#render(result, rendererOf(this)) ?? '';
+  }
+
+  // These methods can be no-ops, because `EXEC` sends all replies together.
+  weigh(): void {}
+  hold(): void {}
+  reply(): void {}
+  hangUp(): void {}
+}
