@@ -455,7 +455,7 @@ export const SETTINGS = {
     flag: 'script-time-limit',
     option: 'scriptTimeLimitMs',
     type: duration(4_000),
-    defaultText: '2000',
+    defaultText: '2000, or a quarter of electionMinMs if that is more',
     help: 'How long a Lua script may run while this node leads, such as 3s; at most 4s. All writes wait meanwhile.',
   },
   timing: {

@@ -30,8 +30,8 @@ export interface CommandPreparer<Command> {
 export interface SlowCommandOptions {
   /** The first machine version with slow commands. Every release that knows this version must be able to apply split commands. */
   readonly since: number;
-  /** The maximum duration of a slow command, in milliseconds. */
-  readonly maxMs: number;
+  /** The maximum duration of a slow command, in milliseconds. Default: 2,000, or a quarter of the minimum election timeout if that is more. */
+  readonly maxMs?: number | undefined;
 }
 
 /** The bounds on preparing one command. */

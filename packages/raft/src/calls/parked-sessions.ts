@@ -66,9 +66,11 @@ export class ParkedSessions {
         return this.#park(envelope.session, payload, round);
     }
     const prepared = this.#prepare(payload, round);
-    if (prepared !== 'slow') return prepared && { kind: EntryKind.command, payload: prepared };
+    if (prepared instanceof Uint8Array) return { kind: EntryKind.command, payload: prepared };
+    // More slow commands may follow, and finding each takes a round. Commands that need no round must not wait behind them.
+    if (prepared === null && /* mark: queue-waits-for-round */ !this.#state.slow.size) return null;
     const { session } = decodeEnvelope(payload) as { readonly session: SessionKey };
-    this.#changed().slow.add(session);
+    if (prepared === 'slow') this.#changed().slow.add(session);
     return this.#park(session, payload, round);
   }
 

@@ -21,8 +21,11 @@ import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-
  * the entries in several messages, so they keep hearing from the leader on a slow link.
  */
 const SPLIT_ENTRIES = 16;
-/** A slow command that has waited this long is refused, because it could no longer finish before its caller times out. */
-const MAX_WAIT_MS = DEFAULT_TIMEOUT_MS * 0.7;
+const DEFAULT_MAX_MS = 2_000;
+/** The time that a slow command needs besides waiting and running, mainly to commit. */
+const COMMIT_MS = 500;
+/** A slow command may always wait this long for its turn. */
+const MIN_WAIT_MS = 1_000;
 /** After a slow command, the next one waits for this share of its duration, and at least long enough for a due tick to be proposed. */
 const REST_SHARE = 1 / 4;
 const MIN_REST_MS = 30;
@@ -58,6 +61,8 @@ export class SlowCommands {
   #hold: Hold | null = null;
   #timer: Timer | null = null;
   #isResting = false;
+  /** True if the engine has refused the last slow command, as it does during a leadership transfer. */
+  #isBlocked = false;
   /** Returns true once the commands that waited for the last slow command have been proposed. */
   #othersHaveGone = (): boolean => true;
   #markQueues: MarkQueues = () => () => true;
@@ -82,6 +87,19 @@ export class SlowCommands {
     return bytes - (nextSlow?.payload.length ?? 0) >= this.#deps.limits.maxPendingBytes;
   }
 
+  get #maxMs(): number {
+    const { preparer, limits } = this.rounds;
+    return preparer.slowCommands?.maxMs ?? Math.max(DEFAULT_MAX_MS, limits.maxMs);
+  }
+
+  /**
+   * A slow command that has been parked for longer is refused, so that its caller gets a reply before the default timeout. The command may
+   * have been queued during one hold before it was parked, and needs another to run.
+   */
+  get #maxWaitMs(): number {
+    return Math.max(MIN_WAIT_MS, DEFAULT_TIMEOUT_MS - 2 * this.#maxMs - COMMIT_MS);
+  }
+
   /** Called at the end of each event loop turn, before anything is proposed. `busy` is true while a proposal must wait. */
   turn(busy: boolean, markQueues: MarkQueues): void {
     const { consensus, replica, platform } = this.#deps;
@@ -92,9 +110,10 @@ export class SlowCommands {
     if (this.parked.isEmpty) return;
     const next = this.parked.nextSlow;
     if (next === undefined || replica === null || busy || this.#hold?.fork != null) return;
-    const isRefused = this.isFull || platform.clock.now() - next.since > MAX_WAIT_MS;
+    const isRefused = this.isFull || platform.clock.now() - next.since > this.#maxWaitMs;
     const mustWait = this.#isResting || !this.#othersHaveGone();
-    if (this.#hold === null && /* mark: slow-command-waits */ mustWait && !isRefused) return;
+    if (this.#hold === null && /* mark: slow-command-waits */ mustWait && (!isRefused || this.#isBlocked))
+      return;
     this.#markQueues = markQueues;
     this.#hold ??= { since: platform.clock.now(), fork: null };
     this.#begin(this.#hold, replica, next, isRefused);
@@ -118,13 +137,12 @@ export class SlowCommands {
       return;
     }
     if (!preparer.isReady(() => this.#deps.wake())) return;
-    const maxMs = Math.max(preparer.slowCommands?.maxMs ?? 0, limits.maxMs);
     const maxCommandBytes = LARGE_COMMAND_FACTOR * limits.maxCommandBytes;
     // Without a fork, the applier or the end of a leadership transfer wakes the group.
     const fork = LogEndFork.open(replica, preparer, {
       ...limits,
       maxCommandBytes,
-      maxMs: isRefused ? 0 : maxMs,
+      maxMs: isRefused ? 0 : this.#maxMs,
     });
     if (fork === null) return;
     hold.fork = fork;
@@ -168,6 +186,7 @@ export class SlowCommands {
 
   #append({ driver }: ForkedReplica, envelope: SessionCommand, position?: ProposalPosition): void {
     const entries = driver.propose(split(envelope), undefined, position);
+    this.#isBlocked = entries === null;
     if (entries !== null) {
       this.#deps.backlog.proposed(entries);
       this.parked.removeSlow();

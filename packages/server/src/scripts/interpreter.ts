@@ -297,10 +297,11 @@ export class Interpreter {
         if (this.#isSliceOver?.()) this.#wasm.fuel.value = -1;
       },
       host_sha1hex: (result: number, start: number, length: number) => {
-        this.#wasm.fuel.value -= length;
         const hash = createHash('sha1').update(this.#memory.subarray(start, start + length));
         const hex = hash.digest('hex');
         this.#memory.write(hex, this.#allocateResult(result, hex.length), 'latin1');
+        // Charged last, because fuel that runs out during the allocation is refilled without a pause.
+        this.#wasm.fuel.value -= length;
       },
       host_redis_log: (level: number, start: number, length: number) =>
         this.#host.log(level, this.#memory.toString('utf8', start, start + length)),

@@ -45,7 +45,8 @@ export class LuaEngine implements ScriptEngine {
   constructor(logger: Logger, isSliceOver: (() => boolean) | null = null) {
     this.#logger = logger;
     this.#isSliceOver = isSliceOver;
-    this.#interpreter = new Interpreter(isSliceOver);
+    // The first script must not pay for starting the interpreter. A slow script has time for that.
+    this.#interpreter = isSliceOver === null ? new Interpreter() : null;
   }
 
   pausable(isSliceOver: () => boolean): PausableEngine {

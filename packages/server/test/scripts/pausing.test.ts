@@ -23,7 +23,9 @@ function requestOf(source: string): KvCommand {
 }
 
 function runSlowly(command: KvCommand, maxMs = 1e9) {
-  const run = preparer.fork({ maxCommandBytes: 2 ** 24, maxMs }).prepareSlowly(command, CONTEXT);
+  const run = preparer
+    .fork({ maxCommandBytes: 2 ** 24, maxMs, inlineMs: 80 })
+    .prepareSlowly(command, CONTEXT);
   for (let pauses = 0; ; pauses++) {
     const { done, value } = run.next();
     if (done) return { pauses, effects: value };
@@ -43,6 +45,7 @@ it.for([
   'local t = {} for i = 1, 5000 do t[i] = {i} end return #cmsgpack.unpack(cmsgpack.pack(cjson.decode(cjson.encode(t))))',
   'local function deep(n) if n == 0 then return work() end return select(2, pcall(deep, n - 1)) end return deep(90)',
   'work() return missing',
+  "local s = string.rep('x', 2e5) for i = 1, 50 do redis.sha1hex(s) end return 1",
 ])('pauses do not change the effects of: %s', (body) => {
   const command = requestOf(WORK + body);
   const { pauses, effects } = runSlowly(command);
@@ -63,6 +66,15 @@ it.for(['while true do pcall(work) end', "return string.rep('a', 5000):find('.-.
     });
   },
 );
+
+it('work that cannot pause is stopped long before the time limit', () => {
+  const { pauses, effects } = runSlowly(requestOf(`local a return a${' or a'.repeat(60_000)}`));
+  expect(effects).toMatchObject({
+    aborted: true,
+    reply: expect.stringContaining('blocked the leader for more than 240 ms'),
+  });
+  expect(pauses).toBe(0);
+});
 
 it('many short scripts make their transaction slow', () => {
   const steps = Array.from({ length: 20 }, () => requestOf("return redis.call('incr', 'n')") as KvStep);

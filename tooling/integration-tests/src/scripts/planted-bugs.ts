@@ -211,4 +211,11 @@ export const BUGS: readonly Bug[] = [
     symptom: /a renewal waited/,
     marks: { 'slow-command-waits': 'false' },
   },
+  {
+    id: 'renewal-behind-scripts',
+    what: 'A renewal waits until each script ahead of it has had a round',
+    run: scenario('a renewal overtakes scripts that have yet to be found slow'),
+    symptom: /a renewal waited/,
+    marks: { 'queue-waits-for-round': 'true' },
+  },
 ];

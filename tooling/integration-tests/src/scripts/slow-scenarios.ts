@@ -122,6 +122,17 @@ export const SLOW_SCENARIOS = {
     );
   },
 
+  'a renewal overtakes scripts that have yet to be found slow': async (cluster) => {
+    const { group } = cluster.sim.random.pick(cluster.running);
+    const scripts = Array.from({ length: 30 }, (_, at) =>
+      group.handle().execute(script(`large ${at}`, 'writes much')),
+    );
+    const { index } = (await group.execute({ op: 'incrby', key: 'renewal', delta: 1 })).at;
+    const indexes = (await Promise.all(scripts)).map(({ at }) => at.index);
+    const ahead = indexes.filter((each) => each < index).length;
+    check(ahead === 0, `a renewal waited for ${ahead} slow scripts`);
+  },
+
   'a lock with the default TTL outlasts a queue of endless scripts, and no election follows': async (
     cluster,
   ) => {
@@ -145,7 +156,7 @@ export const SLOW_SCENARIOS = {
         outcomes.add(
           await reply.then(
             ({ result }) => JSON.stringify(result),
-            () => '',
+            () => 'no reply',
           ),
         );
       }
@@ -164,6 +175,7 @@ export const SLOW_SCENARIOS = {
       /script-time-limit/.test(replies) && /TRYAGAIN/.test(replies),
       `the scripts got the replies ${replies}`,
     );
+    check(!outcomes.has('no reply'), 'a script timed out');
     check(group.status().term === term, 'an election took place');
   },
 } satisfies Record<string, Scenario>;

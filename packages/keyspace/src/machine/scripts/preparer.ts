@@ -5,7 +5,6 @@ import { type ForkLimits, ScriptFork } from './script-fork.ts';
 
 /** The machine version that added slow scripts and large transactions. */
 export const SLOW_SCRIPTS_SINCE = 5;
-const DEFAULT_TIME_LIMIT_MS = 2_000;
 
 /** The dependencies of a {@link ScriptPreparer}. */
 export interface ScriptPreparerDeps {
@@ -19,7 +18,7 @@ export interface ScriptPreparerDeps {
   now(): number;
   /** Returns the number of subscribers that a message would reach. Default: 0. */
   receiversOf?(message: ScriptMessage): number;
-  /** The time limit of a slow script, in milliseconds. Default: 2,000. */
+  /** The time limit of a slow script, in milliseconds. The group has a default. */
   readonly timeLimitMs?: number | undefined;
   /** Called when a command begins to run in time slices. */
   ranSlowly?(): void;
@@ -29,7 +28,7 @@ export interface ScriptPreparerDeps {
 
 /** The `preparer` of a key-value group: it runs scripts on the leader, so that the log holds each script's effects instead of the script. */
 export class ScriptPreparer {
-  readonly slowCommands?: { readonly since: number; readonly maxMs: number };
+  readonly slowCommands?: { readonly since: number; readonly maxMs?: number | undefined };
   /** The last group time that a script has read, in microseconds. */
   readonly #lastRead = { microseconds: 0 };
   readonly #deps: ScriptPreparerDeps;
@@ -40,7 +39,7 @@ export class ScriptPreparer {
 
   constructor(deps: ScriptPreparerDeps) {
     this.#deps = deps;
-    this.slowCommands = { since: SLOW_SCRIPTS_SINCE, maxMs: deps.timeLimitMs ?? DEFAULT_TIME_LIMIT_MS };
+    this.slowCommands = { since: SLOW_SCRIPTS_SINCE, maxMs: deps.timeLimitMs };
   }
 
   wants(command: Uint8Array): boolean {

@@ -7,11 +7,12 @@ import { ScriptAborted, type ScriptEngine, ScriptOverLimit } from './engine.ts';
 import type { ScriptEffects, ScriptRequest } from './operations.ts';
 import type { ScriptPreparerDeps } from './preparer.ts';
 import { type ScriptLimits, ScriptRun, type ScriptSurroundings } from './script-run.ts';
+import { TimeSlice } from './time-slice.ts';
 
 /** The limits of a script that did not come through a gateway. */
 const DEFAULT_LIMITS: KvLimits = { work: 400_000, allowance: 2 ** 48, spent: 0, spare: 0 };
-/** A slow script pauses after this many milliseconds. */
-const SLICE_MS = 10;
+/** A slow script that cannot pause is stopped after this many times `inlineMs`, which is about a quarter of the election timeout. */
+const MAX_SLICE_FACTOR = 3;
 const WAITED_TOO_LONG =
   'TRYAGAIN the script has no effect: it is slow, and has waited too long behind other slow scripts. Send fewer at a time';
 
@@ -98,15 +99,14 @@ export class ScriptFork {
   *prepareSlowly(command: KvCommand, context: ApplyContext): Generator<void, KvCommand> {
     if (this.#limits.maxMs === 0) return refusal(command, context, WAITED_TOO_LONG);
     const deps = this.#deps;
-    let sliceEndsAt = deps.now() + SLICE_MS;
-    const isSliceOver = (): boolean => deps.now() >= sliceEndsAt;
-    const slices = this.#slices(command, context, isSliceOver);
+    const slice = new TimeSlice(deps);
+    const slices = this.#slices(command, context, slice);
     deps.ranSlowly?.();
     try {
-      for (let slice = slices.next(); ; slice = slices.next()) {
-        if (slice.done) return slice.value;
+      for (let next = slices.next(); ; next = slices.next()) {
+        if (next.done) return next.value;
         yield;
-        sliceEndsAt = deps.now() + SLICE_MS;
+        slice.begin();
       }
     } catch (error) {
       return this.#aborted(command, context, error);
@@ -117,15 +117,16 @@ export class ScriptFork {
     this.machine.release();
   }
 
-  *#slices(
-    command: KvCommand,
-    context: ApplyContext,
-    isSliceOver: () => boolean,
-  ): Generator<void, KvCommand> {
-    const engine = this.#engine.pausable?.(isSliceOver);
+  *#slices(command: KvCommand, context: ApplyContext, slice: TimeSlice): Generator<void, KvCommand> {
+    const engine = this.#engine.pausable?.(() => slice.isOver);
     const { maxMs, inlineMs = maxMs } = this.#limits;
     // A large transaction is slow whatever its scripts do, so it can reach an engine that cannot pause.
-    const limits = this.#limitsOf(command, true, engine === undefined ? inlineMs : maxMs);
+    const given = this.#limitsOf(command, true, engine === undefined ? inlineMs : maxMs);
+    const isLate = (): boolean => {
+      slice.check(MAX_SLICE_FACTOR * inlineMs);
+      return given.isLate();
+    };
+    const limits = { ...given, isLate };
     const replaced = new Map<KvStep, ScriptEffects>();
     const scripts = this.machine.applyWithScripts(command, context);
     for (let next = scripts.next(); !next.done; ) {
@@ -137,7 +138,7 @@ export class ScriptFork {
           ? run.evaluate(request, this.#engine)
           : yield* run.evaluateInSlices(request, engine);
       replaced.set(request, effects);
-      if (isSliceOver()) yield;
+      if (slice.isOver) yield;
       next = scripts.next(effects);
       if (!next.done) run.checkTime();
     }

@@ -93,7 +93,7 @@ const lastTimes = new WeakMap<KvService, number>();
 function microsecondsOf(service: KvService): number {
   const now = timeOf(service) * 1_000;
   const last = lastTimes.get(service) ?? 0;
-  const unique = last >= now && last < now + 999 ? last + 1 : now;
+  const unique = last >= now && last < now + 1_000 ? Math.min(last + 1, now + 999) : now;
   lastTimes.set(service, unique);
   return unique - service.machine.leadMs * 1_000;
 }
