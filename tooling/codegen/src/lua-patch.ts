@@ -1,7 +1,7 @@
 /*
  * Makes the 32-bit Lua interpreter of lua-redis-wasm compute what Redis computes on x86-64. There, `long` and `size_t` have 64 bits, and a
  * cast of a double that is out of range gives the lowest integer, whereas WebAssembly gives the nearest one. Wrappers in Lua would slow
- * down every call of a library function, and change its error messages.
+ * down every call of a library function, and change its error messages. The patch also spares `redis.call` a check of its arguments in Lua.
  *
  * The indexes of functions and locals, and the addresses, belong to one build. To find them in another, read the output of `wasm2wat`
  * beside the C sources in deps/lua/src of Redis. packages/server/test/scripts/lua-libraries.test.ts compares the result with redis-server.
@@ -17,12 +17,19 @@ const [INT32_END, INT64_END, UINT64_END] = [2 ** 31, 2 ** 63, 2 ** 64];
 const RANDOM_STATE = 28672;
 /** The address at which `strtoul` leaves all 64 bits of its result. Emscripten does not use the first KiB of memory. */
 const WIDE_RESULT = 768;
+/** The digits of a command's integer argument end at this address. They take up to 17 bytes. */
+const DIGITS_END = 800;
+const [LUA_TNUMBER, LUA_TSTRING] = [3, 4];
 
 const names = {
   protect_globals_index: 27,
+  redis_call_common: 51,
   lua_type: 62,
   lua_tointeger: 68,
+  lua_tolstring: 70,
   lua_pushnumber: 75,
+  lua_pushlstring: 77,
+  lua_error: 101,
   luaL_checknumber: 251,
   luaL_checkinteger: 252,
   luaL_optinteger: 253,
@@ -118,6 +125,38 @@ const functions: Patch['functions'] = {
       local.get 5  local.get 5 local.get 6 i64.or  local.get 5 local.get 6 i64.and i64.eqz  select f64.convert_i64_s
       local.get 5 f64.convert_i64_u
       local.get 3 select`,
+  },
+  // (L, argument): returns 1 for a string, and for a safe integer other than -0.
+  isPlainArgument: {
+    params: ['i32', 'i32'],
+    result: 'i32',
+    locals: ['i32', 'f64'],
+    code: `
+      local.get 0 local.get 1 call $lua_type local.tee 2 i32.const ${LUA_TNUMBER} i32.eq if
+        local.get 0 local.get 1 call $luaL_checknumber local.tee 3 i64.reinterpret_f64
+        local.get 3 i64.trunc_sat_f64_s f64.convert_i64_s i64.reinterpret_f64 i64.eq
+        local.get 3 f64.abs f64.const ${2 ** 53} f64.lt  i32.and return
+      end
+      local.get 2 i32.const ${LUA_TSTRING} i32.eq`,
+  },
+  // (L, argument, address of the length): does what lua_tolstring does for a plain argument, without the slow printf.
+  argumentText: {
+    params: ['i32', 'i32', 'i32'],
+    result: 'i32',
+    locals: ['i32', 'f64', 'i64'],
+    code: `
+      local.get 0 local.get 1 call $lua_type i32.const ${LUA_TSTRING} i32.eq if
+        local.get 0 local.get 1 local.get 2 call $lua_tolstring return
+      end
+      local.get 0 local.get 1 call $luaL_checknumber local.tee 4 f64.abs i64.trunc_sat_f64_s local.set 5
+      i32.const ${DIGITS_END} local.set 3
+      loop
+        local.get 3 i32.const 1 i32.sub local.tee 3  local.get 5 i64.const 10 i64.rem_u i64.const 48 i64.add  i64.store8 0
+        local.get 5 i64.const 10 i64.div_u local.tee 5 i64.eqz i32.eqz br_if 0
+      end
+      local.get 4 f64.const 0 f64.lt if  local.get 3 i32.const 1 i32.sub local.tee 3 i64.const 45 i64.store8 0  end
+      local.get 2  i32.const ${DIGITS_END} local.get 3 i32.sub  i32.store 0
+      local.get 3`,
   },
 };
 
@@ -254,11 +293,34 @@ const serializers: Replacement[] = [
   },
 ];
 
+/** The module's `redis.pcall` returns nothing, and runs no command, unless all arguments are plain. The prelude then converts them. */
+const commandArguments: Replacement[] = [
+  {
+    in: ['redis_call_common'],
+    from: `call $lua_type i32.const ${LUA_TNUMBER} i32.sub i32.const 1 i32.gt_u`,
+    to: 'call $isPlainArgument i32.eqz',
+  },
+  { in: ['redis_call_common'], from: 'call $lua_tolstring', to: 'call $argumentText' },
+  {
+    in: ['redis_call_common'],
+    from: 'local.get 0 i32.const 4729 i32.const 27 call $lua_pushlstring local.get 0 call $lua_error',
+    to: 'i32.const 0',
+  },
+];
+
 /** Returns the patched module of lua-redis-wasm. */
 export function patchLua(binary: Uint8Array): Uint8Array {
   const build = createHash('sha256').update(binary).digest('hex');
   if (build !== PATCHED_BUILD)
     throw new Error(`lua-redis-wasm has changed to the build ${build}: adapt lua-patch.ts to it`);
-  const replacements = [integerArguments, baseLibrary, stringFormat, math, struct, serializers].flat();
+  const replacements = [
+    integerArguments,
+    baseLibrary,
+    stringFormat,
+    math,
+    struct,
+    serializers,
+    commandArguments,
+  ].flat();
   return patchWasm(binary, { names, functions, texts, replacements });
 }

@@ -15,7 +15,8 @@ const INSTRUCTIONS = new Map(
   i32.eq=46 i32.gt_s=4a i32.le_s=4c i32.ge_s=4e i64.eqz=50 f64.lt=63 f64.ge=66 i32.add=6a i32.sub=6b i32.shl=74 i64.add=7c i64.mul=7e
   i64.and=83 i64.or=84 i64.shl=86 i64.shr_u=88 f64.abs=99 f64.neg=9a f64.trunc=9d f64.sub=a1 i32.wrap_i64=a7
   i64.extend_i32_u=ad f64.convert_i32_s=b7 f64.convert_i32_u=b8 f64.convert_i64_s=b9 f64.convert_i64_u=ba i32.trunc_sat_f64_s=fc02
-  i32.trunc_sat_f64_u=fc03 i64.trunc_sat_f64_s=fc06`
+  i32.trunc_sat_f64_u=fc03 i64.trunc_sat_f64_s=fc06 i32.eqz=45 i32.gt_u=4b i64.eq=51 i32.and=71 i64.div_u=80 i64.rem_u=82
+  i64.reinterpret_f64=bd`
     .split(/\s+/)
     .map((row) => row.split('=') as [string, string]),
 );

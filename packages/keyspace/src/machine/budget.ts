@@ -41,9 +41,10 @@ export class Budget {
   /** The replies of earlier steps stay in memory until the last step has run. */
   #answerBytes = 0;
 
-  constructor(database: Database, { work, allowance, spent, spare }: KvLimits) {
+  /** @param database is null if `allowance` already leaves out what other commands have spent. */
+  constructor(database: Database | null, { work, allowance, spent, spare }: KvLimits) {
     this.#work = work;
-    this.#bytes = Math.max(0, allowance - spentSince(database, spent));
+    this.#bytes = Math.max(0, allowance - (database === null ? 0 : spentSince(database, spent)));
     this.#spare = spare;
   }
 

@@ -55,7 +55,8 @@ function addDemands(demands: Demands, step: KvStep): Demands {
   const operation = operationOf(step.op);
   const grows = canGrow(operation, step);
   const reserve = operation.reserve?.(step) ?? null;
-  let [size, elements] = [operation.copiedBytes?.(step) ?? 0, 0];
+  let size = operation.copiedBytes?.(step) ?? 0;
+  let elements = 0;
   for (const name in step) {
     const value: unknown = step[name as keyof KvStep];
     if (grows || reserve !== null) size += weigh(value);

@@ -7,6 +7,7 @@
  */
 export const PRELUDE = String.raw`
 local type, select, rawget, next, unpack, tostring, tonumber = type, select, rawget, next, unpack, tostring, tonumber
+local getmetatable = getmetatable
 local error, xpcall, rawpcall, collect = error, xpcall, pcall, collectgarbage
 local format, gsub, match, find, sub = string.format, string.gsub, string.match, string.find, string.sub
 local concat, modf = table.concat, math.modf
@@ -82,30 +83,36 @@ local function spread(args, first, last)
   return args[first], spread(args, first + 1, last)
 end
 
-local function command(...)
-  local args, count, converted = {...}, select('#', ...), false
+-- hostcall accepts strings and safe integers, and returns nothing if there is another argument.
+local function convertAndCall(...)
+  local args, count = {...}, select('#', ...)
   for i = 1, count do
     local arg = args[i]
     local kind = type(arg)
-    if kind == 'number' then
-      -- The division excludes -0, which Redis sends with its sign.
-      args[i] = 1 / arg > 0 and arg < EXACT and arg % 1 == 0 and decimal(arg) or format('%.17g', arg)
-      converted = true
-    elseif kind ~= 'string' then
-      return {err = 'ERR ' .. BAD_ARGUMENT}
+    if kind ~= 'string' and kind ~= 'number' then return {err = 'ERR ' .. BAD_ARGUMENT} end
+    -- printf is slow, so integers are left to hostcall. The division finds -0, which Redis sends with its sign.
+    if kind == 'number' and not (arg % 1 == 0 and -EXACT < arg and arg < EXACT and 1 / arg >= -1) then
+      args[i] = format('%.17g', arg)
     end
   end
-  local reply
-  if converted then reply = hostcall(spread(args, 1, count)) else reply = hostcall(...) end
+  return hostcall(spread(args, 1, count))
+end
+
+local function command(...)
+  local reply = hostcall(...)
+  if reply == nil then reply = convertAndCall(...) end
   if resp == 3 then return withNil(reply) end
   return reply
 end
 
 redis.pcall = command
 
+-- This repeats command, because passing the arguments on would cost as much as a short command.
 function redis.call(...)
-  local reply = command(...)
+  local reply = hostcall(...)
+  if reply == nil then reply = convertAndCall(...) end
   if type(reply) == 'table' and reply.err then error(reply) end
+  if resp == 3 then return withNil(reply) end
   return reply
 end
 
@@ -212,7 +219,22 @@ local function field(value, name, kind)
   return found and type(found) == kind and found
 end
 
-local function encode(value, depth)
+local encode
+
+-- This is a hot path, so a string needs no call of encode.
+local function encodeArray(value, isPlain, depth)
+  local parts, count = {}, 0
+  while true do
+    local item
+    if isPlain then item = value[count + 1] else item = rawget(value, count + 1) end
+    if item == nil then return '*' .. decimal(count) .. '\r\n' .. concat(parts) end
+    count = count + 1
+    local length = type(item) == 'string' and SMALL_DECIMALS[#item]
+    parts[count] = length and '$' .. length .. '\r\n' .. item .. '\r\n' or encode(item, depth + 1)
+  end
+end
+
+function encode(value, depth)
   local kind = type(value)
   if kind == 'string' then return '$' .. decimal(#value) .. '\r\n' .. value .. '\r\n' end
   if kind == 'number' then return ':' .. decimal(value) .. '\r\n' end
@@ -222,6 +244,11 @@ local function encode(value, depth)
   end
   if kind ~= 'table' then return '_\r\n' end
   if depth > MAX_DEPTH then return '-ERR reached lua stack limit\r\n' end
+  -- Without a metatable, fields can be read without calls of rawget.
+  local isPlain = getmetatable(value) == nil
+  if isPlain and not (value.err or value.ok or value.double or value.big_number or value.verbatim_string or value.map or value.set) then
+    return encodeArray(value, true, depth)
+  end
   if field(value, 'err', 'string') then return '-' .. oneLine(match(value.err, '^[^%z]*[^%z\r\n]') or '') .. '\r\n' end
   if field(value, 'ok', 'string') then return '+' .. oneLine(value.ok) .. '\r\n' end
   if field(value, 'double', 'number') then return format(',%.17g\r\n', value.double) end
@@ -232,18 +259,12 @@ local function encode(value, depth)
     return format('=%d\r\n', #verbatim.string + 4) .. extension .. ':' .. verbatim.string .. '\r\n'
   end
   local map, set, parts, count = field(value, 'map', 'table'), field(value, 'set', 'table'), {}, 0
-  if map or set then
-    for key, item in next, map or set do
-      count = count + 1
-      parts[count] = encode(key, depth + 1) .. (map and encode(item, depth + 1) or '')
-    end
-  else
-    while rawget(value, count + 1) ~= nil do
-      count = count + 1
-      parts[count] = encode(value[count], depth + 1)
-    end
+  if not (map or set) then return encodeArray(value, isPlain, depth) end
+  for key, item in next, map or set do
+    count = count + 1
+    parts[count] = encode(key, depth + 1) .. (map and encode(item, depth + 1) or '')
   end
-  return (map and '%' or set and '~' or '*') .. decimal(count) .. '\r\n' .. concat(parts)
+  return (map and '%' or '~') .. decimal(count) .. '\r\n' .. concat(parts)
 end
 
 -- Entry points

@@ -29,6 +29,19 @@ const KEYLESS_COMMANDS: ReadonlySet<string> = new Set([
   'spublish',
 ]);
 
+/** The commands that scripts may call, by their names in lower and in upper case. Only other spellings need converting. */
+const ALLOWED: ReadonlyMap<string, RespCommand> = new Map(
+  [...TABLE]
+    .filter(([, command]) => isAllowed(command))
+    .flatMap(
+      ([name, command]) =>
+        [
+          [name, command],
+          [name.toUpperCase(), command],
+        ] as const,
+    ),
+);
+
 /** The part of a connection that the commands of a script use. */
 type ScriptConnection = Pick<ConnectionState, 'protocol' | 'db'> & {
   readonly transaction: { readonly open: false };
@@ -66,19 +79,20 @@ export class ScriptClient {
   /** Returns the reply to a command. @throws ScriptAborted */
   call(words: readonly string[]): string {
     if (++this.#calls > UNTIMED_CALLS) this.#host.checkTime();
-    const [name] = words;
+    const name = words[0];
     if (name === undefined)
       return failure('ERR Please specify at least one argument for this redis lib call');
-    const command = TABLE.get(name.toLowerCase());
+    const allowed = ALLOWED.get(name);
+    const command = allowed ?? TABLE.get(name.toLowerCase());
     if (command === undefined)
       return failure(unsupportedCommand(name) ?? 'ERR Unknown Redis command called from script');
     const { arity, flags } = command;
     if (!fitsArity(arity, words))
       return failure('ERR Wrong number of args calling Redis command from script');
-    if (!isAllowed(command)) return NOT_ALLOWED;
+    if (allowed === undefined && !isAllowed(command)) return NOT_ALLOWED;
     if (this.#readOnly && (flags.includes('write') || flags.includes('may_replicate')))
       return failure('ERR Write commands are not allowed from read-only scripts.');
-    if (flags.includes('blocking') && asksToBlock(words))
+    if (command.group === 'stream' && flags.includes('blocking') && asksToBlock(words))
       return failure(`ERR ${command.name} command is not allowed with BLOCK option from scripts`);
     return this.#run(command, words);
   }
@@ -90,9 +104,9 @@ export class ScriptClient {
       words,
       connection: this.#connection as unknown as ConnectionState,
       script: host,
-      weigh() {},
-      hold() {},
-      hangUp() {},
+      weigh: ignore,
+      hold: ignore,
+      hangUp: ignore,
       reply: (reply) => {
         later = this.#whole(reply);
       },
@@ -119,6 +133,8 @@ export class ScriptClient {
     }
   }
 }
+
+function ignore(): void {}
 
 /** Returns true for a stream read with the option BLOCK. The names of a group and a consumer are not options. */
 function asksToBlock(words: readonly string[]): boolean {

@@ -35,6 +35,8 @@ const conversions = scripts(String.raw`
   return {verbatim_string = {format = 'txt', string = 'a\r\nb'}}
   return {print = 1, function() end, coroutine.create(function() end)}
   return setmetatable({}, {__index = function() error('no') end})
+  return setmetatable({'a', {err = false, ok = 1, 'b'}}, {__index = {[3] = 'c', err = 'hidden'}, __metatable = false})
+  return {string.rep('x', 1024), string.rep('y', 1025), '', false, 'after'}
   redis.setresp(3) return {true, false}
   return true
   return false
@@ -68,6 +70,9 @@ const commands = [
   ...scripts(`
     redis.call('rpush', 'numbers', 0, -1, 0.1, 1e15, 7000000000000001, 1e20, 2^31, 1/0) return redis.call('lrange', 'numbers', 0, -1)
     local zero = 0 redis.call('rpush', 'wide', zero, -zero, 1024, 1025, 2^31 + 0.5, 3e9 + 7, 9007198999999999, 2^53 - 1, 2^53, -2^40) return redis.call('lrange', 'wide', 0, -1)
+    local zero, texts = 0, {} for i, n in ipairs({0, -zero, 9, 10, -1, -10, 0.5, -2^31, 2^32, 2^53 - 1, 1 - 2^53, 2^53, -2^53, 1e17, 2^63, -2^63, 1/0, -1/0}) do texts[i] = {redis.call('echo', n), redis.pcall('EcHo', n)} end return texts
+    redis.call('RPUSH', 'mixed', 12345678901234, 'a', -7, 0.25, 0, -1, 3) return redis.call('lrange', 'mixed', 0, -1)
+    return {redis.pcall('rpush', 'refused', 1, 0.5, true), redis.pcall('rpush', 'refused', 'a', nil), redis.call('exists', 'refused')}
     return {1024, 1025, 2^31 + 0.5, 3e9 + 7, 9007198999999999, 2^53, -2^40}
     local sums = {} for i, by in ipairs({'-1', '-4294967297', '999999999999999', '-9007199254740993'}) do sums[i] = redis.call('incrby', 'sum' .. i, by) end return sums
     local texts = {} for i, size in ipairs({0, 12, 13, 32, 33, 1025}) do texts[i] = redis.call('echo', string.rep('\\r\\n\\255', size):sub(1, size)) end return texts

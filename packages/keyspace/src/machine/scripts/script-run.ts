@@ -1,6 +1,6 @@
 import type { Cost } from '../../operation/cost.ts';
 import type { Database } from '../../operation/database.ts';
-import { spentBytes, spentSince } from '../../operation/ledger.ts';
+import { spentSince } from '../../operation/ledger.ts';
 import type { KvError, KvResult } from '../../operation/result.ts';
 import { LOGGED_MESSAGES_SINCE } from '../../types/keys/publish.ts';
 import { Budget, type KvLimits, OUT_OF_MEMORY, TOO_MUCH_WORK } from '../budget.ts';
@@ -192,9 +192,7 @@ export class ScriptRun implements ScriptHost {
 
   /** Returns the work of a step that depends on the state, or infinity if that exceeds `work`. */
   #stateWork(step: KvStep, work: number, allowance: number): number {
-    const { database } = this.#target;
-    const limits = { work, allowance, spent: spentBytes(database), spare: 0 };
-    const cost = this.#target.charge(new Budget(database, limits), step);
+    const cost = this.#target.charge(new Budget(null, { work, allowance, spent: 0, spare: 0 }), step);
     if (cost === TOO_MUCH_WORK) return Number.POSITIVE_INFINITY;
     if ('kind' in cost) throw new ScriptAborted(cost.message);
     return cost.work;
