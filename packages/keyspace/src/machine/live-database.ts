@@ -19,6 +19,8 @@ export class LiveDatabases {
   readonly system: LiveDatabase;
   /** Set while the keyspace notifications of a step are recorded. */
   onWrite: ((db: number, key: string) => void) | null = null;
+  /** Counts the writes of keys. The count is local, so only differences mean something. */
+  writes = 0;
   readonly #numbered: LiveDatabase[] = [];
 
   constructor(databases: Databases, turn: Turn) {
@@ -212,6 +214,7 @@ export class LiveDatabase implements Database {
 
   /** Called when a command writes a key. Invalidates the key's local watches and its replicated guard. */
   #written(key: string): void {
+    this.#all.writes++;
     if (this.#watches === null) return;
     this.#watches.written(key);
     this.#all.onWrite?.(this.number, key);

@@ -324,14 +324,20 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
 
   /**
    * Runs a step of a script. Both the leader's fork and the replicas use this method, and each step gets a fresh budget. So a write that
-   * succeeded on the fork has the same effect when it is replayed. Reads and failed writes are not logged, so they must not remove
-   * expired keys.
+   * succeeded on the fork has the same effect when it is replayed. Reads, failed writes and no-ops are not logged, so they must not
+   * remove expired keys.
+   *
+   * @param log is given on the fork, and receives the step if replicas must replay it.
    */
-  #runForScript(step: KvStep): KvResult {
+  #runForScript(step: KvStep, log?: KvStep[]): KvResult {
     const operation = operationOf(step.op);
+    const { writes } = this.#live;
     const result = this.#turn.apart(() => this.#execute(operation, step));
-    if (result.kind !== 'error' && !isQueryNumber(operation.number))
-      this.#moveTo(this.time, REMOVED_BY_COMMAND);
+    if (result.kind === 'error' || isQueryNumber(operation.number)) return result;
+    // Replicas treat a no-op like any write, because an earlier release logs it and has removed expired keys after it.
+    if (log !== undefined && operation.mayBeNoOp && writes === this.#live.writes) return result;
+    log?.push(step);
+    this.#moveTo(this.time, REMOVED_BY_COMMAND);
     return result;
   }
 
@@ -344,7 +350,7 @@ export class KvMachine implements SnapshotStateMachine<KvCommand, KvQuery, KvRes
     return {
       machine: this,
       database: this.#database,
-      run: (step) => this.#runForScript(step),
+      run: (step, log) => this.#runForScript(step, log),
       charge: (budget, step) => this.#charge(budget, step),
     };
   }

@@ -132,6 +132,7 @@ const BLANK_ROW: Record<keyof AnyOperation | 'client', undefined> = {
   lighter: undefined,
   priority: undefined,
   step: undefined,
+  mayBeNoOp: undefined,
   fields: undefined,
   codec: undefined,
   fallback: undefined,

@@ -97,6 +97,11 @@ export interface Operation<Op extends string, F extends Fields> {
   priority?(operation: ValuesOf<F>): Priority;
   /** False if the operation cannot be a step of a transaction. */
   readonly step?: false;
+  /**
+   * Set if the command often changes nothing, and a script's effects may then leave it out. The command must write only through
+   * `Database.change`, and must have no events unless it has written a key.
+   */
+  readonly mayBeNoOp?: true;
   readonly fields: F;
   /** Replaces the field-by-field encoding, for an operation that packs its fields differently. See {@link packedCodec}. */
   readonly codec?: OperationCodec<ValuesOf<F>, NoInfer<Op>> & {

@@ -186,6 +186,12 @@ const PROPERTIES: Readonly<Record<string, (step: Step) => void>> = {
     )
       return;
     const { effects, seen, state } = runAsScript(fork(), command as KvStep, context as ApplyContext);
+    if (result?.kind !== 'error' && effects.op === 'effects' && effects.steps.length === 0)
+      assert.deepEqual(
+        signalsOf(fork(), command, context),
+        [],
+        'a no-op has no events, and leaves watches intact',
+      );
     assert.deepEqual(seen, result);
     const replica = before.restore();
     replica.apply(effects, context);
@@ -377,6 +383,18 @@ function replay(
     else copy.set(member ?? '', latin1Of(DATA_TYPES[type].encode('', '', item).value, 0));
   }
   return copy;
+}
+
+/** Applies the command, and returns its keyspace events, and `watch` if it invalidates a watch of its keys. */
+function signalsOf(machine: KvMachine, command: KvCommand, context: Entry['context']): string[] {
+  machine.tick(context);
+  const signals: string[] = [];
+  machine.notifyTo({ defaultFlags: 'KAn', publish: (...event) => signals.push(event.join(' ')), lost() {} });
+  const touches = touchesOf({ ...command, db: 0 } as KvCommand);
+  const watch = machine.watch();
+  for (const [, key] of touches === 'all' ? [] : touches) watch.add(key, (command as KvStep).db);
+  machine.apply(command, context);
+  return watch.changed ? [...signals, 'watch'] : signals;
 }
 
 /** Runs a script that issues one step on a leader. Returns the logged effects, the step's result and the state of the leader's fork. */

@@ -32,8 +32,8 @@ const WRITE_WORK = 4;
 export interface ScriptTarget {
   readonly machine: KvMachine;
   readonly database: Database;
-  /** Runs a step in the way that replicas replay it. */
-  run(step: KvStep): KvResult;
+  /** Runs a step in the way that replicas replay it. @param log receives the step, unless it is a read, fails, or is a no-op. */
+  run(step: KvStep, log?: KvStep[]): KvResult;
   charge(budget: Budget, step: KvStep): Cost | KvError;
 }
 
@@ -80,6 +80,8 @@ export class ScriptRun implements ScriptHost {
   readonly #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
+  /** True once a write has succeeded. As in Redis, a write that changed nothing counts. */
+  #hasWritten = false;
 
   constructor(target: ScriptTarget, limits: ScriptLimits, surroundings: ScriptSurroundings) {
     this.#surroundings = surroundings;
@@ -146,7 +148,7 @@ export class ScriptRun implements ScriptHost {
     const isWrite = !isQueryNumber(operationOf(step.op).number);
     const { bytes, elements, dependsOnState } = demandsOf(step as Parameters<typeof demandsOf>[0]);
     // As in Redis, a script gets a catchable out-of-memory error only if it has not written yet.
-    if (bytes > 0 && this.isFull && this.#steps.every(({ op }) => op === 'publish')) return OUT_OF_MEMORY;
+    if (bytes > 0 && this.isFull && !this.#hasWritten) return OUT_OF_MEMORY;
     const room = this.#allowance + this.#limits.spare - this.#grownBytes - bytes;
     if (room < 0) throw new ScriptAborted(OUT_OF_MEMORY.message);
     const limits = this.#limits;
@@ -158,11 +160,10 @@ export class ScriptRun implements ScriptHost {
     if (isSummed) limits.work = left;
     // Computing the encoded size also validates the step before it runs, so that the fork never holds a write that cannot be logged.
     const encoded = isWrite ? operationBytes(step) + LENGTH_BYTES : 0;
-    const result = this.#target.run(step);
-    if (isWrite && result.kind !== 'error') {
-      this.#reserveEntry(encoded);
-      this.#steps.push(step);
-    }
+    const logged = this.#steps.length;
+    const result = this.#target.run(step, this.#steps);
+    if (this.#steps.length > logged) this.#reserveEntry(encoded);
+    this.#hasWritten ||= isWrite && result.kind !== 'error';
     return result;
   }
 

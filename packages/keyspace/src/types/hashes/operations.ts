@@ -91,6 +91,7 @@ const hdel = defineCommand({
   touches: writesKey,
   batches: true,
   client: { hashFields: 'fields' },
+  mayBeNoOp: true,
   fields: { key: text, fields: list(text) },
   events: emitsOnKey('h', 'hdel'),
   run(database, { key, fields }) {

@@ -56,6 +56,7 @@ const pop = defineCommand({
   since: 3,
   touches: writesKeys,
   batches: false,
+  mayBeNoOp: true,
   fields: { keys: list(text), side, count: optional(natural) },
   events({ keys, side }, at) {
     for (const key of new Set(keys)) emitChange(at(key), 'l', `${side[0]}pop`);
@@ -135,6 +136,7 @@ const lrem = defineCommand({
   since: 3,
   touches: writesKey,
   batches: false,
+  mayBeNoOp: true,
   fields: { key: text, count: integer, value: text },
   events: emitsOnKey('l', 'lrem'),
   cost: (database, { key, count, value }, maxWork) =>
@@ -194,6 +196,7 @@ const lmove = defineCommand({
   touches: movesKey,
   grows: true,
   batches: false,
+  mayBeNoOp: true,
   fields: { key: text, to: text, from: side, side },
   events({ key, to, from, side }, at) {
     emitChange(at(to), 'l', `${side[0]}push`);

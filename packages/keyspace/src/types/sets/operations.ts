@@ -29,6 +29,7 @@ const sadd = defineCommand({
   touches: writesKey,
   grows: true,
   batches: true,
+  mayBeNoOp: true,
   fields: { key: text, members: list(text) },
   events: emitsOnKey('s', 'sadd'),
   run(database, { key, members }) {
@@ -46,6 +47,7 @@ const srem = defineCommand({
   since: 3,
   touches: writesKey,
   batches: true,
+  mayBeNoOp: true,
   fields: { key: text, members: list(text) },
   events: emitsOnKey('s', 'srem'),
   run(database, { key, members }) {

@@ -65,6 +65,7 @@ const zadd = defineCommand({
   touches: writesKey,
   grows: true,
   batches: true,
+  mayBeNoOp: true,
   fields: {
     key: text,
     when,
@@ -121,6 +122,7 @@ const zrem = defineCommand({
   since: 3,
   touches: writesKey,
   batches: true,
+  mayBeNoOp: true,
   fields: { key: text, members: list(text) },
   events: emitsOnKey('z', 'zrem'),
   run(database, { key, members }) {
@@ -137,6 +139,7 @@ const zremrange = defineCommand({
   since: 3,
   touches: writesKey,
   batches: false,
+  mayBeNoOp: true,
   fields: { key: text, range },
   events: ({ key, range }, at) => emitChange(at(key), 'z', `zremrangeby${range.by}`),
   cost: (database, { key, range }) =>
@@ -167,6 +170,7 @@ const zpop = defineCommand({
   since: 3,
   touches: writesKeys,
   batches: false,
+  mayBeNoOp: true,
   fields: { keys: list(text), side: oneOf(['min', 'max']), count: natural },
   events({ keys, side }, at) {
     for (const key of new Set(keys)) emitChange(at(key), 'z', `zpop${side}`);

@@ -106,6 +106,7 @@ const xtrim = defineCommand({
   since: 4,
   touches: writesKey,
   batches: false,
+  mayBeNoOp: true,
   fields: { key: text, trim },
   events: emitsOnKey('t', 'xtrim'),
   cost: (database, { key, trim }) => trimCost(database, key, trim),
