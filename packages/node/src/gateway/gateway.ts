@@ -197,6 +197,11 @@ export class Gateway<Command = KvCommand> {
     return machine.workOf(operation as KvCommand, limits);
   }
 
+  /** The largest number of keys, members and steps that one command may have. */
+  get maxElements(): number {
+    return Math.floor(this.#maxWork / ELEMENT_WORK);
+  }
+
   /** True if no caller may grow the state, except by drawing on the reserve. */
   get isFull(): boolean {
     return this.#freeBytes(false) === 0;

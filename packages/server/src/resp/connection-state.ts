@@ -231,6 +231,8 @@ export interface ServerFacts {
   readonly maxCommandBytes: number;
   /** The maximum size of the commands between `MULTI` and `EXEC`. */
   readonly maxTransactionBytes: number;
+  /** The memory that all connections may hold together, in bytes. */
+  readonly maxClientBytes: number;
   /** The state machine version that is active on this node. */
   readonly machineVersion: number;
   readonly gateway: Gateway;

@@ -128,6 +128,10 @@ export class RespServer implements ServerFacts {
     return this.#limits.maxBulkBytes;
   }
 
+  get maxClientBytes(): number {
+    return this.#limits.maxClientBytes;
+  }
+
   get maxTransactionBytes(): number {
     const { maxCommandBytes } = this;
     return this.machineVersion < SLOW_SCRIPTS_SINCE

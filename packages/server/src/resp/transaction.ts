@@ -106,8 +106,11 @@ export class Transaction {
     return !this.#spoiled;
   }
 
+  /** Makes `EXEC` abort, and frees what the transaction holds. */
   spoil(): void {
     this.#spoiled = true;
     this.#queue = [];
+    this.takeWatch()?.release();
+    [this.#bytes, this.#words] = [0, 0];
   }
 }

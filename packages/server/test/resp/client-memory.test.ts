@@ -66,4 +66,11 @@ describe('a server with little memory for its clients', () => {
     quiet.send('EXEC\r\nQUIT\r\n');
     expect(await quiet.rest()).toMatch(/\*1\r\n\+OK\r\n\+OK\r\n$/);
   });
+
+  it('refuses a transaction that would not fit, and runs the next one on the same connection', async () => {
+    const [client] = clients as [RawClient];
+    const set = request('SET', 'a', 'v'.repeat(5_000));
+    client.send(`MULTI\r\n${set.repeat(40)}EXEC\r\nMULTI\r\n${set}EXEC\r\nQUIT\r\n`);
+    expect(await client.rest()).toMatch(/maxClientBytes \(100000\).*EXECABORT.*\*1\r\n\+OK\r\n\+OK\r\n$/s);
+  });
 });

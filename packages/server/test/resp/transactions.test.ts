@@ -161,6 +161,13 @@ describe('a transaction over the Redis protocol', () => {
     expect(await answers(...lines)).toBe(expected);
   });
 
+  it('is refused without being converted if it has too many commands', async () => {
+    vi.spyOn(server.gateway, 'maxElements', 'get').mockReturnValue(1);
+    const admit = vi.spyOn(server.gateway, 'admit');
+    expect(await answers('WATCH a', 'MULTI', 'INCR a', 'INCR a', 'EXEC')).toMatch(/-EXECABORT .* too large/);
+    expect(admit).not.toHaveBeenCalled();
+  });
+
   it('uses RESP3 nulls for an abort and for missing values', async () => {
     const text = await answers('HELLO 3', 'WATCH a', 'SET a 1', 'MULTI', 'EXEC', 'MULTI', 'GET b', 'EXEC');
     expect(text.endsWith('+OK\r\n+OK\r\n+OK\r\n_\r\n+OK\r\n+QUEUED\r\n*1\r\n_\r\n')).toBe(true);

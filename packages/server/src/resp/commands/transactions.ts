@@ -1,4 +1,10 @@
-import { type KeyWatch, type KvCondition, type KvResult, READ_BARRIER } from '@smalti/keyspace';
+import {
+  type KeyWatch,
+  type KvCondition,
+  type KvResult,
+  READ_BARRIER,
+  TOO_MUCH_WORK,
+} from '@smalti/keyspace';
 import { errorReply } from '../error-reply.ts';
 import { failure, nullArray, OK, simple } from '../reply.ts';
 import { submit } from './calls.ts';
@@ -8,6 +14,9 @@ import { readMachine } from './reads.ts';
 
 const QUEUED = simple('QUEUED');
 const ABORTED = failure('EXECABORT Transaction discarded because of previous errors.');
+
+/** A transaction is refused at this share of `maxClientBytes`, because its connection would be closed at the whole. */
+const CLIENT_MEMORY_SHARE = 3 / 4;
 
 /** The first state machine version that has the `guard` command. */
 const GUARDS_SINCE = 4;
@@ -81,10 +90,13 @@ export function queue(call: Call, command: RespCommand): string {
   const { transaction, server } = call.connection;
   const refusal = refuseQueueing(call, command);
   if (refusal !== null) return spoil(call, command.name, refusal);
-  if (transaction.add(command, call.words)) return QUEUED;
-  return failure(
-    `ERR the transaction exceeds ${server.maxTransactionBytes} bytes, a limit that follows from maxCommandBytes: split it`,
-  );
+  if (!transaction.add(command, call.words))
+    return failure(
+      `ERR the transaction exceeds ${server.maxTransactionBytes} bytes, a limit that follows from maxCommandBytes: split it`,
+    );
+  if (transaction.held <= server.maxClientBytes * CLIENT_MEMORY_SHARE) return QUEUED;
+  const problem = `ERR the transaction needs most of maxClientBytes (${server.maxClientBytes}): split it`;
+  return spoil(call, command.name, failure(problem));
 }
 
 /** Aborts the open transaction because of an invalid command, and returns that command's reply. */
@@ -118,6 +130,13 @@ function execute(call: Call): string | null {
   const watched = spoiled ? null : transaction.takeWatch();
   connection.endTransaction();
   if (spoiled) return ABORTED;
+  const { gateway } = connection.server;
+  // The gateway would refuse the steps anyway, and building them could fill a small heap.
+  if (commands.length > gateway.maxElements) {
+    watched?.release();
+    gateway.count({ refused: 'work' });
+    return failure(`EXECABORT Transaction discarded because of: ${TOO_MUCH_WORK.message}`);
+  }
   const { steps, holdsBack, finish } = prepareQueued(call, commands);
   if (steps.length === 0 && watched === null) {
     if (holdsBack) call.weigh(ALL_BYTES);
