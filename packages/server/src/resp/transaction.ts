@@ -10,6 +10,8 @@ const WORD_BYTES = 8;
 const GUARD_BYTES = 24;
 /** Tracking a watched key takes about as much memory as this many command arguments. */
 const WATCHED_KEY_WORDS = 8;
+/** The same for a queued command, besides its arguments. */
+const COMMAND_WORDS = 2;
 
 /** A command that waits for `EXEC`. */
 export interface QueuedCommand {
@@ -100,9 +102,10 @@ export class Transaction {
     // A transaction that is already marked as failed never runs, and queueing its commands would use unbounded memory.
     if (this.#spoiled) return true;
     for (const word of words) this.#bytes += WORD_BYTES + word.length;
-    this.#words += words.length;
+    this.#words += words.length + COMMAND_WORDS;
     if (this.#bytes > this.#server.maxTransactionBytes) this.spoil();
-    else this.#queue.push({ command, words });
+    // The parser's array has spare capacity, which would more than double the memory of a short command.
+    else this.#queue.push({ command, words: words.slice() });
     return !this.#spoiled;
   }
 
