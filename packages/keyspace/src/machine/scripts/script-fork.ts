@@ -152,7 +152,7 @@ export class ScriptFork {
   }
 
   #limitsOf(command: KvCommand, isSlow: boolean, maxMs: number): ScriptLimits {
-    const { maxCommandBytes } = this.#limits;
+    const { maxCommandBytes, inlineMs } = this.#limits;
     const given = command.limits ?? DEFAULT_LIMITS;
     const { work, allowance, spent, spare } = given;
     const deadline = this.#deps.now() + maxMs;
@@ -168,6 +168,8 @@ export class ScriptFork {
       spent,
       spare,
       maxMs,
+      // This is half of the time for which a script may run without a pause.
+      optionalWorkMs: (inlineMs === undefined ? maxMs : MAX_SLICE_FACTOR * inlineMs) / 2,
       isSlow,
       maxBytes: maxCommandBytes,
       entryBytes: maxCommandBytes - (others === null ? 0 : sizeOf(others)),

@@ -43,6 +43,8 @@ export type PendingScripts<Result> = Generator<readonly [ScriptRequest, ScriptTa
 /** The limits that all scripts of one command share. */
 export interface ScriptLimits extends KvLimits {
   readonly maxMs: number;
+  /** See {@link ScriptHost.optionalWorkMs}. */
+  readonly optionalWorkMs: number;
   /** The maximum size of the effects. */
   readonly maxBytes: number;
   /** True for a slow command. Only its writes then add up to `work`, because the leader can pause between two reads. */
@@ -98,6 +100,10 @@ export class ScriptRun implements ScriptHost {
 
   get maxMs(): number {
     return this.#limits.maxMs;
+  }
+
+  get optionalWorkMs(): number {
+    return this.#limits.optionalWorkMs;
   }
 
   get #grownBytes(): number {

@@ -22,12 +22,7 @@ const KEY_BYTES = 1024;
 /** A page of `SCAN` with more keys is filtered and sent in time slices. */
 const MAX_DIRECT_PAGE_KEYS = 1_024;
 
-/** A script cannot be paused within a command, and `KEYS` takes a few tenths of a second for this many keys. */
-const MAX_SCRIPT_KEYS = 1_000_000;
-const TOO_MANY_KEYS = failure(
-  `ERR the database has more than ${MAX_SCRIPT_KEYS} keys, which is too many for KEYS in a script or a transaction: use SCAN`,
-);
-
+/** The number of random values from which `RANDOMKEY` draws. `randomInt` allows fewer than 2^48. */
 const CHANCES = 2 ** 47;
 
 /** Commands that work on keys of any type. */
@@ -140,7 +135,7 @@ export const keyspaceCommands: readonly RespCommand[] = [
     group: 'generic',
     summary: 'Returns all keys that match a pattern, from one consistent snapshot.',
     differs:
-      'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases. In a script or a transaction, it fails if there are more than a million keys.',
+      'Scans a snapshot of all keys, which takes a few tenths of a second per million. Use `SCAN` for large databases. In a script or a transaction, it can exceed the [limits](#differences-in-scripts).',
     inTransaction: 'script',
     run: keys,
   },
@@ -252,8 +247,6 @@ function keys(call: Call): string | null {
   // While a snapshot of all keys exists, writes must copy what they change. So a pipeline holds only one such snapshot at a time.
   call.weigh(server.maxReplyBytes);
   return readMachine(call, (machine, db) => {
-    const size = call.script === undefined ? null : machine.query({ op: 'dbsize', db });
-    if (size?.kind === 'integer' && size.value > MAX_SCRIPT_KEYS) return TOO_MANY_KEYS;
     const stream = machine.keys((key) => matchesKey(pattern, key), undefined, db);
     return streamedList(stream, ARRAY, protocol);
   });

@@ -4,8 +4,6 @@ import type { Call } from './command.ts';
 
 /** The number of keys or members that are indexed between two checks of the clock. */
 const STEP_SIZE = 1_024;
-/** A script cannot be paused within a command, so one call builds an index for at most this long, in milliseconds. */
-const MAX_SCRIPT_BUILD_MS = 200;
 
 /**
  * Builds a scan index, and then answers with `page`. If the index is still incomplete after a while, the page is empty and has the same
@@ -19,7 +17,8 @@ export function withScanIndex(call: Call, grow: (most: number) => boolean, page:
     void inSlices(() => grow(STEP_SIZE)).then(() => call.reply(page()));
     return null;
   }
-  const end = performance.now() + MAX_SCRIPT_BUILD_MS;
+  // A script cannot be paused within a command.
+  const end = performance.now() + (call.script.optionalWorkMs ?? 0);
   while (!grow(STEP_SIZE) && performance.now() < end) call.script.checkTime();
   return page();
 }
