@@ -1,3 +1,5 @@
+import { CALL_AGAIN } from '../resp/commands/scan-index.ts';
+
 /**
  * The Lua code that runs once in each interpreter, before its globals become read-only. It provides the `redis` table of Redis 7.0, keeps
  * compiled scripts, and converts their results to RESP3.
@@ -99,8 +101,11 @@ local function convertAndCall(...)
 end
 
 local function command(...)
-  local reply = hostcall(...)
-  if reply == nil then reply = convertAndCall(...) end
+  local reply
+  repeat
+    reply = hostcall(...)
+    if reply == nil then reply = convertAndCall(...) end
+  until type(reply) ~= 'table' or reply.err ~= '${CALL_AGAIN}'
   if resp == 3 then return withNil(reply) end
   return reply
 end
@@ -111,7 +116,10 @@ redis.pcall = command
 function redis.call(...)
   local reply = hostcall(...)
   if reply == nil then reply = convertAndCall(...) end
-  if type(reply) == 'table' and reply.err then error(reply) end
+  if type(reply) == 'table' and reply.err then
+    if reply.err == '${CALL_AGAIN}' then reply = command(...) end
+    if type(reply) == 'table' and reply.err then error(reply) end
+  end
   if resp == 3 then return withNil(reply) end
   return reply
 end

@@ -76,6 +76,18 @@ describe('a transaction', () => {
     );
   });
 
+  it('gets a full first page of a set that takes several calls to index, as a script does', async () => {
+    await client.flushall();
+    await client.sadd(
+      's',
+      Array.from({ length: 20_000 }, (_, at) => at),
+    );
+    await client.copy('s', 't');
+    const queued = (await client.multi().sscan('s', 0).exec())?.[0]?.[1] as Page;
+    expect(queued[1]).toHaveLength(10);
+    expect(await client.eval("return redis.call('SSCAN', 't', 0)", 0)).toEqual(queued);
+  });
+
   it.each([
     ['sadd', ['sscan', 's']],
     ['set', ['scan']],

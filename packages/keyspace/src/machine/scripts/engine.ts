@@ -45,8 +45,8 @@ export interface ScriptHost {
   readonly isFull: boolean;
   /** The time limit of the command, in milliseconds. */
   readonly maxMs: number;
-  /** How long one command may spend on work that it could leave to a later call, in milliseconds. */
-  readonly optionalWorkMs?: number;
+  /** Returns true while a command may go on with work that it could also leave to a later call. */
+  hasSpareTime?(): boolean;
   /** Runs a command or a query. */
   run(step: KvStep): KvResult;
   /** Adds a message to the script's effects, and returns the number of its receivers. Nothing is sent yet. */

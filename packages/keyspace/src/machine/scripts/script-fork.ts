@@ -168,12 +168,12 @@ export class ScriptFork {
       spent,
       spare,
       maxMs,
-      // This is half of the time for which a script may run without a pause.
-      optionalWorkMs: (inlineMs === undefined ? maxMs : MAX_SLICE_FACTOR * inlineMs) / 2,
       isSlow,
       maxBytes: maxCommandBytes,
       entryBytes: maxCommandBytes - (others === null ? 0 : sizeOf(others)),
       isLate: () => this.#deps.now() > deadline,
+      // An inline attempt that runs out of time is repeated as a slow one. Any other run keeps half of its time for the script.
+      hasSpareTime: () => (!isSlow && maxMs === inlineMs) || this.#deps.now() < deadline - maxMs / 2,
     };
   }
 

@@ -43,8 +43,6 @@ export type PendingScripts<Result> = Generator<readonly [ScriptRequest, ScriptTa
 /** The limits that all scripts of one command share. */
 export interface ScriptLimits extends KvLimits {
   readonly maxMs: number;
-  /** See {@link ScriptHost.optionalWorkMs}. */
-  readonly optionalWorkMs: number;
   /** The maximum size of the effects. */
   readonly maxBytes: number;
   /** True for a slow command. Only its writes then add up to `work`, because the leader can pause between two reads. */
@@ -53,6 +51,8 @@ export interface ScriptLimits extends KvLimits {
   readonly readWork: number;
   /** Returns true once `maxMs` have passed. */
   isLate(): boolean;
+  /** See {@link ScriptHost.hasSpareTime}. */
+  hasSpareTime(): boolean;
   /** The remaining work budget, and the remaining bytes of the log entry. */
   work: number;
   entryBytes: number;
@@ -100,10 +100,6 @@ export class ScriptRun implements ScriptHost {
 
   get maxMs(): number {
     return this.#limits.maxMs;
-  }
-
-  get optionalWorkMs(): number {
-    return this.#limits.optionalWorkMs;
   }
 
   get #grownBytes(): number {
@@ -186,6 +182,10 @@ export class ScriptRun implements ScriptHost {
 
   microseconds(): number {
     return this.#surroundings.microseconds() - 1_000 * this.machine.leadMs;
+  }
+
+  hasSpareTime(): boolean {
+    return this.#limits.hasSpareTime();
   }
 
   checkTime(): void {

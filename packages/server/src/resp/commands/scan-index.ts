@@ -1,9 +1,14 @@
-import type { Reply } from '../reply.ts';
+import { failure, type Reply } from '../reply.ts';
 import { inSlices } from '../time-slices.ts';
 import type { Call } from './command.ts';
 
 /** The number of keys or members that are indexed between two checks of the clock. */
 const STEP_SIZE = 1_024;
+/** The same for one call from a script, which takes a few milliseconds. */
+const SCRIPT_STEP_SIZE = 16 * STEP_SIZE;
+
+/** This error makes `redis.call` and `redis.pcall` repeat the command, because a script can be paused only between two commands. */
+export const CALL_AGAIN = 'CALLAGAIN the command has not finished';
 
 /**
  * Builds a scan index, and then answers with `page`. If the index is still incomplete after a while, the page is empty and has the same
@@ -12,13 +17,13 @@ const STEP_SIZE = 1_024;
  * @param grow indexes up to `most` more keys or members, and returns true once the index is complete.
  */
 export function withScanIndex(call: Call, grow: (most: number) => boolean, page: () => Reply): Reply | null {
-  if (grow(STEP_SIZE)) return page();
-  if (call.script === undefined) {
+  const { script } = call;
+  if (grow(script === undefined ? STEP_SIZE : SCRIPT_STEP_SIZE)) return page();
+  if (script === undefined) {
     void inSlices(() => grow(STEP_SIZE)).then(() => call.reply(page()));
     return null;
   }
-  // A script cannot be paused within a command.
-  const end = performance.now() + (call.script.optionalWorkMs ?? 0);
-  while (!grow(STEP_SIZE) && performance.now() < end) call.script.checkTime();
-  return page();
+  if (!script.hasSpareTime?.()) return page();
+  script.checkTime();
+  return failure(CALL_AGAIN);
 }
