@@ -263,7 +263,10 @@ export class OpenCollection implements Draft {
   }
 
   #note(member: string, item: KvItem | null): void {
-    if (this.changed !== null && this.changed.length < this.maxChanged) this.changed.push([member, item]);
+    if (this.changed === null || this.changed.length >= this.maxChanged) return;
+    // Most writes change one entry, and the first `push` onto an empty array would allocate 17 slots.
+    if (this.changed.length === 0) this.changed = [[member, item]];
+    else this.changed.push([member, item]);
   }
 
   #count(member: string, item: KvItem, sign: 1 | -1): void {

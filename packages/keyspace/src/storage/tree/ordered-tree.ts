@@ -152,15 +152,21 @@ export class OrderedTree<K, V> {
   /** Returns the key and value at the zero-based `index`. */
   at(index: number): [key: K, value: V] | undefined {
     if (!(index >= 0 && index < this.size)) return undefined;
+    // The last key is wanted as often as the first, and needs no counting.
+    const isLast = index === this.size - 1;
     let left = index;
     let node = this.#root;
     for (let level = this.#height; level > 0; level--) {
-      const { items } = node as Inner<K, V>;
-      let place = 0;
-      for (let count = items[0]?.count ?? 0; left >= count; count = items[++place]?.count ?? 0) left -= count;
+      const { items, size } = node as Inner<K, V>;
+      let place = isLast ? size - 1 : 0;
+      if (!isLast)
+        for (let count = items[0]?.count ?? 0; left >= count; count = items[++place]?.count ?? 0)
+          left -= count;
       node = items[place] as Node<K, V>;
     }
-    return [node.keys[left] as K, (node as Leaf<K, V>).items[left] as V];
+    this.#lastLeaf = node as Leaf<K, V>;
+    this.#lastSlot = isLast ? node.size - 1 : left;
+    return [node.keys[this.#lastSlot] as K, this.#lastLeaf.items[this.#lastSlot] as V];
   }
 
   /** Returns the number of keys that sort before `key`, which need not exist. */
@@ -222,8 +228,6 @@ export class OrderedTree<K, V> {
 
   /** Returns the index of the child whose range contains the key. */
   #childAt({ keys, size }: Node<K, V>, key: K): number {
-    // Streams, lists and deadlines are mostly written at their ends.
-    if (!this.#order.isBefore(key, keys[size - 1] as K)) return size - 1;
     return Math.max(0, this.#order.upTo(keys, size, key) - 1);
   }
 

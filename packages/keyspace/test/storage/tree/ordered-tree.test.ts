@@ -50,6 +50,7 @@ class Pair {
     expect(tree.get(key)).toBe(this.map.get(key));
     expect(tree.rankOf(key)).toBe(rank);
     expect(tree.at(index)).toEqual(sorted[index]);
+    expect(tree.at(sorted.length - 1)).toEqual(sorted.at(-1));
     expect([...tree.entries(key)]).toEqual(sorted.slice(rank));
     const past = this.map.has(key) ? rank + 1 : rank;
     expect([...tree.entries(key, true)]).toEqual(sorted.slice(0, past).reverse());
