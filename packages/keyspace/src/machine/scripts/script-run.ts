@@ -79,7 +79,7 @@ export class ScriptRun implements ScriptHost {
   readonly #steps: KvStep[] = [];
   readonly #messages: ScriptEffects['messages'][number][] = [];
   readonly #surroundings: ScriptSurroundings;
-  readonly #memoryBefore: number;
+  #memoryBefore: number;
   /** The maximum net growth of the state, in bytes, measured when the script ends. */
   readonly #allowance: number;
   /** True once a write has succeeded. As in Redis, a write that changed nothing counts. */
@@ -171,12 +171,16 @@ export class ScriptRun implements ScriptHost {
 
   publish(message: ScriptMessage): number {
     const { kind, channel, payload } = message;
-    this.#reserveEntry(2 + 3 * LENGTH_BYTES + channel.length + payload.length);
     if (this.#target.database.version >= /* mark: logged-messages-version */ LOGGED_MESSAGES_SINCE) {
-      const step = { op: 'publish', kind, channel, payload } as const;
-      this.#target.run(step);
-      this.#steps.push(step);
-    } else this.#messages.push([kind, channel, payload]);
+      const [hasWritten, memory] = [this.#hasWritten, this.machine.memory];
+      this.run({ op: 'publish', kind, channel, payload });
+      // A message costs work like a write, but the memory rules ignore it: only one index is stored for all messages.
+      this.#hasWritten = hasWritten;
+      this.#memoryBefore += Math.max(0, this.machine.memory - memory);
+    } else {
+      this.#reserveEntry(1 + 2 * LENGTH_BYTES + channel.length + payload.length);
+      this.#messages.push([kind, channel, payload]);
+    }
     return this.#surroundings.receiversOf(message);
   }
 
