@@ -8,6 +8,8 @@ const MAX_COUNT = 2 ** 32 - 1;
 /** Every member stores the announced names. Queues beyond this much memory are not announced. */
 const MAX_ANNOUNCED_BYTES = 8 * 1024 * 1024;
 const NAME_BYTES = 128;
+/** A longer name is not announced, because it might not fit into a message between members. */
+const MAX_NAME_LENGTH = 4 * 1024;
 
 /** Exchanges the wait queues of blocked clients with the other members, so that a node can leave items to those who have waited longer. */
 export class RemoteWaiters {
@@ -23,7 +25,7 @@ export class RemoteWaiters {
     this.#topics = topics;
   }
 
-  /** False if no other member has a waiter. */
+  /** False if no other member has announced a waiter or a subscriber. */
   get mayExist(): boolean {
     return this.#peers.some(({ topics }) => topics.size > 0);
   }
@@ -34,6 +36,7 @@ export class RemoteWaiters {
    * @param demand is the number of items that they want together. 0 withdraws the announcement.
    */
   announce(queue: string, since: number, demand: number): void {
+    if (queue.length > MAX_NAME_LENGTH) return;
     const bytes = 2 * (NAME_BYTES + queue.length);
     if (this.#announced.delete(queue)) this.#bytes -= bytes;
     else if (demand === 0 || this.#bytes + bytes > MAX_ANNOUNCED_BYTES) return;

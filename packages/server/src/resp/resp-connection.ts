@@ -202,6 +202,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     }
     if (this.#replies.hasStreams) this.#continueStreams();
     this.#read();
+    // A command that blocks after the client has left would take an item that nobody receives.
+    if (this.#inputEnded) this.#replies.stop(true);
     // Unless the connection is stalled, all complete requests have been started.
     const last = this.#closing || ((this.#inputEnded || this.#isQuiet()) && !this.#stalled());
     if (last && this.#replies.length === 0) this.#end();

@@ -56,7 +56,7 @@ interface Queue extends Omit<Want, 'count'> {
 /**
  * Orders the clients of one node that take from the same key. A client may take if the key has more items than the clients ahead of it
  * want, so that many clients can drain a backlog in parallel. The queues are not replicated: the announced waiters of other nodes
- * count as ahead if they have waited longer.
+ * count as ahead if they have waited longer. Their commands can reach the log later, so a client must then leave all that they want.
  */
 export class WaitQueues {
   readonly #deps: WaitQueuesDeps;
@@ -89,14 +89,20 @@ export class WaitQueues {
     this.#serve();
     return wants.some((want) => {
       const name = nameOf(want);
-      const demand = this.#localDemand(this.#queues.get(name), null) + this.#remote.demandBefore(name, null);
+      // Only a client in a queue is counted, and a pipeline of uncounted pops could take what is left for another node.
+      if (this.#remote.demandBefore(name, null) > 0) return true;
+      const demand = this.#localDemand(this.#queues.get(name), null);
       return demand > 0 && demand >= (this.#itemsAt(want) ?? 0);
     });
   }
 
   /** Puts a client at the end of its keys' queues. `look` is called after {@link wait}, whenever the client should examine its keys. */
   join(wants: readonly Want[], look: () => void): Position {
-    const counts = new Map(wants.map((want) => [this.#queueOf(want), want.count]));
+    const counts = new Map<Queue, number>();
+    for (const want of wants) {
+      const queue = this.#queueOf(want);
+      counts.set(queue, want.count + (counts.get(queue) ?? 0));
+    }
     const number = ++this.#arrivals;
     const position = { number, counts, look, isIdle: false, source: null, since: null, timer: undefined };
     for (const queue of counts.keys()) queue.positions.add(position);
@@ -191,8 +197,13 @@ export class WaitQueues {
   }
 
   #hasTurn(queue: Queue, position: Position, items = this.#itemsAt(queue) ?? 0): boolean {
-    if (items === 0) return false;
-    return items > this.#localDemand(queue, position) + this.#remote.demandBefore(queue.name, position.since);
+    return items > 0 && this.#suffices(items - this.#localDemand(queue, position), queue, position);
+  }
+
+  /** Returns true if a client may take from the items that this node's earlier clients leave. */
+  #suffices(items: number, queue: Queue, position: Position): boolean {
+    const remote = this.#remote.demandBefore(queue.name, position.since);
+    return items >= (remote === 0 ? 1 : remote + (position.counts.get(queue) ?? 0));
   }
 
   /** Returns the number of items that this node's clients ahead of `position` want; all clients if it is null. */
@@ -234,8 +245,7 @@ export class WaitQueues {
     let [items, takers, isYielding] = [this.#itemsAt(queue) ?? 0, 0, false];
     for (const position of queue.positions) {
       if (items <= 0 || ++takers > MAX_PARALLEL_TAKERS) break;
-      if (position.isIdle && items > this.#remote.demandBefore(queue.name, position.since))
-        due.push(position);
+      if (position.isIdle && this.#suffices(items, queue, position)) due.push(position);
       else isYielding ||= position.isIdle;
       items -= demandOf(position, queue);
     }

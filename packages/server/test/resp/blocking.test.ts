@@ -91,6 +91,12 @@ describe('a client blocked on an element', () => {
     expect(await last.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
   });
 
+  it('does not block in its next command once it has closed its sending side', async () => {
+    const client = await waiting();
+    client.socket.end(request('BLPOP', 'l', '0'));
+    expect(await client.rest()).toBe('*-1\r\n*-1\r\n');
+  });
+
   it('loses no element if it disconnects during the pop', async () => {
     const client = await waiting();
     group.machine.apply(

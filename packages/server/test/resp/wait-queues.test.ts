@@ -33,8 +33,9 @@ function cluster() {
     WaitQueues,
     WaitQueues,
   ];
-  const block = (queues: WaitQueues, name: string, isFrozen = false): void => {
-    const position = queues.join([WANT], () => {
+  const block = (queues: WaitQueues, name: string, isFrozen = false, counts = [1]): void => {
+    const wants = counts.map((count) => ({ ...WANT, count }));
+    const position = queues.join(wants, () => {
       if (isFrozen || queues.examine(position).free.size === 0) return;
       machine.apply({ op: 'pop', keys: ['l'], side: 'left', count: 1 }, { time: 1 });
       served.push(name);
@@ -76,15 +77,39 @@ it.for([0, 2 ** 32 - 1.5 * ANNOUNCE_AFTER_MS])(
 );
 
 it('a short wait is not announced, and a long one reserves only the items that it wants', async () => {
-  const { a, b, block, push, peers } = cluster();
+  const { a, b, block, push, peers, served } = cluster();
   block(b, 'frozen', true);
   await vi.advanceTimersByTimeAsync(ANNOUNCE_AFTER_MS - 1);
   expect(peers[1]?.topics.size).toBe(0);
   await vi.advanceTimersByTimeAsync(1);
-  await push();
+  await push(2);
+  // Otherwise a pipeline of two pops would take both items.
   expect(a.isContended([WANT])).toBe(true);
+  block(a, 'first');
+  block(a, 'second');
+  await vi.advanceTimersByTimeAsync(0);
+  expect(served).toEqual(['first']);
+});
+
+it.for([[2], [1, 1]])('a client that wants two items leaves one to another node: %#', async (counts) => {
+  const { a, b, block, push, served } = cluster();
+  block(b, 'frozen', true);
+  await vi.advanceTimersByTimeAsync(ANNOUNCE_AFTER_MS);
+  block(a, 'greedy', false, counts);
+  await push(2);
+  expect(served).toEqual([]);
   await push();
-  expect(a.isContended([WANT])).toBe(false);
+  expect(served).toEqual(['greedy']);
+});
+
+it('a very long key is not announced', async () => {
+  const { a, peers } = cluster();
+  a.wait(
+    a.join([{ ...WANT, key: 'k'.repeat(100_000) }], () => {}),
+    false,
+  );
+  await vi.advanceTimersByTimeAsync(ANNOUNCE_AFTER_MS);
+  expect(peers[0]?.topics.size).toBe(0);
 });
 
 it('a node that does not take its item delays the others once', async () => {
