@@ -55,10 +55,12 @@ export class ConnectionState {
   /** The value of `link.bytesRead` when this node last caught up with the log for a subscription. */
   caughtUpAtBytes = -1;
   /**
-   * Whether the client has called `PUBLISH` since its last script or transaction. It is `delayed` if a message for another node had to
-   * wait for the client's earlier writes.
+   * Whether the client has sent a direct message since its last command that may log one. It is `delayed` if a message for another node
+   * had to wait for the client's earlier writes.
    */
   published: 'nothing' | 'sent' | 'delayed' = 'nothing';
+  /** The number of the client's scripts and transactions in flight that may publish. */
+  publishingCommands = 0;
   /** True once the client has given a password, or if none was required when it connected. */
   authenticated: boolean;
   #handle: KvHandle | null = null;

@@ -199,6 +199,29 @@ describe('a subscriber', () => {
     expect(await exchange(subscriber)).toEqual(readReplies(message('paths', '2') + message('paths', '3')));
   });
 
+  it.for([
+    ['for other nodes through the log', true, '2', 3],
+    ['for this node directly', false, '2', 2],
+    ['that is large directly', true, '2'.repeat(70_000), 2],
+  ] as const)('receives a message behind a transaction %s', async ([, reachesPeers, payload, entries]) => {
+    const [subscriber, publisher] = [await subscriberOf('behind'), connect()];
+    const spy = vi.spyOn(server.broker, 'reachesPeers').mockReturnValue(reachesPeers);
+    onTestFinished(() => spy.mockRestore());
+    const { applied } = group;
+    const transaction = (text: string) => ['MULTI', `PUBLISH behind ${text}`, 'EXEC'];
+    const replies = await exchange(
+      publisher,
+      ...transaction('1'),
+      `PUBLISH behind ${payload}`,
+      ...transaction('3'),
+    );
+    await exchange(publisher, 'PUBLISH behind 4');
+    expect([replies[3], group.applied - applied]).toEqual([':1', entries]);
+    const expected = ['1', payload, '3', '4'].map((text) => message('behind', text));
+    expect(await exchange(subscriber)).toEqual(readReplies(expected.join('')));
+    await exchange(subscriber, 'UNSUBSCRIBE');
+  });
+
   it('receives the message of a transaction once under machine version 4', async () => {
     const old = Object.assign(new FakeGroup(), { machineVersion: { inForce: 4, newest: 4 } });
     const oldServer = new RespServer(fakeService(old), silentLogger);

@@ -4,7 +4,7 @@ import { errorReply } from '../error-reply.ts';
 import { bulk, double, failure, integer, nil, OK, type Protocol } from '../reply.ts';
 import type { Answered } from '../steps.ts';
 import { ALL_BYTES, type Call, type Render } from './command.ts';
-import { mustWait, sendInTurn } from './ordering.ts';
+import { mayPublish, mustWait, sendInTurn } from './ordering.ts';
 import { ARRAY, encodeList, type Item, itemsOf, type Shape } from './shapes.ts';
 
 export const LOADING = failure('LOADING this node is opening its log; try again in a moment');
@@ -39,7 +39,11 @@ export function send(call: Call, command: KvCommand, render: Render): null | str
   if (verdict.refused !== null) return refusalReply(gateway, command, verdict);
   const leaveWindow = hasScript(command) ? scriptWindow.enter() : null;
   if (leaveWindow !== null && scriptWindow.isFull) call.weigh(ALL_BYTES);
+  // A logged `PUBLISH` is not counted, so that a stream of them returns to the direct path.
+  const publishing = command.op !== 'publish' && mayPublish(command) ? 1 : 0;
+  connection.publishingCommands += publishing;
   const answered: Answered = (error, result) => {
+    connection.publishingCommands -= publishing;
     gateway.release(verdict);
     leaveWindow?.();
     // `-OOM` promises that the command's sequence number is not used up, which is untrue once the command is in the log.

@@ -1,5 +1,5 @@
 /** Holds back the commands that would overtake a blocked client, or their own connection's messages. */
-import { type KvCommand, READ_BARRIER } from '@smalti/keyspace';
+import { type KvCommand, type KvStep, READ_BARRIER } from '@smalti/keyspace';
 import type { ConnectionState } from '../connection-state.ts';
 import { errorReply } from '../error-reply.ts';
 import type { Call, Render } from './command.ts';
@@ -47,10 +47,14 @@ export function afterBarrier(connection: ConnectionState, done: (errorReply: str
   connection.handle?.ask(READ_BARRIER, (error, found) => done(found === null ? errorReply(error) : null));
 }
 
+/** Returns true if the command's log entry can hold a message. */
+export function mayPublish(command: KvCommand | KvStep): boolean {
+  if (command.op === 'transaction') return command.steps.some(mayPublish);
+  return command.op === 'publish' || (command.op === 'eval' && command.mode === 'write');
+}
+
 function followsMessages({ published, server }: ConnectionState, command: KvCommand): boolean {
-  if (published === 'nothing') return false;
-  const steps = command.op === 'transaction' ? command.steps : [command];
-  return steps.some(({ op }) => op === 'eval' || op === 'publish') && server.broker.logsMessages;
+  return published !== 'nothing' && mayPublish(command) && server.broker.logsMessages;
 }
 
 function meetsWaiters({ server: { waitQueues } }: ConnectionState, command: KvCommand): boolean {

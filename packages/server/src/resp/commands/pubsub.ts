@@ -8,7 +8,7 @@ import {
 } from '@smalti/node/internal';
 import { errorReply } from '../error-reply.ts';
 import { array, bulk, failure, integer, nil, push } from '../reply.ts';
-import { LOADING } from './calls.ts';
+import { LOADING, submit } from './calls.ts';
 import { ALL_BYTES, type Call, type RespCommand, word } from './command.ts';
 import { subcommands } from './subcommands.ts';
 
@@ -17,6 +17,9 @@ const KINDS = [
   { kind: 'pattern', prefix: 'p', subject: 'the channels that match patterns' },
   { kind: 'shard', prefix: 's', subject: 'sharded channels' },
 ] as const;
+
+/** A larger `PUBLISH` goes through the log only in a script or transaction. */
+const MAX_LOGGED_BYTES = 64 * 1024;
 
 const common = { keys: [0, 0, 0], group: 'pubsub' } as const;
 const subscribing = {
@@ -59,7 +62,7 @@ const inspect = subcommands({
   },
 });
 
-/** The commands of publish and subscribe. Only the messages of scripts and transactions go through the log. */
+/** The commands of publish and subscribe. Only the messages of scripts and transactions, and those right behind them, go through the log. */
 export const pubsubCommands: readonly RespCommand[] = [
   ...KINDS.flatMap(({ kind, prefix, subject }): RespCommand[] => [
     {
@@ -212,11 +215,14 @@ function publish(call: Call, kind: ChannelKind): string | null {
     const count = broker.publish(kind, channel, payload);
     return typeof count === 'number' ? integer(count) : errorReply(count);
   };
+  if ((call.collect !== undefined || followsScript(call, kind)) && broker.logsMessages) {
+    return submit(call, { op: 'publish', db: 0, kind, channel, payload }, (result, plain) =>
+      result.kind === 'error' ? plain(result) : integer(broker.receiversOf(kind, channel)),
+    );
+  }
   if (call.collect !== undefined) {
-    const count = (): string => integer(broker.receiversOf(kind, channel));
-    if (broker.logsMessages) call.collect({ op: 'publish', kind, channel, payload }, count);
     // Publish when the step's reply is rendered. That happens once, on this node, after the transaction has been applied.
-    else call.collect(READ_BARRIER, send);
+    call.collect(READ_BARRIER, send);
     return null;
   }
   const sendWithBackpressure = (): null => {
@@ -229,6 +235,18 @@ function publish(call: Call, kind: ChannelKind): string | null {
     connection.published =
       connection.weakReads.hasOpenWrites && broker.reachesPeers(kind, channel) ? 'delayed' : 'sent';
   return reply;
+}
+
+/**
+ * Returns true for a small message to another node that follows a script or transaction in flight. As a direct message, it would wait for that
+ * command's commit, and the next script would wait for the message's acknowledgement. The log keeps the order without either wait.
+ */
+function followsScript(call: Call, kind: ChannelKind): boolean {
+  const { publishingCommands, server } = call.connection;
+  if (publishingCommands === 0) return false;
+  const [channel, payload] = [word(call, 1), word(call, 2)];
+  const isSmall = channel.length + payload.length <= Math.min(MAX_LOGGED_BYTES, server.maxCommandBytes / 2);
+  return isSmall && server.broker.reachesPeers(kind, channel);
 }
 
 function listChannels(call: Call, kind: ChannelKind): string {
