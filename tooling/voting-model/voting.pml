@@ -1,6 +1,6 @@
 /*
  * Smalti's voting rules: doubtful votes, unanimous elections, incarnations and joint configurations. Names in comments refer to
- * packages/raft/src/engine. docs/internals/quorums.md lists the assumptions and what is left out.
+ * packages/raft/src/engine. docs/internals/voting-model.md lists the assumptions and what is left out.
  *
  * src/searches.ts defines the bounds, and the NO_... macros. Each of those removes one rule or assumption if it is 1.
  *

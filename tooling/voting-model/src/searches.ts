@@ -48,7 +48,7 @@ export interface Removal {
   readonly staysSafe?: true;
 }
 
-/** Each key is a macro of `voting.pml`, and has a row in docs/internals/quorums.md. */
+/** Each key is a macro of `voting.pml`, and has a row in docs/internals/voting-model.md. */
 export const REMOVALS: Readonly<Record<string, Removal>> = {
   // Rules
   NO_DOUBTFUL_VOTE: { search: 'damage' },
