@@ -52,6 +52,6 @@ export function anchorsOf(text: string): ReadonlySet<string> {
 }
 
 /** Replaces code blocks with empty lines, which preserves line numbers. */
-function withoutCode(text: string): string {
+export function withoutCode(text: string): string {
   return text.replaceAll(/^( *)(```+)[\s\S]*?^\1\2 *$/gm, (block) => block.replaceAll(/[^\n]/g, ''));
 }
