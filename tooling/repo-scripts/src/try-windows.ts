@@ -107,14 +107,10 @@ function install(): void {
 }
 
 async function tryReadmeProgram(): Promise<void> {
-  const program =
-    /^```ts run\n(.*?)^```$/ms
-      .exec(readFileSync(join(root, 'README.md'), 'utf8'))?.[1]
-      ?.replace('openSmalti()', "openSmalti({ data: './data' })") ?? '';
-  const address = `127.0.0.1:${values['base-port']}`;
-  writeFileSync(join(project, 'map.mjs'), program.replace(/127\.0\.0\.1:\d+/, address));
+  const program = /^```ts run\n(.*?)^```$/ms.exec(readFileSync(join(root, 'README.md'), 'utf8'))?.[1] ?? '';
+  writeFileSync(join(project, 'mails.mjs'), program);
   for (const run of ['a new', 'an existing']) {
-    assert.equal((await new WindowsProcess('map.mjs').succeed()).trim(), "{ name: 'Ada' }");
+    assert.match(await new WindowsProcess('mails.mjs').succeed(), /^sent a welcome mail\s*$/m);
     console.log(`the README's program runs on ${run} directory`);
   }
 }
