@@ -25,7 +25,7 @@ export class MemberScan {
     return this.#machine.scansAt(this.#db).prepareMemberScan(this.#key, most);
   }
 
-  /** Returns members starting at the hash `from`, some of which may have been removed. Returns none until the index is complete. */
+  /** Returns members starting at the hash `from`, some of which may be expired fields. Returns none until the index is complete. */
   page(from: number, count: number, maxBytes: number): ScanPage {
     return this.#machine.scansAt(this.#db).scanMembers(this.#key, from, count, maxBytes);
   }

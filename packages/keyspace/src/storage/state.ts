@@ -312,6 +312,7 @@ export class KvState {
 
   /** Like {@link scan}, for the members of a collection. The page can contain expired fields. */
   scanMembers(key: string, from: number, count: number, maxBytes: number): ScanPage {
+    this.#hasScanned = true;
     return this.#origin.#memberIndexes.page(this, key, from, count, maxBytes);
   }
 

@@ -101,7 +101,7 @@ describe.each(Object.entries(SUBJECTS))('the scan index of %s', (_, { add, remov
 });
 
 describe('the scan index of a collection', () => {
-  const { add, remove, grow } = SUBJECTS.members as Subject;
+  const { add, remove, grow, page } = SUBJECTS.members as Subject;
   const all = named(0, 3_000);
 
   it.each<[string, (machine: KvMachine) => void]>([
@@ -116,6 +116,40 @@ describe('the scan index of a collection', () => {
     expect(grow(fork, 1)).toBe(true);
     act(machine);
     expect(grow(fork, 1_000)).toBe(false);
+  });
+
+  it('gives the machine its own members after a fork has used it', () => {
+    const machine = apply(new KvMachine(), add(all));
+    while (!grow(machine, 1_000));
+    expect(grow(apply(machine.fork(), remove(['m7'])), 1_000)).toBe(true);
+    expect(page(machine, 0, 5_000).keys).toEqual(byHash(all));
+  });
+
+  it('lets a caller that prepared it once delete each page that it reads', () => {
+    const machine = apply(new KvMachine(), add(all));
+    const scan = new MemberScans(machine).open('s', 'set');
+    while (!scan.grow(1_000));
+    const found: string[] = [];
+    for (let [from, calls]: [number | null, number] = [0, 0]; from !== null && calls < 20; calls++) {
+      const { keys, next } = scan.page(from, 500, 2 ** 20);
+      found.push(...keys);
+      apply(machine, remove([...keys]));
+      from = next;
+    }
+    expect(found).toEqual(byHash(all));
+  });
+
+  it.each([
+    ['makes way for those of many others once it is complete', 10_000, false],
+    ['keeps its progress while many others are built', 2_500, true],
+  ])('%s', (_, steps, isKept) => {
+    const machine = apply(new KvMachine(), add(all));
+    grow(machine, steps);
+    for (const key of named(0, 256)) {
+      apply(machine, { op: 'sadd', key, members: ['m'] });
+      new MemberScans(machine).open(key, 'set').grow(10);
+    }
+    expect(grow(machine, 1_000)).toBe(isKept);
   });
 });
 

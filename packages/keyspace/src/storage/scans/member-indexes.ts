@@ -6,6 +6,10 @@ import { ScanOrder, type ScanPage, scanPage } from './scan-order.ts';
 
 /** How long an index is kept after its last use, in milliseconds of group time. It keeps overwritten members in memory. */
 const KEPT_MS = 60_000;
+/** Beyond this many indexes, the complete one that was used least recently is dropped. The others stay, so that every scan can begin. */
+const MAX_INDEXES = 256;
+/** A page first moves its index by up to this many members. */
+const PAGE_STEPS = 1_024;
 
 /** A database, or a fork of one. */
 export interface ScannedCollections {
@@ -25,6 +29,10 @@ class MemberIndex {
   /** The changes that the index still lacks. */
   #diff: KeyDiff | null = null;
 
+  get isComplete(): boolean {
+    return this.#diff === null;
+  }
+
   /** Moves the index towards this version by up to `most` members. Returns true once the index has exactly its members. */
   follow(collection: Collection, state: ScannedCollections, most: number): boolean {
     if (!this.#advance(most)) return false;
@@ -38,9 +46,7 @@ class MemberIndex {
   }
 
   page(from: number, count: number, maxBytes: number): ScanPage {
-    return this.#diff === null
-      ? scanPage(this.#order.entries(from), count, maxBytes)
-      : { keys: [], next: from };
+    return scanPage(this.#order.entries(from), count, maxBytes);
   }
 
   #advance(most: number): boolean {
@@ -66,15 +72,17 @@ export class MemberIndexes {
     this.#indexes.delete(key);
     if (collection === undefined) return true;
     if (key === this.#finished) this.#finished = null;
+    if (this.#indexes.size >= MAX_INDEXES) this.#makeRoom();
     this.#indexes.set(key, index);
     index.usedAt = state.time;
     return index.follow(collection, state, most);
   }
 
-  /** Returns members of the version that was prepared last, starting at the hash `from`. Returns none until the index is complete. */
+  /** Returns members of the collection that `state` has at the key, starting at the hash `from`. Returns none until the index is complete. */
   page(state: ScannedCollections, key: string, from: number, count: number, maxBytes: number): ScanPage {
-    if (state.collection(key) === undefined) return { keys: [], next: null };
-    return this.#indexes.get(key)?.page(from, count, maxBytes) ?? { keys: [], next: from };
+    // Since the caller prepared the index, it may have been dropped, or moved to the version of a fork.
+    if (!this.prepare(state, key, PAGE_STEPS)) return { keys: [], next: from };
+    return this.#indexes.get(key)?.page(from, count, maxBytes) ?? { keys: [], next: null };
   }
 
   /** Records the end of a scan. Other clients may be scanning the key too, so its index stays until the scan of another key ends. */
@@ -99,6 +107,13 @@ export class MemberIndexes {
     for (const [key, { usedAt }] of this.#indexes) {
       if (time <= usedAt + KEPT_MS) return;
       this.#indexes.delete(key);
+    }
+  }
+
+  #makeRoom(): void {
+    for (const [key, { isComplete }] of this.#indexes) {
+      if (this.#indexes.size < MAX_INDEXES) return;
+      if (isComplete) this.#indexes.delete(key);
     }
   }
 }
