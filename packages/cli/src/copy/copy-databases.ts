@@ -135,6 +135,7 @@ async function copyDatabase(copy: Copy, db: number, mayHaveFieldTtls: boolean): 
     isToSmalti: to.info.isSmalti,
     mayHaveFieldTtls,
   };
+  let hasUnknownTtls = false;
   do {
     const [cursor, found] = await scanKeys(copy, state.cursor);
     // Remove duplicates, because two concurrent copies of one key would mix their elements.
@@ -152,8 +153,12 @@ async function copyDatabase(copy: Copy, db: number, mayHaveFieldTtls: boolean): 
     );
     for (const [at, { copied, problem }] of outcomes.entries()) {
       if (copied) state.copied++;
-      const key = problem === UNKNOWN_FIELD_TTLS ? null : (keys[at] ?? '');
-      if (problem !== null) state.omissions.push({ db, key, reason: problem });
+      if (problem === null) continue;
+      // Every hash of the database has this problem, so it is recorded once.
+      const isUnknown = problem === UNKNOWN_FIELD_TTLS;
+      if (isUnknown && hasUnknownTtls) continue;
+      hasUnknownTtls ||= isUnknown;
+      state.omissions.push({ db, key: isUnknown ? null : (keys[at] ?? ''), reason: problem });
     }
     state.scanned += keys.length;
     // The cursor 0 also means the start, so the end of a database is recorded as the start of the next.

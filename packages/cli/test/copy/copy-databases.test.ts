@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { copyDatabases, type Side } from '../../src/copy/copy-databases.ts';
+import type { CopyState } from '../../src/copy/copy-state.ts';
+import { type RedisConnection, ReplyError } from '../../src/copy/redis-connection.ts';
+
+const REPLIES: Readonly<Record<string, unknown>> = {
+  SCAN: ['0', ['a', 'b', 'c']],
+  MEMORY: 100,
+  TYPE: 'hash',
+  PTTL: -1,
+  HSCAN: ['0', ['field', 'value']],
+};
+
+/** Returns a node of release 0.3.0, which reports the TTLs of fields only for a whole database. */
+function olderNode(): Side {
+  const call = async (name: string): Promise<unknown> => {
+    if (name === 'SMALTI.FIELDTTLS') throw new ReplyError(`ERR unknown command '${name}'`);
+    return REPLIES[name] ?? 'OK';
+  };
+  const databases = [{ db: 0, keys: 3, hasFieldTtls: true }];
+  return {
+    connection: { call } as unknown as RedisConnection,
+    info: { runId: 'run', identity: 'id', majorVersion: 7, isSmalti: true, isShard: false, databases },
+  };
+}
+
+it('records one problem for a database whose source cannot name the hashes with TTLs', async () => {
+  const progress = { db: 0, cursor: '0', sourceRun: '', scanned: 0, copied: 0 };
+  const state: CopyState = { copy: 'export', target: 'id', omissions: [], ...progress };
+  const [source, target, { signal }] = [olderNode(), olderNode(), new AbortController()];
+  await copyDatabases({ settings: { match: null }, source, target, state, signal, advanced() {} });
+  expect(state).toMatchObject({
+    copied: 3,
+    omissions: [{ db: 0, key: null, reason: expect.stringContaining('TTLs of hash fields') }],
+  });
+});
