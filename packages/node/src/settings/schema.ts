@@ -408,6 +408,7 @@ export const SETTINGS = {
     option: 'sentinelNames',
     type: valueType(checks.sentinelNames, 'names', 'string | readonly string[]'),
     default: ['mymaster'],
+    defaultText: 'mymaster',
     help: 'The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same.',
   },
   sync: {

@@ -44,7 +44,7 @@ export interface MemberOptions extends ServerOptions {
   readonly maxMemoryBytes?: number;
   /** Keyspace notifications for this node's subscribers, in Redis's flags, such as KEA. CONFIG SET overrides it on all nodes. Default: none. */
   readonly notifyKeyspaceEvents?: string;
-  /** The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same. */
+  /** The master names that this node lists for Redis Sentinel clients. Separate several with commas, and give all nodes the same. Default: mymaster. */
   readonly sentinelNames?: string | readonly string[];
   /** Back up every checkpoint and the log to this directory or s3://bucket/prefix, from which new nodes also fetch it. S3 credentials come from the AWS_* variables. */
   readonly archive?: string;
