@@ -3,6 +3,7 @@ import type { Logger } from '@smalti/core';
 import type { ClientMemory, MemoryHolder } from './client-memory.ts';
 import { LOADING } from './commands/calls.ts';
 import type { ClientCall } from './commands/command.ts';
+import { changesProtocol } from './commands/connection.ts';
 import { refuseCommand, runCommand } from './commands/table.ts';
 import { type ClientLink, type ConnectionState, joinAddress } from './connection-state.ts';
 import type { RespLimits } from './limits.ts';
@@ -50,6 +51,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   /** A request that waits for the log to open. Later requests wait behind it. */
   #early: ClientCall | null = null;
   #opening = false;
+  /** A request that changes the protocol version. It waits until the earlier replies are encoded, and later requests wait behind it. */
+  #switching: ClientCall | null = null;
   /** The number of calls of {@link pause} that have not been resumed. */
   #pauses = 0;
   /** True if no more requests are read. The connection closes once all replies are sent. */
@@ -261,15 +264,18 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     const { run } = this.state;
     run.begin();
     try {
+      const switching = this.#switching;
+      if (switching !== null && this.#replies.unanswered === 1) {
+        this.#switching = null;
+        this.#start(switching, false);
+      }
       while (!this.#closing && !this.#stalled() && !this.#waits()) {
         const early = this.#early;
         const call = early ?? this.#next();
         if (call === null) break;
         this.#early = null;
-        const { refusal } = this.#parser;
-        const reply = refusal === null ? runCommand(call) : refuseCommand(call, failure(`ERR ${refusal}`));
-        if (reply === LOADING && early === null) this.#awaitGroup(call);
-        else if (reply !== null) call.reply(reply);
+        if (this.#replies.unanswered > 1 && changesProtocol(call)) this.#switching = call;
+        else this.#start(call, early !== null);
       }
     } catch (error) {
       if (!(error instanceof ProtocolError)) throw error;
@@ -282,6 +288,13 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     if ((this.#stalled() || this.#hasEnough()) && !this.#closing) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
     this.#weigh(this.held);
+  }
+
+  #start(call: ClientCall, hasAwaitedGroup: boolean): void {
+    const { refusal } = this.#parser;
+    const reply = refusal === null ? runCommand(call) : refuseCommand(call, failure(`ERR ${refusal}`));
+    if (reply === LOADING && !hasAwaitedGroup) this.#awaitGroup(call);
+    else if (reply !== null) call.reply(reply);
   }
 
   #weigh(held: number): void {
@@ -328,6 +341,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     return (
       this.#full ||
       this.#opening ||
+      this.#switching !== null ||
       this.#pauses > 0 ||
       this.#replies.length >= this.#limits.maxOutstanding ||
       this.#replies.bytes >= this.#limits.maxOutstandingBytes

@@ -58,6 +58,8 @@ describe('a transaction', () => {
     'SET a 1; MULTI; SELECT 1; SET b 1; KEYS *; SCAN 0; SWAPDB 0 1; RANDOMKEY; SCAN 0; FLUSHDB; SCAN 0; EXEC',
     'SET a 1; MULTI; HSCAN a 0; SCAN x; SCAN 0 COUNT 0; SCAN 0 COUNT x; INCR a; EXEC',
     'MULTI; HSET h f 1; HGETALL h; GET x; HELLO 3; HGETALL h; GET x; HELLO 4; EXEC; GET x',
+    'GET x; MULTI; HELLO 3; EXEC; GET x; HGETALL h; HELLO 2; GET x',
+    'MULTI; GET x; ZADD z 1 m; ZSCORE z m; EXEC; HELLO 3; GET x; RESET; GET x',
     `${ABORTING}; HELLO 3 SETNAME a; SELECT 1; CLIENT SETNAME b; SUBSCRIBE c; EXEC; CLIENT GETNAME; GET w`,
     `CONFIG SET slowlog-max-len 5; ${ABORTING}; CONFIG SET slowlog-max-len 7; EXEC; CONFIG GET slowlog-max-len`,
     'MULTI; SET a 1; CLIENT SETNAME a; CLIENT GETNAME; EXEC; CLIENT GETNAME',
@@ -68,6 +70,14 @@ describe('a transaction', () => {
     'MULTI; OBJECT NOPE; OBJECT ENCODING; MEMORY USAGE; SCRIPT NOPE; PUBSUB NOPE; SLOWLOG LEN 1; COMMAND NOPE; EXEC',
   ])('answers %s as Redis does', needs('redisServer'), async (commands) => {
     expect(await send(commands)).toBe(await send(commands, portOf(redis)));
+  });
+
+  it('queues every subcommand that Redis has, and runs its writes', needs('redisServer'), async () => {
+    const names = (await send('COMMAND LIST', portOf(redis))).match(/\w+\|[\w-]+/g) ?? [];
+    const queued = names.filter((name) => name !== 'client|reply').map((name) => name.replace('|', ' '));
+    expect(queued).toContain('object idletime');
+    expect((await send(`MULTI; ${queued.join('; ')}; DISCARD`)).match(/unknown subcommand '.*/g)).toBeNull();
+    expect(await send('MULTI; SET a 1; OBJECT IDLETIME a; EXEC')).toContain('*2\r\n+OK\r\n-ERR unknown');
   });
 
   it('shows its writes to INFO, and answers commands that Redis has only in other modes', async () => {

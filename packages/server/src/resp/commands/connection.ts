@@ -108,6 +108,14 @@ export const connectionCommands: readonly RespCommand[] = [
   },
 ];
 
+/** Returns true if the request can change the connection's protocol version. */
+export function changesProtocol({ words, connection: { transaction, protocol } }: Call): boolean {
+  const name = words[0]?.toLowerCase();
+  if (name === 'reset') return protocol === 3;
+  if (!transaction.open) return name === 'hello';
+  return name === 'exec' && transaction.commands.some(({ command }) => command.name === 'hello');
+}
+
 function setReadonly({ connection }: Call, on: boolean): string {
   connection.readonly = on;
   return OK;

@@ -8,6 +8,7 @@ import type { Call, Render, RespCommand } from './command.ts';
 import { endsWhenRefused } from './ends-when-refused.ts';
 import { refuseVersion } from './refuse-command.ts';
 import { readOnLeader, SCRIPTS_SINCE } from './scripts.ts';
+import { isUnsupportedSubcommand } from './unsupported.ts';
 
 /** The errors of a subcommand that Redis reports when it is queued. */
 const INVALID_SUBCOMMAND = /^-ERR (?:unknown subcommand '|wrong number of arguments for '\w+\|)/;
@@ -42,7 +43,9 @@ export function refuseQueueing(call: Call, command: RespCommand): string | null 
   if (!isShort && !command.hasSubcommands) return null;
   const steps: KvStep[] = [];
   const reply = command.run(Object.assign(new StepCall(call.connection, call.words, steps), DRY_RUN));
-  if (reply !== null && INVALID_SUBCOMMAND.test(reply)) return reply;
+  // Redis runs a transaction that has one of its own subcommands, so such a command fails alone, at `EXEC`.
+  if (reply !== null && INVALID_SUBCOMMAND.test(reply))
+    return isUnsupportedSubcommand(call.words) ? null : reply;
   const [step] = steps;
   if (!isShort || !(step === undefined ? command.flags.includes('denyoom') : needsMemory(step as KvCommand)))
     return null;

@@ -15,6 +15,21 @@ const BY_COMMAND: ReadonlyMap<string, string> = new Map(
   ),
 );
 
+/** The subcommands of Redis 7.2 that Smalti leaves out. */
+const SUBCOMMANDS: ReadonlyMap<string, string> = new Map([
+  ['client', 'caching getredir pause tracking trackinginfo unpause'],
+  ['command', 'getkeysandflags'],
+  ['config', 'rewrite'],
+  ['memory', 'doctor help malloc-stats purge stats'],
+  ['object', 'freq help idletime refcount'],
+  ['script', 'debug'],
+]);
+
+/** Returns true if the request names a subcommand that Redis has and Smalti leaves out. */
+export function isUnsupportedSubcommand([name = '', subcommand = '']: readonly string[]): boolean {
+  return SUBCOMMANDS.get(name.toLowerCase())?.split(' ').includes(subcommand.toLowerCase()) === true;
+}
+
 /**
  * Returns the error message for a command of a feature that is left out, or null for any other name. The message starts like the one for
  * an unknown command, because clients look for that prefix when they probe a server.
