@@ -1,11 +1,12 @@
 import type { KvStep, ScriptHost } from '@smalti/keyspace';
 import { rendererOf } from '../resp/commands/calls.ts';
 import { type Call, fitsArity, type Render, type RespCommand } from '../resp/commands/command.ts';
+import { CALL_AGAIN } from '../resp/commands/scan-index.ts';
 import { TABLE } from '../resp/commands/table.ts';
 import { unsupportedCommand } from '../resp/commands/unsupported.ts';
 import type { ConnectionState } from '../resp/connection-state.ts';
 import { DEFAULT_RESP_LIMITS } from '../resp/limits.ts';
-import { failure, type Protocol, type Reply } from '../resp/reply.ts';
+import { failure, type Protocol, type StreamedReply } from '../resp/reply.ts';
 
 const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script');
 
@@ -14,6 +15,8 @@ const NOT_ALLOWED = failure('ERR This Redis command is not allowed from script')
  * limit still bounds these calls.
  */
 const UNTIMED_CALLS = 64;
+/** A script can pause after this many pieces of a streamed reply. */
+const PIECES_PER_CALL = 4;
 
 /**
  * Besides the commands that read or write keys, scripts may call these commands. All other commands need a client's connection or a
@@ -57,6 +60,8 @@ export class ScriptClient {
   readonly #readOnly: boolean;
   readonly #connection: ScriptConnection;
   #calls = 0;
+  /** The streamed reply that the next call continues, and its text so far. */
+  #unfinished: { readonly reply: StreamedReply; text: string } | null = null;
 
   constructor(host: ScriptHost, db: number, readOnly: boolean) {
     const { machine } = host;
@@ -79,6 +84,7 @@ export class ScriptClient {
   /** Returns the reply to a command. @throws ScriptAborted */
   call(words: readonly string[]): string {
     if (++this.#calls > UNTIMED_CALLS) this.#host.checkTime();
+    if (this.#unfinished !== null) return this.#continueReply(this.#unfinished);
     const name = words[0];
     if (name === undefined)
       return failure('ERR Please specify at least one argument for this redis lib call');
@@ -93,7 +99,7 @@ export class ScriptClient {
     if (this.#readOnly && (flags.includes('write') || flags.includes('may_replicate')))
       return failure('ERR Write commands are not allowed from read-only scripts.');
     if (command.group === 'stream' && flags.includes('blocking') && asksToBlock(words))
-      return failure(`ERR ${command.name} command is not allowed with BLOCK option from scripts`);
+      return failure(`ERR ${name} command is not allowed with BLOCK option from scripts`);
     return this.#run(command, words);
   }
 
@@ -108,7 +114,7 @@ export class ScriptClient {
       hold: ignore,
       hangUp: ignore,
       reply: (reply) => {
-        later = this.#whole(reply);
+        later = typeof reply === 'string' ? reply : this.#beginReply(reply);
       },
       collect(step: KvStep, render: Render) {
         later = render(host.run(step), rendererOf(call)) ?? later;
@@ -117,20 +123,25 @@ export class ScriptClient {
     return command.run(call) ?? later;
   }
 
-  #whole(reply: Reply): string {
-    if (typeof reply === 'string') return reply;
-    try {
-      let whole = '';
-      for (let piece = reply.pieces.next(); piece.done !== true; piece = reply.pieces.next()) {
-        this.#host.checkTime();
-        whole += piece.value;
-        if (whole.length > this.#connection.server.maxReplyBytes)
-          return failure('ERR the reply is too long for a script');
-      }
-      return whole;
-    } finally {
+  #beginReply(reply: StreamedReply): string {
+    this.#host.atClose?.(() => reply.release());
+    this.#unfinished = { reply, text: '' };
+    return this.#continueReply(this.#unfinished);
+  }
+
+  #continueReply(unfinished: { readonly reply: StreamedReply; text: string }): string {
+    const { reply } = unfinished;
+    for (let left = PIECES_PER_CALL; left > 0; left--) {
+      const { done, value = '' } = reply.pieces.next();
+      unfinished.text += value;
+      const isTooLong = unfinished.text.length > this.#connection.server.maxReplyBytes;
+      if (!done && !isTooLong) continue;
+      this.#unfinished = null;
       reply.release();
+      return isTooLong ? failure('ERR the reply is too long for a script') : unfinished.text;
     }
+    this.#host.checkTime();
+    return failure(CALL_AGAIN);
   }
 }
 
@@ -147,7 +158,8 @@ function asksToBlock(words: readonly string[]): boolean {
 }
 
 function isAllowed({ name, flags, keys, group }: RespCommand): boolean {
-  // As in Redis 7.0, stream reads are the only blocking commands that a script may call.
-  if (flags.includes('noscript') || (flags.includes('blocking') && group !== 'stream')) return false;
+  // As in Redis 7.0, a script may call only these blocking commands, and they do not block.
+  const mayNotBlock = group === 'stream' || name === 'blmpop' || name === 'bzmpop';
+  if (flags.includes('noscript') || (flags.includes('blocking') && !mayNotBlock)) return false;
   return flags.includes('write') || flags.includes('readonly') || keys[0] > 0 || KEYLESS_COMMANDS.has(name);
 }

@@ -67,6 +67,15 @@ it.for(['while true do pcall(work) end', "return string.rep('a', 5000):find('.-.
   },
 );
 
+it('a script pauses while KEYS examines the keys', () => {
+  const fill =
+    "local t = {} for i = 1, 4000 do t[i] = i end for n = 1, 10 do for i = 1, 4000, 2 do t[i] = n .. ':' .. i end redis.call('mset', unpack(t)) end ";
+  const before = runSlowly(requestOf(fill)).pauses;
+  const { pauses, effects } = runSlowly(requestOf(`${fill} return #redis.call('keys', '*:1')`));
+  expect(effects).toMatchObject({ reply: ':10\r\n' });
+  expect(pauses).toBeGreaterThan(before + 1);
+});
+
 it('work that cannot pause is stopped long before the time limit', () => {
   const { pauses, effects } = runSlowly(requestOf(`local a return a${' or a'.repeat(60_000)}`));
   expect(effects).toMatchObject({

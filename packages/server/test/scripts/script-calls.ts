@@ -87,6 +87,9 @@ const commands = [
     local all = {} for i = 1, 7999 do all[i] = i end return redis.call('rpush', 'long', unpack(all))
     redis.call('xadd', 'x', '1-1', 'f', 1) redis.call('xgroup', 'create', 'x', 'block', 0) return redis.call('xreadgroup', 'group', 'block', 'c', 'streams', 'x', '>')
     return redis.pcall('xread', 'block', 0, 'streams', 'x', '$')
+    return redis.pcall('XREAD', 'block', 0, 'streams', 'x', '$')
+    redis.call('rpush', 'm', 'a') return {redis.call('blmpop', 0, 1, 'm', 'left'), redis.call('blmpop', 0, 1, 'm', 'left')}
+    redis.call('zadd', 'm', 1, 'a') return {redis.call('bzmpop', 0, 1, 'm', 'min'), redis.call('bzmpop', 0, 1, 'm', 'min')}
     return {redis.call('setbit', 'bits', 7, 1), redis.call('sort', 'l', 'alpha', 'desc')}
   `),
   ...words('SCARD big; EXISTS elsewhere; SELECT 3'),

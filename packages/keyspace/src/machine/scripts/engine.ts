@@ -55,6 +55,8 @@ export interface ScriptHost {
   checkTime(): void;
   /** Returns the calendar time in microseconds. Unlike the machine's time it advances while scripts run, and no two calls return the same. */
   microseconds?(): number;
+  /** Calls `release` when the fork is dropped, even if the script is stopped or abandoned before. */
+  atClose?(release: () => void): void;
 }
 
 /** Runs scripts on the leader. An engine need not be deterministic. Replies are latin1 strings in RESP3. */

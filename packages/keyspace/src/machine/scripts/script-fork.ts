@@ -30,6 +30,7 @@ export class ScriptFork {
   readonly #engine: ScriptEngine;
   readonly #limits: ForkLimits;
   readonly #surroundings: ScriptSurroundings;
+  readonly #releases: (() => void)[] = [];
   /** The hash of the script that has started last. */
   #sha = '';
 
@@ -47,6 +48,7 @@ export class ScriptFork {
     const forkedAt = deps.now();
     this.#surroundings = {
       receiversOf: (message) => deps.receiversOf?.(message) ?? 0,
+      atClose: (release) => this.#releases.push(release),
       // All commands of a fork have the timestamp that was reserved when it was made.
       microseconds: () => {
         const now = this.machine.time * 1_000 + Math.floor((deps.now() - forkedAt) * 1_000);
@@ -114,6 +116,7 @@ export class ScriptFork {
   }
 
   close(): void {
+    for (const release of this.#releases.splice(0)) release();
     this.machine.release();
   }
 

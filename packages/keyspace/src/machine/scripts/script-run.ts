@@ -63,6 +63,7 @@ export interface ScriptSurroundings {
   receiversOf(message: ScriptMessage): number;
   /** Returns the group time in microseconds: see {@link ScriptHost.microseconds}. */
   microseconds(): number;
+  atClose(release: () => void): void;
 }
 
 /** A compiled script that is about to run. */
@@ -182,6 +183,10 @@ export class ScriptRun implements ScriptHost {
       this.#messages.push([kind, channel, payload]);
     }
     return this.#surroundings.receiversOf(message);
+  }
+
+  atClose(release: () => void): void {
+    this.#surroundings.atClose(release);
   }
 
   microseconds(): number {
