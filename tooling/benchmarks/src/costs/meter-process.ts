@@ -7,6 +7,8 @@ import { allWorkloads, type Words, type Workload } from './workloads.ts';
 
 /** Each build runs a workload for this long to warm up, and then for as long again to be timed. */
 const TIMED_MS = 600;
+/** A pass of BullMQ jobs can take that long by itself, and V8 needs several to optimize the interpreter. */
+const MIN_TIMED_PASSES = 8;
 
 /** Runs `work`, and returns what it cost. */
 type Gauge = (work: () => void) => Promise<Reading>;
@@ -109,9 +111,13 @@ async function measure(workload: Workload): Promise<Costs[]> {
   const requests = Array.from({ length: count }, (_, number) => workload.requests(number)).flat();
   const passes = builds.map((): Costs[] => []);
   const end = mode === 'counts' ? 0 : performance.now() + TIMED_MS * builds.length * Number(share);
-  do {
-    for (const [at, build] of builds.entries()) passes[at]?.push(await runPass(build, setup, requests));
-  } while (performance.now() < end);
+  const turns = [...builds.entries()];
+  const minPasses = mode === 'counts' ? 1 : MIN_TIMED_PASSES;
+  for (let pass = 0; pass < minPasses || performance.now() < end; pass++) {
+    for (const [at, build] of turns) passes[at]?.push(await runPass(build, setup, requests));
+    // A pass pays for collecting the garbage of the one before, so no build may always run first.
+    turns.reverse();
+  }
   return passes.map((all) => ({
     leader: meanOf(
       all.map(({ leader }) => leader),
