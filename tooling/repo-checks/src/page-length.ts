@@ -5,7 +5,7 @@ import type { SourceFile, Violation } from './repository.ts';
 const MAX_WORDS = 2_000;
 
 /** The pages that have yet to be split. Do not add to this list. */
-const EXEMPT_PAGES: ReadonlySet<string> = new Set(['docs/benchmarks.md', 'docs/redis.md']);
+const EXEMPT_PAGES: ReadonlySet<string> = new Set(['docs/benchmarks.md']);
 
 const GENERATED_SECTION = /<!-- generated: ([a-z-]+) -->[\s\S]*?<!-- end of \1 -->/g;
 

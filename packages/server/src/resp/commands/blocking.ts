@@ -23,7 +23,7 @@ export const blockingCommands: readonly RespCommand[] = [
     flags: waits,
     keys: [1, -2, 1],
     summary: 'Pops the first element of a list, blocking until there is one.',
-    differs: 'See [blocked clients](#blocked-clients).',
+    differs: 'See [blocked clients](redis-messages.md#blocked-clients).',
     run: (call) => popElement(call, 'left'),
   },
   {

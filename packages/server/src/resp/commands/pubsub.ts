@@ -31,7 +31,7 @@ const publishing = {
   ...common,
   arity: 3,
   flags: ['pubsub', 'loading', 'stale', 'fast', 'may_replicate'],
-  differs: 'See [publish and subscribe](#publish-and-subscribe).',
+  differs: 'See [publish and subscribe](redis-messages.md#publish-and-subscribe).',
 } as const;
 
 const inspect = subcommands({

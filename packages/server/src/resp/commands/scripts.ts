@@ -17,7 +17,7 @@ const CALL_SOURCE = 'return redis.pcall(unpack(ARGV))';
 const CALL_SHA = shaOf(CALL_SOURCE);
 
 const common = { keys: [0, 0, 0], group: 'scripting', since: SCRIPTS_SINCE } as const;
-const running = { ...common, arity: -3, differs: 'See [scripts](#lua-scripts).' } as const;
+const running = { ...common, arity: -3, differs: 'See [scripts](redis-scripts.md).' } as const;
 const flags = ['noscript', 'stale', 'skip_monitor', 'no_mandatory_keys', 'movablekeys'];
 
 /** The commands of Lua scripts. The leader runs a script, and the log holds its effects: see `src/scripts`. */

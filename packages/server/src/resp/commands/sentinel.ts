@@ -22,7 +22,7 @@ export const sentinelCommand: RespCommand = {
   keys: [0, 0, 0],
   group: 'server',
   summary: 'Directs a client to a working node.',
-  differs: 'See [failover](#failover-with-sentinel-clients).',
+  differs: 'See [failover](redis.md#failover-with-sentinel-clients).',
   inTransaction: 'after',
   hasSubcommands: true,
   run: subcommands({

@@ -68,7 +68,8 @@ export const transactionCommands: readonly RespCommand[] = [
     flags,
     keys: [1, -1, 1],
     summary: 'Makes the next transaction conditional on the keys staying unchanged.',
-    differs: 'See [transactions](#transactions-and-watch). If it is refused, the connection is closed.',
+    differs:
+      'See [transactions](redis.md#transactions-and-watch). If it is refused, the connection is closed.',
     run: watch,
   },
   {
