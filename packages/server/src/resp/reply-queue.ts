@@ -97,13 +97,16 @@ export class ReplyQueue {
     this.stop(false);
   }
 
-  /** Appends a push message, which answers no request. It goes ahead of a blocked request, which is always the last one. */
-  push(message: string): void {
+  /**
+   * Appends a push message, which answers no request. It goes ahead of a blocked request, which is always the last one.
+   * @param isLastDeferred is true if the last request has not started yet. The message then goes ahead of that request too.
+   */
+  push(message: string, isLastDeferred: boolean): void {
     const place = new Place(this, [], 0, MESSAGE_OVERHEAD_BYTES + message.length);
     place.pushed = true;
     place.text = message;
     this.#pushedBytes += place.held;
-    if (this.waits) this.#places.splice(-1, 0, place);
+    if (this.waits || isLastDeferred) this.#places.splice(-1, 0, place);
     else this.#places.push(place);
     this.#owner.replied();
   }

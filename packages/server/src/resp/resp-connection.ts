@@ -166,7 +166,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
 
   push(message: string): void {
     if (this.#closing || this.#socket.destroyed) return;
-    this.#replies.push(message);
+    this.#replies.push(message, this.#switching !== null);
     if (this.#replies.pushedBytes <= MAX_PUSHED_BYTES) {
       this.#weigh(this.held);
       return;

@@ -72,6 +72,11 @@ describe('a transaction', () => {
     expect(await send(commands)).toBe(await send(commands, portOf(redis)));
   });
 
+  it('sends a message ahead of a RESET that waits for earlier replies', async () => {
+    const replies = await send('HELLO 3; SUBSCRIBE c; MULTI; SET a 1; PUBLISH c m; EXEC; RESET');
+    expect(replies).toMatch(/>3\r\n\$7\r\nmessage\r\n.*\+RESET\r\n\+OK\r\n$/s);
+  });
+
   it('queues every subcommand that Redis has, and runs its writes', needs('redisServer'), async () => {
     const names = (await send('COMMAND LIST', portOf(redis))).match(/\w+\|[\w-]+/g) ?? [];
     const queued = names.filter((name) => name !== 'client|reply').map((name) => name.replace('|', ' '));
