@@ -13,7 +13,7 @@ let now = 0;
 const preparer = new ScriptPreparer({
   machine: new KvMachine(),
   loadEngine: async () => new LuaEngine(silentLogger),
-  now: () => (now += 10),
+  now: () => (now += 20),
 });
 
 beforeAll(() => new Promise<void>((resolve) => preparer.isReady(resolve)));
