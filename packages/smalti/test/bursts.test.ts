@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterAll, expect, it } from 'vitest';
 import { openSmalti, type SmaltiOptions } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const MIB = 1024 * 1024;
 const home = mkdtempSync(join(tmpdir(), 'smalti-bursts-'));

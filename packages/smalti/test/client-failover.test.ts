@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { connectSmalti } from '../src/client.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const MEMBER = `
 import { openSmalti } from 'smalti';

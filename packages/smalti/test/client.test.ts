@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { type Collections, connectSmalti, openSmalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 import { shop } from './shop.config.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-client-'));

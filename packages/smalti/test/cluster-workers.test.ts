@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { freeAddresses } from './free-addresses.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-workers-'));
 let primary: ChildProcess;

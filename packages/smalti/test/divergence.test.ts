@@ -3,11 +3,11 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { mapOf } from '@smalti/machine';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { defineMachine, openSmalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 import { shop } from './shop.config.ts';
 
 const KEY = 'the key of the divergence test';

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { openSmalti, type Smalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-large-'));
 const names = Array.from({ length: 6_000 }, (_, at) => `n${at}`).sort();

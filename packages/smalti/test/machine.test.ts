@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterAll, describe, expect, expectTypeOf, it, vi } from 'vitest';
 import { defineMachine, jsonCodec, type NodeMachine, openSmalti, RejectCommand } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 import { oldShop, shop } from './shop.config.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-machine-'));

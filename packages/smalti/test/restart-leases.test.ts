@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { openSmalti, type Smalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-restart-leases-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));

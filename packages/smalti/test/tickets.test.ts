@@ -5,6 +5,7 @@ import { Agent, createServer, request } from 'node:http';
 import { type AddressInfo, connect as connectTcp } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { type ClientSessionId, silentLogger } from '@smalti/core';
 import { HTTP_ROUTES } from '@smalti/server/reference';
@@ -18,7 +19,6 @@ import {
   type TicketGrants,
   type TicketValidator,
 } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 import { shop } from './shop.config.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-tickets-'));

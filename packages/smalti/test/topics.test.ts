@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger } from '@smalti/core';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
@@ -14,7 +15,6 @@ import {
   type TopicEvent,
   textCodec,
 } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-topics-'));
 const [password, key, logger] = ['the password of the topic tests', 'k'.repeat(32), silentLogger];

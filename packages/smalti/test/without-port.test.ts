@@ -1,9 +1,9 @@
 import { cpSync, existsSync, globSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { afterAll, describe, expect, it, vi } from 'vitest';
 import { openSmalti, type Smalti, sharedSmalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-without-port-'));
 afterAll(() => rmSync(home, { recursive: true, force: true }));

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddresses } from '@smalti/config/free-port';
 import { silentLogger as logger } from '@smalti/core';
 import { expect, it, onTestFinished } from 'vitest';
 import { connectSmalti, openSmalti } from '../src/index.ts';
-import { freeAddresses } from './free-addresses.ts';
 
 function deferred<Value>() {
   let resolve = (_: Value): void => {};

@@ -22,7 +22,7 @@ export function happened(): void {
   for (const look of [...waiting]) look();
 }
 
-/** Waits until the condition holds, checking it after each event. */
+/** Waits until the condition holds, checking it after each event, so that a state that polling would miss is seen. */
 export function until(what: string, holds: () => boolean, deadlineMs = 8000): Promise<void> {
   return new Promise((resolve, reject) => {
     const end = (settle: () => void): void => {

@@ -1,24 +1,106 @@
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 
-/**
- * The start of a port range that other packages' tests do not use. It lies outside the ephemeral range, so that the OS does not give a
- * port to an outgoing connection before a test binds it again.
+/*
+ * Allocates ports of 127.0.0.1 outside the ephemeral range, so that a killed node can listen on its port again. Tests run in several
+ * processes at once, and a port is briefly free between allocation and use, or during a restart. Each process therefore reserves its own
+ * blocks of ports, and hands them out in order.
  */
-const LOWEST = 22_000;
-const HIGHEST = 32_000;
 
-async function isFree(port: number): Promise<boolean> {
-  const server = createServer();
-  return new Promise((resolve) => {
-    server.once('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
-  });
+const LOWEST = 11_000;
+/**
+ * Each node gets a set of ports (a row), laid out as `smalti start` expects. These constants are the number of ports per node and the
+ * distance between those ports.
+ */
+const IN_ROW = 3;
+const APART = 1_000;
+/**
+ * The number of rows in a block of ports. A row holds the ports of one node. The process that listens on the block's first port owns the
+ * block.
+ */
+const ROWS = 50;
+const BLOCKS = 60;
+const BESIDE = APART / ROWS;
+/** A process that has used up this many blocks, as a long benchmark does, reuses its oldest block. */
+const MAX_BLOCKS_PER_PROCESS = 20;
+
+interface Block {
+  readonly first: number;
+  /** How many of this block's rows (one node's ports each) are allocated. */
+  given: number;
 }
 
-/** Returns a port that is currently free. */
+let block: Block | null = null;
+/** The first ports of this process's blocks, oldest first. */
+const owned: number[] = [];
+
+/** Returns a port that is free, and that no other test process is given. */
 export async function freePort(): Promise<number> {
+  return await nextRows(1);
+}
+
+export async function freePorts(count: number): Promise<number[]> {
+  const rows = Math.ceil(count / IN_ROW);
+  return portsOf(await nextRows(rows), rows).slice(0, count);
+}
+
+/** Like {@link freePort}, as `127.0.0.1:PORT`. */
+export async function freeAddress(): Promise<string> {
+  return `127.0.0.1:${await freePort()}`;
+}
+
+export async function freeAddresses(count: number): Promise<string[]> {
+  return (await freePorts(count)).map((port) => `127.0.0.1:${port}`);
+}
+
+/** Returns a base port B such that B+i, B+1000+i and B+2000+i are free for every i from 1 to `nodes`. */
+export async function freeBase(nodes: number): Promise<number> {
+  return (await nextRows(nodes)) - 1;
+}
+
+/** True if the port is free at this moment. */
+export async function isFree(port: number): Promise<boolean> {
+  const server = createServer();
+  if (!(await listensAt(server, port))) return false;
+  await new Promise((resolve) => server.close(resolve));
+  return true;
+}
+
+/** Allocates `count` consecutive rows of ports, one for each node, and returns the first port. */
+async function nextRows(count: number): Promise<number> {
   for (;;) {
-    const port = LOWEST + Math.floor(Math.random() * (HIGHEST - LOWEST));
-    if (await isFree(port)) return port;
+    if (block === null || block.given + count > ROWS) {
+      const oldest = owned.length < MAX_BLOCKS_PER_PROCESS ? undefined : owned.shift();
+      block = { first: oldest ?? (await takeBlock()), given: 1 };
+      owned.push(block.first);
+      continue;
+    }
+    const first = block.first + block.given;
+    block.given += count;
+    // Check that the ports are free, because other programs ignore the block reservations.
+    const free = await Promise.all(portsOf(first, count).map(isFree));
+    if (free.every((each) => each)) return first;
   }
+}
+
+function portsOf(first: number, rows: number): number[] {
+  return Array.from({ length: IN_ROW * rows }, (_, i) => first + APART * Math.floor(i / rows) + (i % rows));
+}
+
+/** Reserves a block of ports until this process exits, and returns its first port. */
+async function takeBlock(): Promise<number> {
+  for (let at = 0; at < BLOCKS; at++) {
+    const first = LOWEST + APART * IN_ROW * Math.floor(at / BESIDE) + ROWS * (at % BESIDE);
+    const guard = createServer().unref();
+    if (await listensAt(guard, first)) return first;
+  }
+  throw new Error(
+    `all ports for tests are taken, from ${LOWEST} on: end the processes that other tests have left`,
+  );
+}
+
+function listensAt(server: Server, port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    server.once('error', () => resolve(false));
+    server.listen(port, '127.0.0.1', () => resolve(true));
+  });
 }

@@ -1,7 +1,7 @@
+import { ErrorReply, RespClient } from '@smalti/config/resp-client';
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import type { KnownWrites } from './known-writes.ts';
-import { ErrorReply, RespClient } from './resp-client.ts';
 
 const AT_ONCE = 200;
 

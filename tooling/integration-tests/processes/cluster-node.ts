@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
+import { until } from '@smalti/config/until';
 import { http } from './http.ts';
 import { type Exit, PROGRAM, Program } from './program.ts';
-import { until } from './until.ts';
 
 /** A node's addresses and directories. */
 export interface NodePlace {

@@ -1,10 +1,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import { ClusterNode, type NodeStatus } from './cluster-node.ts';
 import type { Namespaces } from './namespaces.ts';
-import { freePorts } from './ports.ts';
-import { until } from './until.ts';
 
 export interface ClusterOptions {
   readonly nodes?: number;

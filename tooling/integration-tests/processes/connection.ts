@@ -1,5 +1,5 @@
+import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
 import { Redis, ReplyError } from 'ioredis';
-import { ErrorReply, type Reply, RespClient } from './resp-client.ts';
 
 /** The outcome of a command as a client sees it: a reply, a definite failure, or unknown. */
 export type Answer =

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import type { Locator, Page } from 'playwright-core';
-import { until } from './until.ts';
 
 /** The directory for screenshots of the dashboard. */
 const pictures = process.env.SMALTI_PICTURES;

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
 import { dnsmasqPath } from '@smalti/config/requirements';
-import { until } from './until.ts';
+import { until } from '@smalti/config/until';
 
 /** A dnsmasq on loopback that serves the domain `test`, in which `host.test` is 127.0.0.1. */
 export class DnsServer {

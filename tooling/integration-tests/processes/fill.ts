@@ -1,5 +1,5 @@
+import { RespClient } from '@smalti/config/resp-client';
 import type { ClusterNode } from './cluster-node.ts';
-import { RespClient } from './resp-client.ts';
 
 const DEPTH = 500;
 

@@ -1,4 +1,8 @@
 /** What other private packages use to run real processes. */
+
+export { freePort } from '@smalti/config/free-port';
+export { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
+export { until } from '@smalti/config/until';
 export { readAll } from './audit.ts';
 export { Cluster, type ClusterOptions, QUICK } from './cluster.ts';
 export { ClusterNode, type NodeStatus } from './cluster-node.ts';
@@ -6,9 +10,6 @@ export { type Answer, answerTo } from './connection.ts';
 export { type HttpAnswer, http } from './http.ts';
 export { Namespaces } from './namespaces.ts';
 export { Operator, tokenFlags } from './operator.ts';
-export { freePort } from './ports.ts';
 export { type Exit, PROGRAM } from './program.ts';
 export { residentBytes } from './resident-bytes.ts';
-export { ErrorReply, type Reply, RespClient } from './resp-client.ts';
 export { SteadyWrites } from './steady-writes.ts';
-export { until } from './until.ts';

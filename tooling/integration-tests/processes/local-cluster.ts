@@ -1,6 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import { silentLogger, toNetworkId, toPeerId } from '@smalti/core';
 import { type LogReplayOptions, logReplay } from '@smalti/log-replay';
 import { nodePlatform, openDisk } from '@smalti/platform-node';
@@ -8,8 +10,6 @@ import { createNode, type Group, type SmaltiNode } from '@smalti/raft';
 import { openWal } from '@smalti/storage-wal';
 import { wsTransport } from '@smalti/transport-ws';
 import { CounterMachine } from '../src/number-machines.ts';
-import { freePorts } from './ports.ts';
-import { until } from './until.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const TIMING = { heartbeatMs: 50, electionMinMs: 300, electionMaxMs: 600 };

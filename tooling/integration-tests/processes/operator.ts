@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import type { Cluster } from './cluster.ts';
 import type { ClusterNode } from './cluster-node.ts';
 import { PROGRAM } from './program.ts';
-import { until } from './until.ts';
 
 /** The result of a CLI command. */
 export interface CommandResult {

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { RespClient } from '@smalti/config/resp-client';
 import type { ClusterNode } from './cluster-node.ts';
-import { RespClient } from './resp-client.ts';
 
 /** Writes numbered values at a steady rate to one node, and remembers what was acknowledged. */
 export class PacedWrites {

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from './ports.ts';
-import { RespClient } from './resp-client.ts';
-import { until } from './until.ts';
+import { freePort } from '@smalti/config/free-port';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 
 /** A real Redis without persistence, from Debian's `redis-server` package. Disposing of it leaves nothing behind. */
 export class RedisServer implements AsyncDisposable {

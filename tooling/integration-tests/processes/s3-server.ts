@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, request, type Server, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { weedPath } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import type { CheckpointArchive } from '@smalti/core';
 import { type S3ArchiveOptions, s3Archive } from '@smalti/storage-s3';
 import { http } from './http.ts';
-import { freePorts } from './ports.ts';
-import { until } from './until.ts';
 
 const LISTENERS = ['s3', 'filer', 'master', 'volume'].flatMap((name) => [
   `${name}.port`,

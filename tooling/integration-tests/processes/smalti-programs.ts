@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from './ports.ts';
+import { freePorts } from '@smalti/config/free-port';
 
 const PACKAGE = resolve(import.meta.dirname, '../../../packages/smalti');
 

@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeBase } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import type { NodeStatus } from './cluster-node.ts';
 import { http } from './http.ts';
-import { freeBase } from './ports.ts';
 import { type Exit, Program } from './program.ts';
-import { until } from './until.ts';
 
 /** True while a process with this pid exists. */
 export function runs(pid: number): boolean {

@@ -1,10 +1,10 @@
 import { createServer } from 'node:net';
+import * as ports from '@smalti/config/free-port';
 import { expect, it } from 'vitest';
-import * as ports from '../processes/ports.ts';
 
 /** Loads a fresh copy of the module, which, like another process, knows nothing of earlier allocations. */
 function another(name: string): Promise<typeof ports> {
-  return import(`${import.meta.resolve('../processes/ports.ts')}?${name}`);
+  return import(`${import.meta.resolve('@smalti/config/free-port')}?${name}`);
 }
 
 it('ports are free, and are not given to another process before they are used', async () => {

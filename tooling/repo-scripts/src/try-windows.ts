@@ -6,12 +6,13 @@
  *
  * Usage: node run.js try-windows [--node 22] [--base-port 17100]
  */
+
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { until } from '@smalti/config/until';
 import { Machine } from './machine.ts';
 import { root } from './turbo.ts';
 
@@ -64,13 +65,13 @@ class WindowsProcess {
   }
 
   async waitForOutput(pattern: RegExp): Promise<void> {
-    await until(`${pattern} in ${this.#log}`, () => this.hasExited || pattern.test(this.output));
+    await untilStep(`${pattern} in ${this.#log}`, () => this.hasExited || pattern.test(this.output));
     assert.match(this.output, pattern);
   }
 
   /** Waits for exit code 0, and returns the output. */
   async succeed(): Promise<string> {
-    await until('node.exe to exit', () => this.hasExited);
+    await untilStep('node.exe to exit', () => this.hasExited);
     assert.equal(this.#child.exitCode, 0, this.output);
     return this.output;
   }
@@ -82,13 +83,8 @@ class WindowsProcess {
   }
 }
 
-async function until(condition: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + STEP_TIMEOUT_MS;
-  while (!(await holds())) {
-    if (performance.now() > deadline)
-      throw new Error(`timed out after ${STEP_TIMEOUT_MS} ms waiting for ${condition}`);
-    await sleep(200);
-  }
+function untilStep(what: string, holds: () => boolean | Promise<boolean>): Promise<boolean> {
+  return until(what, holds, STEP_TIMEOUT_MS, 200);
 }
 
 function install(): void {
@@ -148,16 +144,19 @@ async function request(node: number, method: string, path: string, body: string 
 }
 
 const write = (node: number, value: string) =>
-  until(`a write on n${node}`, async () => (await request(node, 'PUT', '/kv/a', value)).ok);
+  untilStep(`a write on n${node}`, async () => (await request(node, 'PUT', '/kv/a', value)).ok);
 const read = (node: number, value: string) =>
-  until(`"${value}" on n${node}`, async () => (await request(node, 'GET', '/kv/a')).text === value);
+  untilStep(`"${value}" on n${node}`, async () => (await request(node, 'GET', '/kv/a')).text === value);
 
 /** Injects a fault as the dashboard of n1 does. */
 async function inject(node: number, fault: string): Promise<void> {
   const { ok, status, text } = await request(1, 'POST', `/page/nodes/n${node}/${fault}`);
   assert.ok(ok, `${fault} of n${node}: ${status} ${text}`);
   if (fault === 'heal') return;
-  await until(`n${node} to stop answering`, async () => (await request(node, 'GET', '/status')).status === 0);
+  await untilStep(
+    `n${node} to stop answering`,
+    async () => (await request(node, 'GET', '/status')).status === 0,
+  );
 }
 
 const logOf = (node: number) => readFileSync(join(data, `n${node}.log`), 'utf8');

@@ -1,21 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, it, onTestFailed, onTestFinished, vi } from 'vitest';
+import { freeBase } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
+import { expect, it, onTestFailed, onTestFinished } from 'vitest';
 
-/** Returns the first of six free ports. They are below the range from which the system assigns ports, so they stay free. */
-async function freePorts(first = 24_000 + (process.pid % 1_000) * 6): Promise<number> {
-  const servers = Array.from({ length: 6 }, (_, i) => createServer().listen(first + i, '127.0.0.1'));
-  const results = await Promise.allSettled(servers.map((server) => once(server, 'listening')));
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return results.every(({ status }) => status === 'fulfilled') ? first : freePorts(first + 6);
-}
+const TIMEOUT_MS = 60_000;
+const EVERY_MS = 10;
 
 async function startService() {
-  const [data, port] = [mkdtempSync(join(tmpdir(), 'smalti-web-service-')), await freePorts()];
+  const [data, port] = [mkdtempSync(join(tmpdir(), 'smalti-web-service-')), (await freeBase(6)) + 1];
   const env = { ...process.env, DATA: data, PORT: String(port), REPORT_CRON: '* * * * * *' };
   const service = spawn(process.execPath, [join(import.meta.dirname, '../../src/start.ts')], { env });
   const closed = once(service, 'close');
@@ -44,15 +40,18 @@ async function startService() {
   };
 }
 
-const until = <T>(condition: () => T) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 });
-
 it('keeps its sessions, its rate limit, its mails and its cron schedule while a replica is killed', async () => {
   const { matches, request, stop } = await startService();
   const starts = () => matches('replica (\\d): serving \\S+ as process (\\d+)');
   const reports = () => matches('sent mail (\\S+) to admin@example.com: Report of (\\S+)');
   const logIn = async (replica: number, user: string) =>
     (await request(replica, '/login', '', { user })).headers.get('set-cookie')?.split(';')[0];
-  await until(() => starts().length === 3 && reports().length > 0);
+  await until(
+    'the replicas start and report',
+    () => starts().length === 3 && reports().length > 0,
+    TIMEOUT_MS,
+    EVERY_MS,
+  );
 
   // Each replica creates a session and counts an invitation, so it does not matter which replica dies.
   const replicas = [1, 2, 3];
@@ -69,7 +68,12 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   ]);
 
   // The victim is a replica that is in the middle of sending a mail.
-  const [victim] = await until(() => matches('replica (\\d): sending mail \\S+ to early').at(-1));
+  const [victim] = await until(
+    'a mail is being sent',
+    () => matches('replica (\\d): sending mail \\S+ to early').at(-1),
+    TIMEOUT_MS,
+    EVERY_MS,
+  );
   process.kill(Number(starts().find(([replica]) => replica === victim)?.[1]), 'SIGKILL');
   const killedAt = Date.now();
 
@@ -81,16 +85,16 @@ it('keeps its sessions, its rate limit, its mails and its cron schedule while a 
   const late = [...survivors, ...survivors].map((replica, i) => invite(replica, `late${i}`));
   expect((await Promise.all(late)).sort()).toEqual([202, 202, 429, 429]);
 
-  await until(() => starts().length === 4);
+  await until('the replica restarts', () => starts().length === 4, TIMEOUT_MS, EVERY_MS);
   expect([await usersAt(Number(victim)), await invite(Number(victim), 'restarted')]).toEqual([users, 429]);
 
   const sent = () => [...new Set(matches('sent mail \\S+ to (\\w+):').flat())].sort();
-  await until(() => sent().length >= accepted.length);
+  await until('all mails are sent', () => sent().length >= accepted.length, TIMEOUT_MS, EVERY_MS);
   expect(sent()).toEqual(accepted.sort());
 
   const isReported = (time: number) => reports().some(([, at = '']) => Date.parse(at) === time);
   for (let time = Date.parse(reports()[0]?.[1] ?? ''); time < killedAt + 3_000; time += 1_000)
-    await until(() => isReported(time));
+    await until('the report is sent', () => isReported(time), TIMEOUT_MS, EVERY_MS);
   await stop();
   // An interrupted mail is sent again with the same id. A cron occurrence that was enqueued twice would have two ids.
   const occurrences = [...new Map(reports().map(([id, at]) => [id, at])).values()];

@@ -13,7 +13,7 @@ import {
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePort } from '@smalti/config/free-port';
+import { freeBase } from '@smalti/config/free-port';
 import {
   lockDirectory,
   NODE_LOCK,
@@ -51,8 +51,7 @@ async function prepare(settings: StartSettings): Promise<Prepared> {
 }
 
 async function settingsOf(changes: Partial<StartSettings> = {}): Promise<StartSettings> {
-  // Neither the operating system nor `freePort` allocates ports in this range, so they stay free.
-  const basePort = 11_000 + ((await freePort()) % 5_000);
+  const basePort = await freeBase(changes.nodes ?? 3);
   return { nodes: 3, basePort, data, fresh: false, logLevel: 'info', ...changes };
 }
 

@@ -1,9 +1,9 @@
 import { fork } from 'node:child_process';
 import { on, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddress } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DataType, Plan, Report } from './full-node.program.ts';
@@ -31,14 +31,6 @@ const RUNS: readonly (readonly [type: DataType, share: number, heapMiB: number])
       ...(['zset', 'set', 'list'] as const).map((type) => [type, 0.25, 384] as const),
     ]
   : [['zset', 0.95, 48]];
-
-async function freeAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return `127.0.0.1:${port}`;
-}
 
 /** Runs the node until it has sent `count` reports, and then kills it. */
 async function run(plan: Plan, heapMiB: number, count: number): Promise<Report[]> {

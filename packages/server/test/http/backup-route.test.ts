@@ -1,5 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import { verifyArchive } from '@smalti/backup';
+import { until } from '@smalti/config/until';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import { machineOf, OLD_CLUSTER, TestCheckpoints } from '@smalti/fixtures/checkpoints';
 import { nodeHasher } from '@smalti/platform-node';
@@ -47,10 +48,6 @@ function openWithoutReading(): Promise<IncomingMessage> {
     call.on('error', reject);
     call.end();
   });
-}
-
-async function until(what: () => boolean): Promise<void> {
-  while (!what()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 describe('GET /admin/backup', () => {
@@ -138,9 +135,9 @@ describe('GET /admin/backup', () => {
     expect(bytes).toBeGreaterThan(12 * 1024 * 1024);
     const all = checkpoints.inner.data.parts.size;
     const idle = await openWithoutReading();
-    await until(() => checkpoints.gets > 0);
+    await until('a chunk is read', () => checkpoints.gets > 0);
     let seen = -1;
-    await until(() => {
+    await until('reading stops', () => {
       const still = checkpoints.gets === seen;
       seen = checkpoints.gets;
       return still;
@@ -148,7 +145,7 @@ describe('GET /admin/backup', () => {
     expect(checkpoints.gets).toBeLessThan(all);
     expect(checkpoints.leases).toHaveLength(1);
     idle.destroy();
-    await until(() => checkpoints.leases.length === 0);
+    await until('the lease is released', () => checkpoints.leases.length === 0);
     expect(checkpoints.gets).toBeLessThan(all);
   });
 
@@ -158,7 +155,7 @@ describe('GET /admin/backup', () => {
     parts.delete([...parts.keys()].at(-100) as never);
     const response = await ask();
     await expect(response.arrayBuffer()).rejects.toThrow();
-    await until(() => checkpoints.leases.length === 0);
+    await until('the lease is released', () => checkpoints.leases.length === 0);
     expect(logged).toEqual(['a backup was interrupted']);
   });
 
@@ -171,7 +168,7 @@ describe('GET /admin/backup', () => {
       { code: 'OVERLOADED', retryAfterMs: 1_000 },
     ]);
     for (const each of idle) each.destroy();
-    await until(() => checkpoints.leases.length === 0);
+    await until('the lease is released', () => checkpoints.leases.length === 0);
     expect((await verified(await ask())).manifest.anchor.index).toBe(10);
   });
 });

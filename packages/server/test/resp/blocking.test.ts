@@ -1,3 +1,4 @@
+import { until, WAIT_TIMEOUT_MS } from '@smalti/config/until';
 import { silentLogger } from '@smalti/core';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RespServer } from '../../src/resp/index.ts';
@@ -36,7 +37,7 @@ async function waiting(...words: string[]): Promise<RawClient> {
   const client = connect();
   const { blockedClients } = server;
   client.send(request(...(words.length > 0 ? words : ['BLPOP', 'l', '0'])));
-  await until(() => server.blockedClients > blockedClients);
+  await until('the client blocks', () => server.blockedClients > blockedClients, WAIT_TIMEOUT_MS, 0);
   await turn();
   await turn();
   return client;
@@ -44,10 +45,6 @@ async function waiting(...words: string[]): Promise<RawClient> {
 
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
-}
-
-async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await turn();
 }
 
 function elements(): unknown {
@@ -85,7 +82,7 @@ describe('a client blocked on an element', () => {
     gone.socket.destroy();
     half.socket.end();
     expect(await half.rest()).toBe('*-1\r\n');
-    await until(() => server.connections === 1);
+    await until('one connection is left', () => server.connections === 1, WAIT_TIMEOUT_MS, 0);
     const pusher = connect();
     await pusher.ask(request('RPUSH', 'l', 'a'), ':1\r\n');
     expect(await last.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
@@ -108,10 +105,10 @@ describe('a client blocked on an element', () => {
     await turn();
     await turn();
     client.socket.resetAndDestroy();
-    await until(() => server.connections === 0);
+    await until('the connection closes', () => server.connections === 0, WAIT_TIMEOUT_MS, 0);
     const { applied } = group;
     group.release();
-    await until(() => group.applied === applied + 2);
+    await until('both writes are applied', () => group.applied === applied + 2, WAIT_TIMEOUT_MS, 0);
     expect(elements()).toMatchObject({ values: ['a', 'b'] });
   });
 
@@ -223,7 +220,7 @@ describe('a newcomer', () => {
       { time: group.time },
     );
     const last = exchange(connect(), 'LPOP l');
-    await until(() => submit.mock.calls.length === 4);
+    await until('four writes are submitted', () => submit.mock.calls.length === 4, WAIT_TIMEOUT_MS, 0);
     group.release();
     const replies = await Promise.all([...clients.map((client) => exchange(client)), last]);
     expect(replies.flat()).toEqual(['l a', 'l b', 'l c', 'd']);

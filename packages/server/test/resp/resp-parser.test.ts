@@ -1,3 +1,4 @@
+import { encodeCommand } from '@smalti/config/resp-client';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtocolError, RespParser } from '../../src/resp/resp-parser.ts';
@@ -6,9 +7,7 @@ const limits = { maxBulkBytes: 1_000, maxArguments: 100, maxRequestBytes: 5_000 
 const text = fc.uint8Array({ maxLength: 20 }).map((bytes) => Buffer.from(bytes).toString('latin1'));
 const request = fc.array(text, { minLength: 1, maxLength: 5 });
 
-function encode(words: readonly string[]): string {
-  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
-}
+const encode = (words: readonly string[]): string => encodeCommand(...words);
 
 /** Feeds the bytes in pieces that end at these offsets. */
 function parse(bytes: string, cuts: readonly number[] = [], parser = new RespParser(limits)): string[][] {

@@ -1,6 +1,7 @@
 import { connect, type Socket } from 'node:net';
+import { encodeCommand } from '@smalti/config/resp-client';
 
-/** A socket that collects what it receives. */
+/** A socket that collects what it receives. Unlike `RespClient`, it can send malformed requests, and returns the exact bytes of replies. */
 export class RawClient {
   readonly socket: Socket;
   received = '';
@@ -57,7 +58,5 @@ export class RawClient {
   }
 }
 
-/** A request in the form that clients send. */
-export function request(...words: string[]): string {
-  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
-}
+/** Encodes a request in the form that clients send. */
+export const request = encodeCommand;

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeAddress } from '@smalti/config/free-port';
 import { Server } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -12,13 +12,6 @@ import { connectSmalti, issueTicket, openSmalti, textCodec } from '../../src/ind
 import { Gate, listen, logger } from './support.ts';
 
 type SmaltiTopics = Parameters<typeof createAdapter>[0];
-
-async function freeAddress(): Promise<string> {
-  const server = createServer();
-  const { host } = new URL(await listen(server));
-  await once(server.close(), 'close');
-  return host;
-}
 
 const home = mkdtempSync(join(tmpdir(), 'smalti-socket-io-'));
 const shared = { key: 'the key of the Socket.IO tests', logger };

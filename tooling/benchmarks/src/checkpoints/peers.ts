@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts, until } from '../systems/child.ts';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '../systems/child.ts';
 import { Peer } from './peer.ts';
 import type { PeerOptions } from './peer-options.ts';
 

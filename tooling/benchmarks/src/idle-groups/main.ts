@@ -1,10 +1,11 @@
 /** `node src/idle-groups/main.ts [groups] [seconds]` measures three processes with many idle groups. */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freePorts } from '../systems/child.ts';
+import { freePorts } from '@smalti/config/free-port';
 import type { NodeMessage } from './node.ts';
 
 const [groups = '1000', seconds = '30'] = process.argv.slice(2);

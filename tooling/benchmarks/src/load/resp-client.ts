@@ -1,17 +1,15 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
+import { encodeCommand } from '@smalti/config/resp-client';
 import type { Client, ClientTask, Failed } from './client.ts';
 import type { LoadTask } from './load-task.ts';
 import { KEY, KEY_BYTES, makeValue, Prepared } from './prepared.ts';
 
 /** Encodes a command in the Redis protocol. */
 function command(...words: readonly (string | Buffer)[]): Buffer {
-  const parts = words.map((word) => Buffer.from(word));
-  return Buffer.concat([
-    Buffer.from(`*${parts.length}\r\n`),
-    ...parts.flatMap((part) => [Buffer.from(`$${part.length}\r\n`), part, Buffer.from('\r\n')]),
-  ]);
+  const texts = words.map((word) => Buffer.from(word).toString('latin1'));
+  return Buffer.from(encodeCommand(...texts), 'latin1');
 }
 
 /** The Lua script that the benchmark operation `script` runs: a read, a decision and a write. It must be loaded first. */
@@ -39,7 +37,7 @@ export function dialogue({ operation, bytes }: Pick<LoadTask, 'operation' | 'byt
       };
 }
 
-/** A minimal Redis client. It writes prepared bytes and counts replies of a known length. */
+/** A Redis client for load. It writes prepared bytes and counts replies of a known length, because parsing would slow the load. */
 export class RespClient implements Client {
   readonly prepared: Prepared;
   readonly #socket: Socket;

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
+import { until as poll } from '@smalti/config/until';
 
 /** The number of characters kept from the end of a process's output. */
 const LAST_WORDS = 2_000;
@@ -107,32 +107,16 @@ export class Worker extends Child {
   }
 }
 
-/** Finds free ports on 127.0.0.1. */
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer());
-  const ports: number[] = [];
-  for (const server of servers) {
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    ports.push((server.address() as { port: number }).port);
-  }
-  for (const server of servers) await new Promise((resolve) => server.close(resolve));
-  return ports;
-}
-
-/** Polls every few milliseconds until the condition is true. An exception counts as false. */
+/** Polls every few milliseconds until the condition is true. An exception counts as false, and `giveUp` ends the wait. */
 export async function until(
   what: string,
   holds: () => Promise<boolean>,
   everyMs = 5,
   timeoutMs = 60_000,
 ): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
   const before = givenUp;
-  while (!(await holds().catch(() => false))) {
-    if (before !== givenUp) throw new Error(`given up: ${what}`);
-    if (performance.now() > deadline) throw new Error(`not within ${timeoutMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, everyMs));
-  }
+  await poll(what, () => before !== givenUp || holds(), timeoutMs, everyMs);
+  if (before !== givenUp) throw new Error(`given up: ${what}`);
 }
 
 /**

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import type { LoadFigures } from '../load/load-task.ts';
 import { NODE_OPTIONS } from '../node-options.ts';
 import { processorTime } from '../processor-time.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
-import { freePorts, Worker } from './child.ts';
+import { Worker } from './child.ts';
 import type { JobTask } from './job-load.ts';
 
 /** The startup options of one of three embedded processes. There are no external clients: one of the processes generates the commands. */

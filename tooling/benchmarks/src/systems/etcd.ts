@@ -1,8 +1,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { runLoad } from '../load/run-load.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
-import { Child, freePorts, until, untilServed } from './child.ts';
+import { Child, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
 
 /** The fields used from etcd's responses. */

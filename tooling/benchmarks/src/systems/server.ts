@@ -1,8 +1,9 @@
 import { connect } from 'node:net';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import type { Endpoint } from '../load/load-task.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
-import { Child, freePorts, untilServed } from './child.ts';
+import { Child, untilServed } from './child.ts';
 
 /** A system that accepts commands, with any number of processes. */
 export interface Server {

@@ -1,8 +1,9 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { NODE_OPTIONS } from '../node-options.ts';
 import { makeScratch, removeScratch } from '../scratch.ts';
-import { Child, freePorts, until, untilServed } from './child.ts';
+import { Child, until, untilServed } from './child.ts';
 import type { Members } from './members.ts';
 
 /** This checkout. */

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { dnsmasqPath } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { http } from '../http.ts';
 import { Namespaces } from '../namespaces.ts';
-import { until } from '../until.ts';
 import type { Container, StatefulSetManifest } from './manifests.ts';
 
 const COMMAND = join(import.meta.dirname, '../../../../packages/smalti/bin/smalti.js');

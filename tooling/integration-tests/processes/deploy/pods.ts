@@ -1,9 +1,9 @@
 import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import { http } from '../http.ts';
 import { Namespaces } from '../namespaces.ts';
-import { until } from '../until.ts';
 import type { Container, StatefulSetManifest } from './manifests.ts';
 import { podman, run } from './podman.ts';
 

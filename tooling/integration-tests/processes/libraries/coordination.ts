@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { createServer, type Server as HttpServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { until } from '@smalti/config/until';
 import { createAdapter } from '@socket.io/redis-adapter';
 import express from 'express';
 import { rateLimit } from 'express-rate-limit';
@@ -10,7 +11,6 @@ import Redlock from 'redlock';
 import { Server } from 'socket.io';
 import { io } from 'socket.io-client';
 import { expect } from 'vitest';
-import { until } from '../until.ts';
 import type { Workload } from './workload.ts';
 
 export const redlock: Workload = async (setup) => {

@@ -1,7 +1,7 @@
+import { until } from '@smalti/config/until';
 import Bull from 'bull';
 import { FlowProducer, type Processor, Queue, QueueEvents, Worker, type WorkerOptions } from 'bullmq';
 import { expect } from 'vitest';
-import { until } from '../until.ts';
 import type { Setup, Workload } from './workload.ts';
 
 /** Opens a queue and its events on one node, and a worker on another. */

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { until } from '@smalti/config/until';
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 import { createSentinel } from 'redis';
 import { expect } from 'vitest';
-import { until } from '../until.ts';
 import type { Workload } from './workload.ts';
 
 /** These clients lose their connections when the leader fails, and emit an error for each attempt to reach it. */

@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import { openSmalti } from 'smalti';
 import { expect, it, onTestFinished } from 'vitest';
 import { http } from '../../processes/http.ts';
-import { freePorts } from '../../processes/ports.ts';
-import { until } from '../../processes/until.ts';
 
 it('a leader logs once, and shows in its status, that its archive would be lost with it', async () => {
   const data = mkdtempSync(join(tmpdir(), 'smalti-warnings-'));

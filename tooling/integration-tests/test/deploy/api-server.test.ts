@@ -8,11 +8,11 @@ import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { freePorts } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Manifest, manifests, statefulSet } from '../../processes/deploy/manifests.ts';
-import { freePorts } from '../../processes/ports.ts';
-import { until } from '../../processes/until.ts';
 
 const TOKEN = 'the-token-of-this-test';
 const START_MS = 240_000;

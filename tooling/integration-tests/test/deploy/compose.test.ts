@@ -2,13 +2,13 @@ import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { needsIfThorough } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { buildImage, DEPLOY } from '../../processes/deploy/image.ts';
 import { run } from '../../processes/deploy/podman.ts';
-import { freePorts } from '../../processes/ports.ts';
-import { RespClient } from '../../processes/resp-client.ts';
-import { until } from '../../processes/until.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const NEEDS = needsIfThorough('compose', 'containerDns', 'podman', 'runc', 'mmdebstrap', 'namespaces');

@@ -1,8 +1,8 @@
 import { needsIfThorough } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { buildImage, DEBIAN, IMAGE } from '../../processes/deploy/image.ts';
 import { podman } from '../../processes/deploy/podman.ts';
-import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
 const ALONE = [

@@ -1,11 +1,11 @@
 import { needsIfThorough } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { buildImage, IMAGE } from '../../processes/deploy/image.ts';
 import { statefulSet } from '../../processes/deploy/manifests.ts';
 import { Pods } from '../../processes/deploy/pods.ts';
 import { http } from '../../processes/http.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 const SECRETS = { 'group.key': 'k'.repeat(64), 'admin.token': 't'.repeat(64) };
 const SOME = 200;

@@ -2,10 +2,10 @@ import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { needsIfThorough } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { build, buildImage, DEPLOY, IMAGE } from '../../processes/deploy/image.ts';
 import { podman } from '../../processes/deploy/podman.ts';
-import { until } from '../../processes/until.ts';
 
 const MACHINE = 'localhost/smalti-machine';
 const CONFIG = {

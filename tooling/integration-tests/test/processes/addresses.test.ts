@@ -1,11 +1,11 @@
 import { needs } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { describe, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { http } from '../../processes/http.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
-import { until } from '../../processes/until.ts';
 
 const SLOW = { timeout: 90_000 };
 

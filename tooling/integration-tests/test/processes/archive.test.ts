@@ -2,6 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { archiveSuite, registerCases } from '@smalti/compliance';
 import { needs } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
@@ -9,9 +11,7 @@ import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { fill } from '../../processes/fill.ts';
 import { http } from '../../processes/http.ts';
 import { runToEnd } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 import { S3Server } from '../../processes/s3-server.ts';
-import { until } from '../../processes/until.ts';
 
 const { signal } = new AbortController();
 const KEYS = 10_000;

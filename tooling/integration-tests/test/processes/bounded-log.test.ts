@@ -1,10 +1,10 @@
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { FRAME_HEADER_BYTES } from '@smalti/core';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 const CHECKPOINT_BYTES = 64 * 1024;
 

@@ -1,10 +1,10 @@
+import { RespClient } from '@smalti/config/resp-client';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { fill } from '../../processes/fill.ts';
 import { PacedWrites } from '../../processes/paced-writes.ts';
-import { RespClient } from '../../processes/resp-client.ts';
-import { until } from '../../processes/until.ts';
 
 const MISSING = 100_000;
 /** Keep so little of the log in memory that missing entries must be fetched. */

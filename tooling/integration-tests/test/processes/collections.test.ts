@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
+import { freePorts } from '@smalti/config/free-port';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import type { MemberCall } from '../../processes/collections-member.ts';
-import { freePorts } from '../../processes/ports.ts';
 import { hashOf, itemsOf, textsOf, type WriteMode } from '../../src/four-collections.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../processes/collections-member.ts');

@@ -1,10 +1,10 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
+import { RespClient } from '@smalti/config/resp-client';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
-import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 
 it('H35: a copy of a directory, started beside the original node, is detected and exits', async () => {
   await using cluster = await Cluster.start({ timing: QUICK });

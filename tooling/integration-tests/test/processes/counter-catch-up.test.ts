@@ -1,7 +1,7 @@
 import { oneIn } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { LocalCluster, type LocalNode } from '../../processes/local-cluster.ts';
-import { until } from '../../processes/until.ts';
 
 const LONG_TIMEOUT = { timeoutMs: 20_000 };
 

@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
 import { often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { CuttingProxy } from '../../processes/cutting-proxy.ts';
-import { ErrorReply, type Reply, RespClient } from '../../processes/resp-client.ts';
 
 const CLIENTS = 4;
 const INCREMENTS = often(300, 1_000);

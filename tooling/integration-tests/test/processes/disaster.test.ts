@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import type { ArchiveStatus } from '@smalti/node/internal';
 import { expect, it } from 'vitest';
 import { writeBackup } from '../../processes/archive-of.ts';
@@ -7,7 +8,6 @@ import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { http } from '../../processes/http.ts';
 import { Operator } from '../../processes/operator.ts';
-import { until } from '../../processes/until.ts';
 
 /** Writes a key, and waits until the age of the last backup shows that the archive has it. */
 async function writeAndBackUp(cluster: Cluster, key: string): Promise<void> {

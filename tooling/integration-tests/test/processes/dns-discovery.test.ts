@@ -1,9 +1,9 @@
 import { discoverySuite } from '@smalti/compliance';
+import { freePort } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { dnsDiscovery } from '@smalti/platform-node';
 import { afterAll, describe, expect, it } from 'vitest';
 import { DnsServer } from '../../processes/dns-server.ts';
-import { freePort } from '../../processes/ports.ts';
 
 const SERVICE = '_smalti._tcp.app.test';
 const dns = new DnsServer(await freePort());

@@ -1,9 +1,9 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { oneIn } from '@smalti/config/thorough';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 
 /**

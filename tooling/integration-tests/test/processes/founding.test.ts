@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { http } from '../../processes/http.ts';
-import { until } from '../../processes/until.ts';
 
 it('nodes with identical flags, each started once the previous one is ready, bootstrap one cluster on fresh volumes', {
   timeout: 60_000,

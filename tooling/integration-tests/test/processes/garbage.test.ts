@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
+import { RespClient } from '@smalti/config/resp-client';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import type { NodeStatus } from '../../processes/cluster-node.ts';
 import { dribble, FOREIGN, open, send, TO_GROUP, TO_HTTP, TO_RESP } from '../../processes/garbage.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 
 /**
  * Within this many milliseconds, a node answers a malformed request or disconnects an unknown client on the group port. A slow request

@@ -1,12 +1,12 @@
 import { needs } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
 import { oneIn } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
 import { doneOf, Prober } from '../../processes/prober.ts';
-import { RespClient } from '../../processes/resp-client.ts';
-import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
 /** The minimum number of writes and reads that a client sends to the isolated leader, before and after the leader notices its isolation. */

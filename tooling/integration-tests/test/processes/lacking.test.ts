@@ -3,13 +3,13 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync, writeFileSync, wri
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { http } from '../../processes/http.ts';
-import { freePorts } from '../../processes/ports.ts';
 import { Program, type ProgramOptions } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
-import { until } from '../../processes/until.ts';
 
 let directory: string;
 let resp: string;

@@ -5,8 +5,8 @@ import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
+import { freePorts } from '@smalti/config/free-port';
 import { expect, it } from 'vitest';
-import { freePorts } from '../../processes/ports.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../..');
 const FENCE = pathToFileURL(join(ROOT, 'tooling/docs-examples/src/database/fenced-write.ts'));

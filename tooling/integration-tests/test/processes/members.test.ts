@@ -1,9 +1,9 @@
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { http } from '../../processes/http.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 const SLOW = { timeout: 120_000 };
 

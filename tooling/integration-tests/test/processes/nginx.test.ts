@@ -8,13 +8,13 @@ import { text } from 'node:stream/consumers';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { promisify } from 'node:util';
 import { FIRST } from '@smalti/config/certificates';
+import { freePort } from '@smalti/config/free-port';
 import { needs, nginxPath } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { connectSmalti } from 'smalti/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
-import { freePort } from '../../processes/ports.ts';
-import { until } from '../../processes/until.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../..');
 const CONFIGURATION = readFileSync(join(ROOT, 'apps/node-cluster/deploy/nginx.conf'), 'utf8');

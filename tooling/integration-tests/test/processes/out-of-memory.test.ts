@@ -1,8 +1,8 @@
+import { type Reply, RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
-import { type Reply, RespClient } from '../../processes/resp-client.ts';
-import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
 const VALUE = 'v'.repeat(MIB / 2);

@@ -2,13 +2,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FIRST } from '@smalti/config/certificates';
 import { needsIfThorough } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { PrefixProxy } from '../../processes/prefix-proxy.ts';
-import { until } from '../../processes/until.ts';
 
 const PASSWORD = 'a pässword';
 const TOKEN = 'the-token-of-the-operator';

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needsIfThorough } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
@@ -8,7 +9,6 @@ import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { killAll } from '../../processes/program.ts';
-import { until } from '../../processes/until.ts';
 
 describe('an operator using the dashboard', needsIfThorough('chromium'), () => {
   afterAll(killAll);

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import type { Page } from 'playwright-core';
 import { connectSmalti } from 'smalti/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -9,7 +10,6 @@ import { barriersIn, TestBrowser } from '../../processes/browser.ts';
 import { DashboardDriver, forPictures, picture, textOf } from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
 import { StartPlace } from '../../processes/start-process.ts';
-import { until } from '../../processes/until.ts';
 
 const MARKUP = '<img src=x onerror=alert(1)>';
 const PHONE = { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, hasTouch: true } as const;

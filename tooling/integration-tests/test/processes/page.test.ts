@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { barriersIn, TestBrowser } from '../../processes/browser.ts';
 import { DashboardDriver, forPictures, picture, textOf } from '../../processes/dashboard-driver.ts';
 import { killAll } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 import { StartPlace } from '../../processes/start-process.ts';
-import { until } from '../../processes/until.ts';
 
 const MIB = 1024 * 1024;
 /** More log data than a leader keeps in memory for returning followers. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { needs } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,7 +12,6 @@ import { Cluster } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
 import { PROGRAM } from '../../processes/program.ts';
-import { until } from '../../processes/until.ts';
 
 const PASSWORD = 'a long pässword: 50 %/@ more';
 const LOGIN = `default:${encodeURIComponent(PASSWORD)}`;

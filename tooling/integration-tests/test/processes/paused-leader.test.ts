@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
-import { ErrorReply, type Reply, RespClient } from '../../processes/resp-client.ts';
 import { Load } from '../../processes/writers.ts';
 
 const PAUSED_MS = 3 * QUICK.electionMaxMs + 200;

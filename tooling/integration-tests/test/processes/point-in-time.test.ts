@@ -2,15 +2,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { needs } from '@smalti/config/requirements';
+import { RespClient } from '@smalti/config/resp-client';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { openSmalti } from 'smalti';
 import { expect, it } from 'vitest';
 import { fill } from '../../processes/fill.ts';
 import { Cluster, type ClusterNode } from '../../processes/index.ts';
 import { runToEnd } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 import { S3Server } from '../../processes/s3-server.ts';
-import { until } from '../../processes/until.ts';
 
 const KEYS = 1_000;
 /** The thorough run goes on until just before another upload of the log, when the most would be lost. */

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 const VOTERS = 'n1 voter, n2 voter, n3 voter';
 

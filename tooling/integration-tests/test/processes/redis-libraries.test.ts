@@ -1,5 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { needs, unmet } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import {
@@ -11,7 +12,6 @@ import {
 import { bull, bullmq } from '../../processes/libraries/queues.ts';
 import { bullmqWithSentinel, redisPy, sentinelClients } from '../../processes/libraries/sentinel.ts';
 import { type Round, Setup } from '../../processes/libraries/workload.ts';
-import { until } from '../../processes/until.ts';
 
 const NODE_WORKLOADS = {
   bullmq,

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { needs } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
-import { until } from '../../processes/until.ts';
 
 let cluster: Cluster;
 let leader: ClusterNode;

@@ -2,14 +2,14 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePort, freePorts } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
 import { THOROUGH } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { afterAll, expect, it } from 'vitest';
 import { DnsServer } from '../../processes/dns-server.ts';
 import { http } from '../../processes/http.ts';
-import { freePort, freePorts } from '../../processes/ports.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
-import { until } from '../../processes/until.ts';
 
 const SERVICE = '_smalti._tcp.app.test';
 const REPLACEMENTS = THOROUGH ? 30 : 2;

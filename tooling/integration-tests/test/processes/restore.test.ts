@@ -2,11 +2,11 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { writeBackup } from '../../processes/archive-of.ts';
-import { freePorts } from '../../processes/ports.ts';
 import { Program, runToEnd } from '../../processes/program.ts';
-import { until } from '../../processes/until.ts';
 
 let directory: string;
 let backup: string;

@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { freeBase } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { writeBackup } from '../../processes/archive-of.ts';
 import { Namespaces } from '../../processes/namespaces.ts';
-import { freeBase } from '../../processes/ports.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
-import { until } from '../../processes/until.ts';
 
 const NODE_22 = join(import.meta.dirname, '../../../node-22/node_modules/.bin/node');
 

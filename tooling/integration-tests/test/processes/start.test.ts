@@ -1,14 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { isFree } from '@smalti/config/free-port';
+import { RespClient } from '@smalti/config/resp-client';
+import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { http } from '../../processes/http.ts';
-import { isFree } from '../../processes/ports.ts';
 import { killAll, runToEnd } from '../../processes/program.ts';
-import { RespClient } from '../../processes/resp-client.ts';
 import { runs, StartPlace } from '../../processes/start-process.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
-import { until } from '../../processes/until.ts';
 
 const SLOW = { timeout: 60_000 };
 

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { needs } from '@smalti/config/requirements';
 import { oneIn } from '@smalti/config/thorough';
+import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -14,7 +15,6 @@ import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
 import { PROGRAM } from '../../processes/program.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
-import { until } from '../../processes/until.ts';
 
 const PASSWORD = 'a pässword';
 const WRITES_BETWEEN = 100;

@@ -1,8 +1,8 @@
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster } from '../../processes/cluster.ts';
 import { doneOf, Prober } from '../../processes/prober.ts';
-import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
 it('H5: a node that lost its disk returns as a new incarnation, catches up, and does not count for the quorum', {

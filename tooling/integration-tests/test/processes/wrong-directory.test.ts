@@ -1,12 +1,12 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { freePorts } from '@smalti/config/free-port';
+import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
-import { freePorts } from '../../processes/ports.ts';
 import { runToEnd } from '../../processes/program.ts';
 import { treeHash } from '../../processes/tree-hash.ts';
-import { until } from '../../processes/until.ts';
 
 /** A group in which only the third node is running. */
 let cluster: Cluster;

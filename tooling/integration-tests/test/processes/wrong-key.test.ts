@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
-import { until } from '../../processes/until.ts';
 import { Load } from '../../processes/writers.ts';
 
 it('a node with another key is refused with the reason, and disturbs nothing', {

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { freePorts } from '@smalti/config/free-port';
 
 /** At the lowest priority on a busy machine, three processes take minutes to start. */
 const LIMIT_MS = 900_000;
@@ -21,7 +21,7 @@ export async function tryProgram(project: string, env: NodeJS.ProcessEnv): Promi
   const program = blocks.find((code) => code.includes("from 'smalti'"));
   if (program === undefined) throw new Error('the README of smalti shows no program');
   const addresses = [...new Set(program.match(ADDRESS))];
-  const ports = await Promise.all(addresses.map(freePort));
+  const ports = await freePorts(addresses.length);
   const processes = ports.map((_, i) => {
     const cwd = join(project, `machine-${i + 1}`);
     mkdirSync(cwd, { recursive: true });
@@ -69,12 +69,4 @@ function start(cwd: string, env: NodeJS.ProcessEnv): Started {
     child.stderr.setEncoding('utf8').on('data', add);
   });
   return { child, answer: Promise.race([line, exited.then(() => output)]), exited };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as { port: number };
-  await new Promise((resolve) => server.close(resolve));
-  return port;
 }

@@ -4,15 +4,16 @@
  * Usage: pnpm try-runtimes [--project DIR] [WORD...]
  * `--project` keeps the installed tools for the next run, and the words select cases by name.
  */
+
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { freeAddress } from '@smalti/config/free-port';
 import { root } from '../turbo.ts';
 import { installInto } from './bundles.ts';
 
@@ -84,14 +85,6 @@ export async function GET() {
   return new Response('${version} ' + page.status + ' ' + (await smalti.cell('count').increment(1)).value);
 }`,
   );
-}
-
-async function freeAddress(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return `127.0.0.1:${port}`;
 }
 
 async function next(mode: 'dev' | 'start', ...flags: readonly string[]): Promise<void> {

@@ -1,7 +1,9 @@
 /** Runs the real Redis server of a node over in-memory sockets, and a minimal client for it. */
+
 import { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import type { ClientSocket } from '@smalti/client/internal';
+import { encodeCommand, type Reply, readReply } from '@smalti/config/resp-client';
 import { SmaltiError, silentLogger } from '@smalti/core';
 import type { Protocols } from '@smalti/node';
 import { protocols } from '@smalti/server';
@@ -102,14 +104,12 @@ export function redisProtocols({ sockets, time }: TestHosts, id: string): Partia
   };
 }
 
-export type Reply = string | number | null | Error | Reply[];
-
 /** A connection of an application to a random node. After it has failed, the next command opens another. */
 export class RedisClient {
   readonly #cluster: Cluster;
   readonly #app: App;
   #socket: ClientSocket | null = null;
-  #received = '';
+  #received: Buffer = Buffer.alloc(0);
   #wake = (): void => {};
 
   constructor(cluster: Cluster, app: App) {
@@ -127,17 +127,14 @@ export class RedisClient {
       return (await this.send(['AUTH', SERVICE_PASSWORD], ...commands)).slice(1);
     }
     const socket = this.#socket ?? this.#dial();
-    const bulk = (word: string | number) => `$${String(word).length}\r\n${word}\r\n`;
-    socket.send(
-      Buffer.from(commands.map((words) => `*${words.length}\r\n${words.map(bulk).join('')}`).join('')),
-    );
+    socket.send(Buffer.from(commands.map((words) => encodeCommand(...words.map(String))).join('')));
     const timer = this.#app.host.process.post(REPLY_TIMEOUT_MS, 'redis timeout', () => this.#drop(socket));
     const replies: Reply[] = [];
     while (replies.length < commands.length) {
-      const parsed = parse(this.#received, 0);
+      const parsed = readReply(this.#received, 0);
       if (parsed !== null) {
         replies.push(parsed.reply);
-        this.#received = this.#received.slice(parsed.end);
+        this.#received = this.#received.subarray(parsed.end);
       } else if (this.#socket !== socket) throw new SmaltiError('OFFLINE', 'the connection has ended');
       else
         await new Promise<void>((resolve) => {
@@ -159,12 +156,12 @@ export class RedisClient {
       opened() {},
       received: (bytes) => {
         if (this.#socket !== socket) return;
-        this.#received += Buffer.from(bytes).toString('latin1');
+        this.#received = Buffer.concat([this.#received, bytes]);
         this.#wake();
       },
       closed: () => this.#drop(socket),
     });
-    this.#received = '';
+    this.#received = Buffer.alloc(0);
     this.#socket = socket;
     return socket;
   }
@@ -175,29 +172,4 @@ export class RedisClient {
     socket.close();
     this.#wake();
   }
-}
-
-/** Parses one RESP2 reply. Returns null if it is incomplete. */
-function parse(text: string, at: number): { reply: Reply; end: number } | null {
-  const lineEnd = text.indexOf('\r\n', at);
-  if (lineEnd < 0) return null;
-  const [type, line] = [text[at], text.slice(at + 1, lineEnd)];
-  let end = lineEnd + 2;
-  if (type === '+') return { reply: line, end };
-  if (type === '-') return { reply: new Error(line), end };
-  const number = Number(line);
-  if (type === ':') return { reply: number, end };
-  if (number < 0) return { reply: null, end };
-  if (type === '$')
-    return text.length < end + number + 2
-      ? null
-      : { reply: text.slice(end, end + number), end: end + number + 2 };
-  const reply: Reply[] = [];
-  while (reply.length < number) {
-    const item = parse(text, end);
-    if (item === null) return null;
-    reply.push(item.reply);
-    end = item.end;
-  }
-  return { reply, end };
 }

@@ -1,8 +1,9 @@
+import type { Reply } from '@smalti/config/resp-client';
 import { SmaltiError } from '@smalti/core';
 import type { App } from '../app.ts';
 import { History } from '../history.ts';
 import type { Workload } from '../plan.ts';
-import { RedisClient, type Reply } from '../redis.ts';
+import { RedisClient } from '../redis.ts';
 
 const INCREMENT =
   "local n = (tonumber(redis.call('GET', KEYS[1])) or 0) + 1 redis.call('SET', KEYS[1], n) return n";

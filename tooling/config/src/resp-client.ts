@@ -18,6 +18,11 @@ interface Waiting {
 
 const CRLF = Buffer.from('\r\n');
 
+/** Encodes a command as clients send it. Write the result as latin1, one byte per character. */
+export function encodeCommand(...words: readonly string[]): string {
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`;
+}
+
 /** A minimal Redis client with one connection and no retries. Every call ends with its reply or with the loss of the connection. */
 export class RespClient {
   readonly #socket: Socket;
@@ -55,8 +60,7 @@ export class RespClient {
   /** Sends a command of latin1 strings. Rejects if the connection is lost before the reply, in which case the outcome is unknown. */
   call(...words: readonly string[]): Promise<Reply> {
     if (this.#lost !== null) return Promise.reject(this.#lost);
-    const parts = words.map((word) => `$${word.length}\r\n${word}\r\n`);
-    this.#socket.write(`*${words.length}\r\n${parts.join('')}`, 'latin1');
+    this.#socket.write(encodeCommand(...words), 'latin1');
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
@@ -88,8 +92,8 @@ interface Read {
   readonly end: number;
 }
 
-/** Parses the reply at offset `at`. Returns null if it is incomplete. */
-function readReply(input: Buffer, at: number): Read | null {
+/** Parses the RESP2 reply at offset `at`. Returns null if it is incomplete. */
+export function readReply(input: Buffer, at: number): Read | null {
   const lineEnd = input.indexOf(CRLF, at);
   if (lineEnd < 0) return null;
   const text = input.toString('latin1', at + 1, lineEnd);
