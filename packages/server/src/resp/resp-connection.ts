@@ -19,6 +19,11 @@ const WRITE_BYTES = 256 * 1024;
 const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
+/**
+ * A client that has read nothing for this long may be writing its whole pipeline first, as redis-py does. Its requests are then buffered,
+ * within the limit of `ClientMemory`, because otherwise both sides would wait for ever.
+ */
+const READ_AHEAD_AFTER_MS = 250;
 /** A client is disconnected when this many bytes of push messages wait for it. */
 export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
@@ -44,6 +49,8 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #replies = new ReplyQueue(this);
   /** True while the socket's write buffer is full. */
   #full = false;
+  #readAheadTimer: NodeJS.Timeout | undefined;
+  #readsAhead = false;
   #marked = false;
   /** True if the connection should close as soon as a reply is sent and no request remains in flight. */
   #leaving = false;
@@ -87,7 +94,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     });
     socket.on('drain', () => {
       this.#full = false;
-      this.#clearStallTimer();
+      this.#clearTimers();
       this.flush();
     });
     // The client has half-closed the connection, and still gets its outstanding replies.
@@ -101,7 +108,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     socket.on('close', () => {
       this.#replies.stop(true);
       this.#replies.close();
-      this.#clearStallTimer();
+      this.#clearTimers();
       this.#weigh(0);
     });
   }
@@ -216,6 +223,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.#answered = this.#leaving;
     this.bytesWritten += text.length;
     this.#full = !this.#socket.write(text, 'latin1');
+    if (this.#full) this.#readAheadTimer ??= setTimeout(() => this.#readAhead(), READ_AHEAD_AFTER_MS);
   }
 
   #continueStreams(): void {
@@ -251,9 +259,17 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     this.destroy();
   }
 
-  #clearStallTimer(): void {
+  #readAhead(): void {
+    this.#readsAhead = this.state.authenticated;
+    this.#read();
+  }
+
+  #clearTimers(): void {
     clearTimeout(this.#stallTimer);
+    clearTimeout(this.#readAheadTimer);
     this.#stallTimer = undefined;
+    this.#readAheadTimer = undefined;
+    this.#readsAhead = false;
   }
 
   /** Starts the buffered requests, up to the limits. */
@@ -285,7 +301,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       this.#reading = false;
       run.end(this.#parser.between && this.#replies.unanswered === run.size);
     }
-    if ((this.#stalled() || this.#hasEnough()) && !this.#closing) this.#socket.pause();
+    if ((this.#stalled() || this.#hasEnough()) && !this.#closing && !this.#readsAhead) this.#socket.pause();
     else if (this.#socket.isPaused()) this.#socket.resume();
     this.#weigh(this.held);
   }

@@ -345,6 +345,17 @@ describe('RespServer', () => {
     );
   });
 
+  it('answers a client that writes its whole pipeline before it reads', async () => {
+    const value = 'v'.repeat(100_000);
+    client.socket.pause();
+    await new Promise((resolve) =>
+      client.socket.write(`${request('ECHO', value).repeat(300)}QUIT\r\n`, resolve),
+    );
+    expect(server.totalCommands).toBeLessThan(300);
+    client.socket.resume();
+    expect((await client.rest()).length).toBe(300 * `$100000\r\n${value}\r\n`.length + '+OK\r\n'.length);
+  });
+
   it('holds no value twice for a client that requests many at once and does not read', async () => {
     const command = { op: 'append', key: 'k', value: 'v'.repeat(1_000_000) } as const;
     group.machine.apply(command, { time: 0 });
