@@ -71,6 +71,12 @@ export type { AnyStateSync } from './catch-up/strategy-codecs.ts';
 export type { SyncStatus, SyncTotals } from './catch-up/sync-status.ts';
 export { type LeadChange, leadChangeIn } from './engine/calendar.ts';
 export type { ChangeRefusalReason, MemberChange } from './engine/membership.ts';
+export {
+  type ElectionTiming,
+  findTimingConflict,
+  type TimingConflict,
+  timingScale,
+} from './engine/timing.ts';
 export { wentBack } from './marks/mark-record.ts';
 export type { ChangeOptions, LeaveOptions, Members, NewMember } from './members/members.ts';
 export {

@@ -13,7 +13,7 @@ import {
   withRandomJobIds,
 } from '@smalti/keyspace';
 import { nodeRandom } from '@smalti/platform-node';
-import { GroupError } from '@smalti/raft';
+import { GroupError, timingScale } from '@smalti/raft';
 import {
   isKeyspace,
   memoryAdvice,
@@ -30,12 +30,11 @@ import { type Draw, Reserve } from './reserve.ts';
  */
 const MAX_OVERSHOOT_BYTES = 1024 * 1024;
 /**
- * The work limit of one command if the election timeout is at most one second. The limit grows in proportion to a longer timeout. The
+ * The work limit of one command with the default election timeout or a shorter one. It grows in proportion to a longer timeout. The
  * base amount of work takes about half a second.
  */
 const MAX_WORK = 400_000;
 const WORK_PER_MS = 800;
-const DEFAULT_ELECTION_MS = 1_000;
 /** The memory of one key or member of a decoded command. */
 const DECODED_ELEMENT_BYTES = 64;
 /**
@@ -253,7 +252,7 @@ export class Gateway<Command = KvCommand> {
   }
 
   get #maxWork(): number {
-    const scale = Math.max(1, (this.#deps.electionMinMs ?? 0) / DEFAULT_ELECTION_MS);
+    const scale = timingScale(this.#deps.electionMinMs);
     return Math.min(Math.floor(MAX_WORK * scale), 2 ** 32 - 1);
   }
 

@@ -1,5 +1,6 @@
 /** Turns the values of the schema into the settings of a node, and applies the rules that involve more than one setting. */
 import { hostname } from 'node:os';
+import { findTimingConflict } from '@smalti/raft';
 import { checkToken, readTokenFile } from './admin-token.ts';
 import { tlsFiles } from './certificates.ts';
 import { isTlsUrl } from './checks.ts';
@@ -228,15 +229,10 @@ function checkPorts(settings: ProcessSettings, source: SettingsSource): void {
 }
 
 function checkTiming(timing: MemberSettings['timing'], source: SettingsSource): void {
-  const { heartbeatMs = 100, electionMinMs = 1_000, electionMaxMs = 2 * electionMinMs } = timing;
-  if (electionMinMs < 3 * heartbeatMs) {
-    const rule = `must be at least three times heartbeatMs, which is ${heartbeatMs}`;
-    throw new UsageError(source.where('timing', 'electionMinMs'), electionMinMs, rule);
-  }
-  if (electionMaxMs <= electionMinMs) {
-    const rule = `must be more than electionMinMs, which is ${electionMinMs}`;
-    throw new UsageError(source.where('timing', 'electionMaxMs'), electionMaxMs, rule);
-  }
+  const conflict = findTimingConflict(timing);
+  if (conflict === null) return;
+  const { option, value, rule, otherValue } = conflict;
+  throw new UsageError(source.where('timing', option), value, `must be ${rule}, which is ${otherValue}`);
 }
 
 /** Returns the fields that are defined and that `keeps` selects. */

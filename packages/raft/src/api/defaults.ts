@@ -5,6 +5,7 @@ import {
   SmaltiError,
   type Transport,
 } from '@smalti/core';
+import { findTimingConflict, leaderLeaseMs, withTimingDefaults } from '../engine/timing.ts';
 import type { Limits, ReadOptions, Timing } from './options.ts';
 
 const MIB = 1024 * 1024;
@@ -28,16 +29,13 @@ function bad(option: string, value: unknown, rule: string): never {
 
 /** @throws SmaltiError `BAD_OPTION`, naming the option, its value and the rule. */
 export function timingOf(given: Partial<Timing> = {}): Timing {
-  const heartbeatMs = given.heartbeatMs ?? 100;
-  const electionMinMs = given.electionMinMs ?? 1_000;
-  const electionMaxMs = given.electionMaxMs ?? 2 * electionMinMs;
+  const { heartbeatMs, electionMinMs, electionMaxMs } = withTimingDefaults(given);
   const diskStallMs = given.diskStallMs ?? electionMaxMs;
   for (const [option, value] of Object.entries({ heartbeatMs, electionMinMs, electionMaxMs, diskStallMs })) {
     if (!Number.isFinite(value) || value < 1) bad(option, value, 'at least 1 ms');
   }
-  if (electionMinMs < 3 * heartbeatMs)
-    bad('electionMinMs', electionMinMs, 'at least three times heartbeatMs');
-  if (electionMaxMs <= electionMinMs) bad('electionMaxMs', electionMaxMs, 'more than electionMinMs');
+  const conflict = findTimingConflict(given);
+  if (conflict !== null) bad(conflict.option, conflict.value, conflict.rule);
   const timing = { heartbeatMs, electionMinMs, electionMaxMs, diskStallMs };
   const { commitDelayMs } = given;
   if (commitDelayMs === undefined) return timing;
@@ -47,12 +45,12 @@ export function timingOf(given: Partial<Timing> = {}): Timing {
 }
 
 /** Returns the duration of a leader lease in milliseconds, or 0 if leases are off. @throws SmaltiError `BAD_OPTION`. */
-export function leaseOf(reads: ReadOptions = {}, { electionMinMs }: Timing): number {
+export function leaseOf(reads: ReadOptions = {}, timing: Timing): number {
   if (reads.lease === undefined) return 0;
   const { maxDriftRatio = 0.1 } = reads.lease;
   if (!(maxDriftRatio >= 0 && maxDriftRatio < 1))
     bad('maxDriftRatio', maxDriftRatio, 'at least 0 and less than 1');
-  return electionMinMs * (1 - maxDriftRatio);
+  return leaderLeaseMs(timing, maxDriftRatio);
 }
 
 /** The maximum space in a message that is reserved for fields other than entries and commands, mainly the term table. */

@@ -10,6 +10,7 @@ import {
 import { MAX_BATCH_BYTES } from '../api/defaults.ts';
 import type { CommandPreparer, PreparationLimits } from '../api/preparer.ts';
 import type { ProposalPosition } from '../engine/io.ts';
+import { inlinePrepareLimitMs, prepareLimitMs } from '../engine/timing.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { Room } from './backlog.ts';
@@ -17,10 +18,6 @@ import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
 
 /** A preparation round starts no further command after this many milliseconds, so that heartbeats are not delayed. */
 const MAX_ROUND_MS = 25;
-/** The share of the minimum election timeout that preparing one command may take. */
-const COMMAND_SHARE = 1 / 4;
-/** The share if the command can run again as a slow command. A pause of this length does not count as a slow event loop. */
-const INLINE_SHARE = 0.08;
 
 /** The parts of a group that a preparation round reads. */
 export interface RoundDeps extends Pick<GroupContext, 'platform' | 'limits' | 'note' | 'wake'> {
@@ -46,12 +43,12 @@ export class PreparedRounds {
 
   /** The limits of a command in a round. */
   get limits(): PreparationLimits {
-    const { electionMinMs } = this.#deps.options.timing;
+    const { timing } = this.#deps.options;
     const limits = {
       maxCommandBytes: this.#deps.limits.maxCommandBytes,
-      maxMs: electionMinMs * COMMAND_SHARE,
+      maxMs: prepareLimitMs(timing),
     };
-    return this.#allowsSlow ? { ...limits, inlineMs: electionMinMs * INLINE_SHARE } : limits;
+    return this.#allowsSlow ? { ...limits, inlineMs: inlinePrepareLimitMs(timing) } : limits;
   }
 
   /** Returns true if the envelope holds a command that must be prepared or split. */

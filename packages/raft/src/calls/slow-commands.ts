@@ -10,6 +10,7 @@ import {
 } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS, LARGE_COMMAND_FACTOR } from '../api/defaults.ts';
 import type { ProposalPosition } from '../engine/io.ts';
+import { slowCommandLimitMs } from '../engine/timing.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { Backlog } from './backlog.ts';
 import { type ForkedReplica, LogEndFork } from './log-end-fork.ts';
@@ -21,7 +22,6 @@ import { encodePrepared, type PreparedRounds, type RoundDeps } from './prepared-
  * the entries in several messages, so they keep hearing from the leader on a slow link.
  */
 const SPLIT_ENTRIES = 16;
-const DEFAULT_MAX_MS = 2_000;
 /** The time that a slow command needs besides waiting and running, mainly to commit. */
 const COMMIT_MS = 500;
 /** A slow command may always wait this long for its turn. */
@@ -88,8 +88,7 @@ export class SlowCommands {
   }
 
   get #maxMs(): number {
-    const { preparer, limits } = this.rounds;
-    return preparer.slowCommands?.maxMs ?? Math.max(DEFAULT_MAX_MS, limits.maxMs);
+    return this.rounds.preparer.slowCommands?.maxMs ?? slowCommandLimitMs(this.#deps.options.timing);
   }
 
   /**

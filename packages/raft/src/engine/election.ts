@@ -12,6 +12,7 @@ import { broadcastAppends, newPeer, trackedPeers } from './replication.ts';
 import { endSession, forgetKept } from './session-state.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { excuseDowntime } from './time-jumps.ts';
+import { stepDownBackoffMs } from './timing.ts';
 import { isHeard, successors } from './transfer.ts';
 
 /** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */
@@ -48,7 +49,7 @@ export function stepDown(core: Core, why: string, level: 'info' | 'warn' = 'warn
   note(core, level, `stepping down as leader of term ${core.term}: ${why}`);
   becomeFollower(core, core.term, null);
   // Let other nodes campaign first, because the reason for stepping down may persist.
-  core.electionAt = Math.max(core.electionAt, core.now + 2 * core.options.electionMaxMs);
+  core.electionAt = Math.max(core.electionAt, core.now + stepDownBackoffMs(core.options));
 }
 
 /** Stops this node from leading and campaigning, or lets it campaign again if `reason` is null. */

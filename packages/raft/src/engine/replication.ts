@@ -25,8 +25,9 @@ import {
 } from './progress.ts';
 import { isObserver } from './quorum.ts';
 import { confirmReads, forgetReadsOf, forgetRemoteReads, startRound } from './reads.ts';
-import { beginRest, lookMs, mayRest, rests } from './rest.ts';
+import { beginRest, mayRest, rests } from './rest.ts';
 import { timeAck, timeHeartbeatReply } from './slow-leader.ts';
+import { quiescenceCheckMs } from './timing.ts';
 import { pursueTransfer } from './transfer.ts';
 
 /**
@@ -280,7 +281,7 @@ export function beatOrRest(core: Core): void {
   const awake = peers.filter(([key, progress]) => !rests(core, key, progress));
   // A leader without followers also starts rounds, because its staleness bound comes from them.
   if (awake.length > 0 || peers.length === 0) broadcastHeartbeats(core, awake);
-  else core.heartbeatAt = core.now + lookMs(core);
+  else core.heartbeatAt = core.now + quiescenceCheckMs(core.options);
 }
 
 /** Starts a new heartbeat round, which asserts leadership and asks the followers to confirm it. */

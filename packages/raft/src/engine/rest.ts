@@ -2,6 +2,7 @@ import type { MemberKey } from '@smalti/core';
 import { type Core, resetElectionTimer } from './core.ts';
 import type { Heartbeat } from './messages.ts';
 import type { Progress } from './progress.ts';
+import { pulseDurationMs, pulseTimeoutMs } from './timing.ts';
 
 /*
  * Quiescence. In an idle group, the peer connections' keepalives (pulses) replace heartbeats and their replies. A pulse means only "I
@@ -9,19 +10,6 @@ import type { Progress } from './progress.ts';
  * changes. A follower becomes quiescent (rests) only if it has the leader's whole log. Everything else needs messages: in particular, a
  * pulse never confirms a read.
  */
-
-/** A leader checks a quiescent group this many times per minimum election timeout. */
-const CHECKS_PER_TIMEOUT = 4 / 3;
-/**
- * Pulses (keepalives) continue for this share of the minimum election timeout after the leader checks the quiescent group. That is
- * longer than the time between checks.
- */
-const PULSE_SHARE_OF_TIMEOUT = 9 / 10;
-
-/** Returns the milliseconds between a leader's checks of a quiescent group. */
-export function lookMs(core: Core): number {
-  return Math.max(core.options.heartbeatMs, core.options.electionMinMs / CHECKS_PER_TIMEOUT);
-}
 
 /** Returns true if the follower is fully up to date, so that a heartbeat would carry nothing new. */
 function isSettled(core: Core, progress: Progress): boolean {
@@ -47,7 +35,7 @@ export function mayRest(core: Core, progress: Progress): boolean {
 export function rests(core: Core, to: MemberKey, progress: Progress): boolean {
   if (!progress.resting) return false;
   // If pulses (keepalives) go unconfirmed, either they are being lost or the follower is stuck. Fall back to heartbeats to find out.
-  const confirmed = core.now < progress.heardAt + core.options.electionMinMs / 2;
+  const confirmed = core.now < progress.heardAt + pulseTimeoutMs(core.options);
   if (!confirmed || !isSettled(core, progress) || progress.beat !== null) {
     progress.resting = false;
     return false;
@@ -63,7 +51,7 @@ export function beginRest(core: Core, from: MemberKey, progress: Progress): void
 }
 
 function beat(core: Core, to: MemberKey): void {
-  core.effects.push({ type: 'beat', to, forMs: core.options.electionMinMs * PULSE_SHARE_OF_TIMEOUT });
+  core.effects.push({ type: 'beat', to, forMs: pulseDurationMs(core.options) });
 }
 
 /** Returns true if the leader asks this follower to become quiescent, and the follower is up to date. */

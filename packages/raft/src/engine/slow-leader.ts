@@ -2,6 +2,7 @@ import { type Index, type MemberKey, memberId } from '@smalti/core';
 import { type Core, note } from './core.ts';
 import { newDiskWindow, newLoopWindow } from './core-parts.ts';
 import { hasQuorum } from './quorum.ts';
+import { longPauseMs, relatedPausesMs, timingScale } from './timing.ts';
 import { beginTransfer, isHeard } from './transfer.ts';
 
 /*
@@ -27,18 +28,14 @@ const MIN_FAST_SHARE = 0.8;
 /** An event loop is slow if it is blocked for this share of a window, and healthy below `MAX_HEALTHY_BLOCKED_SHARE`. */
 const MIN_SLOW_BLOCKED_SHARE = 1 / 3;
 const MAX_HEALTHY_BLOCKED_SHARE = 1 / 20;
-/** Two long event loop pauses count as related if they occur within this multiple of the maximum election timeout. */
-const PAUSES_TOGETHER = 10;
 /** The minimum time between two leadership transfers by one node. The status shows the reason for the same length of time. */
 const COOLDOWN_MS = 60_000;
 /** After a leadership transfer, the new leader keeps leading for this long even if its event loop has never been healthy. */
 const SUCCESSOR_HOLD_MS = 600_000;
 
-/** The durations above are scaled up if the election timeout is longer than this default. They are never scaled down. */
-const DEFAULT_ELECTION_MIN_MS = 1_000;
-
+/** Scales one of the durations above to the election timeout. */
 function scaled(core: Core, ms: number): number {
-  return ms * Math.max(1, core.options.electionMinMs / DEFAULT_ELECTION_MIN_MS);
+  return ms * timingScale(core.options.electionMinMs);
 }
 
 /** Starts the measurements of a new leader. */
@@ -166,8 +163,8 @@ function responsiveFollowers(core: Core): ReadonlySet<MemberKey> {
  */
 function checkPause(core: Core, lateMs: number): void {
   const { slowness, options, now } = core;
-  if (lateMs < options.electionMinMs / 2) return;
-  const again = now < slowness.pausedAt + PAUSES_TOGETHER * options.electionMaxMs;
+  if (lateMs < longPauseMs(options)) return;
+  const again = now < slowness.pausedAt + relatedPausesMs(options);
   slowness.pausedAt = now;
   if (!again) return;
   const reason = `its event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;

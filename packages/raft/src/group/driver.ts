@@ -26,6 +26,7 @@ import type { Effect, EngineRole, Input, LogShape, ProposalPosition } from '../e
 import { configurationOf } from '../engine/log.ts';
 import type { ChangeRefusal, ConfigurationChange } from '../engine/membership.ts';
 import type { Message } from '../engine/messages.ts';
+import { pulseIntervalMs } from '../engine/timing.ts';
 import type { EngineView, PeerView, SessionView } from '../engine/view.ts';
 import type { Consensus } from './context.ts';
 import { Pulses } from './pulses.ts';
@@ -33,11 +34,6 @@ import { Retry } from './retry.ts';
 
 /** Even an idle group is checked at least once in this multiple of the maximum election timeout. */
 const QUIET_TIMEOUTS = 4;
-/**
- * The number of pulses (keepalives) per minimum election timeout while a group is quiescent. Several may be lost without causing an
- * election.
- */
-const PULSES_PER_TIMEOUT = 6;
 
 /** The interval at which a full disk is probed for free space, and the number of bytes that each probe requests. */
 const PROBE_MS = 1_000;
@@ -133,10 +129,9 @@ export class Driver implements Consensus {
     this.#probe = new Retry(clock, PROBE_MS, () => {
       log.probe(PROBE_BYTES, (error) => this.#probed(error));
     });
-    const { heartbeatMs, electionMinMs, electionMaxMs } = options;
     const pulseOf = (peer: MemberKey): BondPulse | null => port.pulseOf(peer);
-    const pulseMs = Math.max(heartbeatMs, electionMinMs / PULSES_PER_TIMEOUT);
-    this.#pulses = new Pulses(clock, pulseMs, QUIET_TIMEOUTS * electionMaxMs, pulseOf);
+    const pulseMs = pulseIntervalMs(options);
+    this.#pulses = new Pulses(clock, pulseMs, QUIET_TIMEOUTS * options.electionMaxMs, pulseOf);
     const recovered = { hardState: log.hardState, shape: shapeOf(log), lastStamp };
     this.#engine = new Engine(options, recovered, clock.now());
     this.arm();

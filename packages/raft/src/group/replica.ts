@@ -13,6 +13,7 @@ import { Reports } from '../checkpoints/reports.ts';
 import type { Restored } from '../checkpoints/restore.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
+import { awaitVotersMs } from '../engine/timing.ts';
 import type { Born } from '../founding/birth.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
@@ -87,7 +88,7 @@ export class Replica implements ReplicaComponents {
       reluctant: preference === 'reluctant',
       leaseMs,
       commitDelayMs: timing.commitDelayMs ?? timing.heartbeatMs * COMMIT_DELAY,
-      awaitVotersMs: 2 * timing.electionMinMs,
+      awaitVotersMs: awaitVotersMs(timing),
       logsTimeJumps: options.machine.timeJumped !== undefined,
       hasCalendar: options.machine.calendarLead !== undefined,
       leasesAreOrphaned: options.leasesAreOrphaned === true,

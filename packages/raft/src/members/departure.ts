@@ -2,6 +2,7 @@ import { type Index, keyOf, SmaltiError } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { callError } from '../api/errors.ts';
 import { hasQuorum, isVoter } from '../engine/quorum.ts';
+import { closeLimitMs, closeStallMs, voterCloseStallMs } from '../engine/timing.ts';
 import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
@@ -10,13 +11,6 @@ import type { MemberRequests } from './member-requests.ts';
 import type { LeaveOptions } from './members.ts';
 import type { MemberFacts } from './policy-runner.ts';
 import type { Presences } from './presences.ts';
-
-/** How long `close()` waits for its membership change while the group makes no progress, in minimum election timeouts. */
-const MAX_STALL_ELECTION_TIMEOUTS = 3;
-/** The same for an ephemeral voter, whose vote is lost if it gives up, while elections or commits are slow. */
-const MAX_VOTER_STALL_ELECTION_TIMEOUTS = 15;
-/** The longest time for which `close()` waits for its membership change, in minimum election timeouts. */
-const MAX_CLOSE_ELECTION_TIMEOUTS = 60;
 
 /** Why `close()` did not get its membership change. */
 interface Failure {
@@ -120,7 +114,7 @@ export class Departure {
   async #retireForClose(): Promise<void> {
     const { ephemeral, timing } = this.#options;
     const { self, platform } = this.#context;
-    const deadline = platform.clock.now() + MAX_CLOSE_ELECTION_TIMEOUTS * timing.electionMinMs;
+    const deadline = platform.clock.now() + closeLimitMs(timing);
     let failure = await this.#askWhileProgressing(false, deadline);
     const lacksReplacement = failure?.reason === 'no-replacement' || failure?.reason === 'not-caught-up';
     if (/* mark: shrinks-voters */ ephemeral && lacksReplacement && !this.#isLastVoter()) {
@@ -161,7 +155,7 @@ export class Departure {
         failure = NO_ANSWER;
       }
       if (!this.#mayGetAnswer()) failure = NO_QUORUM;
-      const until = Math.min(deadline, progressAt + this.#stallLimit(failure) * timing.electionMinMs);
+      const until = Math.min(deadline, progressAt + this.#stallLimitMs(failure));
       if (failure === NO_QUORUM || clock.now() >= until) giveUp.abort();
       else watch.later();
     });
@@ -170,7 +164,7 @@ export class Departure {
       const at = await this.#requests.ask(
         { type: 'retire', remove: ephemeral, force },
         {
-          timeoutMs: MAX_CLOSE_ELECTION_TIMEOUTS * timing.electionMinMs,
+          timeoutMs: closeLimitMs(timing),
           signal: giveUp.signal,
           // A voter that is restarting may return in time, and one that has closed may be demoted.
           retryAfter: ephemeral ? ['quorum-at-risk'] : [],
@@ -195,15 +189,15 @@ export class Departure {
     return `${view?.configurationIndex} ${view?.changing} ${view?.leader}`;
   }
 
-  /** Returns how long this node waits without progress after the leader's last refusal, in minimum election timeouts. */
-  #stallLimit({ reason }: Failure): number {
+  /** Returns how long this node waits without progress after the leader's last refusal. */
+  #stallLimitMs({ reason }: Failure): number {
     const { self, consensus } = this.#context;
-    if (!this.#options.ephemeral || !isVoter(consensus.configuration, self))
-      return MAX_STALL_ELECTION_TIMEOUTS;
+    const { ephemeral, timing } = this.#options;
+    if (!ephemeral || !isVoter(consensus.configuration, self)) return closeStallMs(timing);
     // The data would be lost with the last voter, and its successor's catch-up shows no progress here.
-    if (reason === 'not-caught-up' && this.#isLastVoter()) return MAX_CLOSE_ELECTION_TIMEOUTS;
+    if (reason === 'not-caught-up' && this.#isLastVoter()) return closeLimitMs(timing);
     const isBlocked = reason === 'not-caught-up' || reason === 'quorum-at-risk';
-    return isBlocked ? MAX_STALL_ELECTION_TIMEOUTS : MAX_VOTER_STALL_ELECTION_TIMEOUTS;
+    return isBlocked ? closeStallMs(timing) : voterCloseStallMs(timing);
   }
 
   /** Returns false if this node reaches neither a leader nor a quorum that could elect one, as when the whole group is stopping. */

@@ -11,6 +11,7 @@ import {
 } from '@smalti/core';
 import type { GroupMessage } from '@smalti/wire';
 import type { CallOptions } from '../api/options.ts';
+import { membershipRetryMs, refusalDeliveryMs } from '../engine/timing.ts';
 import type { Bonds } from '../group/bonds.ts';
 import type { GroupContext } from '../group/context.ts';
 import type { ConfigurationEvent } from '../group/driver.ts';
@@ -69,7 +70,7 @@ export class Membership {
   constructor(options: RuntimeOptions, context: GroupContext, parts: MembershipDeps) {
     const { timing, platform, transport, policy } = options;
     const { bonds, memory, presences } = parts;
-    const everyMs = Math.max(timing.heartbeatMs, timing.electionMinMs / 4);
+    const everyMs = membershipRetryMs(timing);
     const unknown = (): void => {
       this.#isUnknown = true;
     };
@@ -101,7 +102,7 @@ export class Membership {
     };
     this.#presences = presences;
     this.#planner = new ChangePlanner(options, context, presences, facts, everyMs);
-    const departures = new DepartureQueue(context, this.#planner, facts, timing.electionMinMs / 2);
+    const departures = new DepartureQueue(context, this.#planner, facts, refusalDeliveryMs(timing));
     this.#requests = new MemberRequests(context, everyMs, places, this.#planner, departures, options);
     this.departure = new Departure(options, context, this.#requests, { ...parts, facts });
     this.readiness = new Readiness(options, context, this.#requests, () => parts.safe());
