@@ -1,8 +1,10 @@
-import { type CallOptions, continuous, Notifier, onAbort } from '@smalti/collections/backend';
+import { type CallOptions, continuous, Notifier } from '@smalti/collections/backend';
 import {
+  abortedError,
   type Clock,
   InFlightMap,
   type Outcome,
+  onAbort,
   SESSION_IDLE_MS,
   SmaltiError,
   type Timer,
@@ -444,7 +446,7 @@ function outcomeOf({ spec: { kind }, state }: Call): Outcome {
 }
 
 function abortError(call: Call): SmaltiError {
-  return new SmaltiError('ABORTED', 'the call was aborted by its caller', { outcome: outcomeOf(call) });
+  return abortedError({ outcome: outcomeOf(call) });
 }
 
 function endError({ code, message }: SmaltiError, call: Call): SmaltiError {

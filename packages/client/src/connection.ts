@@ -1,11 +1,5 @@
-import {
-  type CallOptions,
-  continuous,
-  Notifier,
-  onAbort,
-  type ReadConsistency,
-} from '@smalti/collections/backend';
-import { SmaltiError } from '@smalti/core';
+import { type CallOptions, continuous, Notifier, type ReadConsistency } from '@smalti/collections/backend';
+import { abortedError, onAbort, SmaltiError } from '@smalti/core';
 import { type Answered, type CallSpec, Calls, DEFAULT_TIMEOUT_MS } from './calls.ts';
 import { StatusReporter } from './connection-status.ts';
 import { Link, type LinkOptions, type Vigilance } from './link.ts';
@@ -156,7 +150,7 @@ export class Connection {
     );
     ended.throwIfAborted();
     if (holds()) return;
-    if (signal?.aborted) throw new SmaltiError('ABORTED', 'the call was aborted by its caller');
+    if (signal?.aborted) throw abortedError();
     throw new SmaltiError('TIMEOUT', `timed out after ${timeoutMs} ms`, { retryable: true });
   }
 

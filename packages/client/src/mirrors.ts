@@ -5,10 +5,9 @@ import {
   type LocalCopy,
   type MirrorOptions,
   Notifier,
-  onAbort,
   toText,
 } from '@smalti/collections/backend';
-import { type Clock, SmaltiError } from '@smalti/core';
+import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvQuery, type KvResult, type MirroredQuery, mirrorTypeOf } from '@smalti/keyspace/wire';
 import { DEFAULT_TIMEOUT_MS, defaultDeadline } from './calls.ts';
 import { RemoteFeed, type Subscriptions } from './subscriptions.ts';
@@ -190,7 +189,7 @@ export class Mirrors {
     if (copy.at < 0 || copy.failure !== null) {
       close();
       if (copy.failure !== null) throw copy.failure;
-      if (signal?.aborted) throw new SmaltiError('ABORTED', 'the call was aborted by its caller');
+      if (signal?.aborted) throw abortedError();
       const text = `timed out after ${timeoutMs} ms waiting for the content of ${toText(subject.key)}`;
       throw new SmaltiError('TIMEOUT', text, { retryable: true });
     }

@@ -5,12 +5,11 @@ import {
   type CallOptions,
   type CloseOptions,
   Collections,
-  onAbort,
   READ_OPTIONS,
   type ReadOptions,
   readOptions,
 } from '@smalti/collections/backend';
-import { type Codec, SmaltiError } from '@smalti/core';
+import { type Codec, onAbort, SmaltiError } from '@smalti/core';
 import type { CallsOf, MachineCommand, MachineDefinition, MachineQuery } from '@smalti/machine';
 import type { Connection } from './connection.ts';
 import type { ConnectionListener, ConnectionStatus } from './connection-status.ts';

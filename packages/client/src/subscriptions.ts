@@ -6,9 +6,8 @@ import {
   type FeedStart,
   type Listen,
   Notifier,
-  onAbort,
 } from '@smalti/collections/backend';
-import { SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
 import { Fifo, type KvResult, kvResults, latin1Of } from '@smalti/keyspace/wire';
 import type { Link } from './link.ts';
 import { type Answer, type Change, errorOf, type OutgoingRequest, type Reply } from './protocol/frames.ts';

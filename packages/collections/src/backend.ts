@@ -3,6 +3,7 @@
  * point it does not load the state machine. Programs should not import it.
  */
 
+export { onAbort } from '@smalti/core';
 export { UnrecoverableError } from './queue/job-error.ts';
 export { cborCodec } from './typed/cbor-codec.ts';
 export { type CloseOptions, Collections } from './typed/collections.ts';
@@ -20,5 +21,4 @@ export { BARRIER, conditionsOn, LocalFeed, observedKeys, workersIn } from './typ
 export { badOption, readOptions } from './typed/options.ts';
 export type * from './typed/state-view.ts';
 export { bytesOf, toText } from './typed/texts.ts';
-export { onAbort } from './waiting/abort.ts';
 export { continuous, type Listen, Notifier } from './waiting/deadline.ts';

@@ -1,3 +1,4 @@
+export { abortedError, onAbort, withSignal } from './abort/abort.ts';
 export type { ArchiveObject, ByteRange, CheckpointArchive } from './archive/checkpoint-archive.ts';
 export type { CommittedLog } from './archive/committed-log.ts';
 export type { ArchivedParts, PartArchive, PartRead } from './archive/part-archive.ts';

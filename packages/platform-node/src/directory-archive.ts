@@ -1,7 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { type ArchiveObject, type ByteRange, type CheckpointArchive, SmaltiError } from '@smalti/core';
+import {
+  type ArchiveObject,
+  type ByteRange,
+  type CheckpointArchive,
+  onAbort,
+  SmaltiError,
+} from '@smalti/core';
 import { ArchiveVolume } from './archive-volume.ts';
 import { PRIVATE_FILE, PRIVATE_FOLDER } from './disk/private-modes.ts';
 import { syncFolder } from './disk/sync-folder.ts';
@@ -239,15 +245,14 @@ class SerialQueue {
     return new Promise((resolve, reject) => {
       const start = (): void => {
         this.#waiting.delete(start);
-        signal.removeEventListener('abort', abort);
+        unsubscribe();
         resolve();
       };
-      const abort = (): void => {
-        this.#waiting.delete(start);
-        reject(signal.reason);
-      };
       this.#waiting.add(start);
-      signal.addEventListener('abort', abort, { once: true });
+      const unsubscribe = onAbort([signal], (reason) => {
+        this.#waiting.delete(start);
+        reject(reason);
+      });
     });
   }
 }

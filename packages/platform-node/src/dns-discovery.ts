@@ -1,7 +1,7 @@
 import type { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { isIP } from 'node:net';
-import { type Discovery, SmaltiError } from '@smalti/core';
+import { type Discovery, onAbort, SmaltiError } from '@smalti/core';
 
 /** The timeout of the first attempt of a query, in milliseconds. The second attempt gets twice as long. */
 const QUERY_TIMEOUT_MS = 1_000;
@@ -90,14 +90,13 @@ async function lookUp(target: DnsTarget, signal: AbortSignal): Promise<string[]>
     return (await Promise.all(all)).flat();
   };
   return new Promise((resolve, reject) => {
-    const abort = (): void => {
+    const unsubscribe = onAbort([signal], (reason) => {
       resolver.cancel();
-      reject(signal.reason);
-    };
-    signal.addEventListener('abort', abort, { once: true });
+      reject(reason);
+    });
     addresses()
       .then((found) => resolve([...new Set(found)]), reject)
-      .finally(() => signal.removeEventListener('abort', abort));
+      .finally(unsubscribe);
   });
 }
 

@@ -1,6 +1,7 @@
 import {
   type ArchivedParts,
   type ClusterId,
+  onAbort,
   type PartArchive,
   type PartName,
   type PartRead,
@@ -212,7 +213,7 @@ export class ArchiveFetcher {
 function start<T>(cx: SessionContext, work: (signal: AbortSignal) => Promise<T>): Task<T> {
   const task: Task<T> = { startedAt: cx.clock.now(), abort: new AbortController(), outcome: null };
   const { signal } = task.abort;
-  const aborted = new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve()));
+  const aborted = new Promise<void>((resolve) => onAbort([signal], () => resolve()));
   const run = async (): Promise<void> => {
     try {
       task.outcome = { value: await work(signal) };

@@ -5,6 +5,7 @@ import {
   type Clock,
   type Compressor,
   type Hasher,
+  onAbort,
   type Random,
   SmaltiError,
 } from '@smalti/core';
@@ -157,27 +158,27 @@ export async function forEachConcurrently<T>(
 
 /** Rejects as soon as the signal is aborted, even if `work` ignores it. */
 async function untilAborted<T>(signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
-  let onAbort = (): void => {};
+  let unsubscribe = (): void => {};
   try {
     return await new Promise<T>((resolve, reject) => {
-      onAbort = () => reject(signal.reason);
-      signal.addEventListener('abort', onAbort);
+      unsubscribe = onAbort([signal], reject);
       work(signal).then(resolve, reject);
     });
   } finally {
-    signal.removeEventListener('abort', onAbort);
+    unsubscribe();
   }
 }
 
 /** Resolves after `ms`, or as soon as the signal is aborted. */
 function sleep(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal.removeEventListener('abort', end);
+    const timer = clock.setTimer(ms, () => {
+      unsubscribe();
       resolve();
-    };
-    const timer = clock.setTimer(ms, end);
-    signal.addEventListener('abort', end);
+    });
+    const unsubscribe = onAbort([signal], () => {
+      timer.cancel();
+      resolve();
+    });
   });
 }

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { invariant } from '@smalti/core';
+import { invariant, onAbort } from '@smalti/core';
 import {
   askNode,
   authorizationOf,
@@ -86,7 +86,7 @@ export async function fetchArchive(
     });
     // The node reports a stalled checkpoint itself, so the client only has to detect a silent node.
     const silence = setTimeout(() => call.destroy(new Error('timed out')), timeoutMs + SLACK_MS);
-    answered.signal.addEventListener('abort', () => clearTimeout(silence));
+    onAbort([answered.signal], () => clearTimeout(silence));
     if (take !== null) void showCheckpoint(address, request, answered.signal, () => silence.refresh());
     onceConnected(call, () => (connected = true));
     // Once the response has begun, the code that reads the response body gets the error too.

@@ -2,6 +2,7 @@ import { type ClientRequest, type IncomingMessage, type RequestOptions, request 
 import { request as requestSecurely } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { onAbort } from '@smalti/core';
 import type { ClientTls } from '@smalti/node/internal';
 import type { AdminRequest } from './admin-request.ts';
 
@@ -75,8 +76,7 @@ export function askNode(
     });
     onceConnected(call, () => (connected = true));
     call.on('error', fail);
-    cancel?.addEventListener('abort', abort);
-    call.on('close', () => cancel?.removeEventListener('abort', abort));
+    call.on('close', onAbort([cancel], abort));
     call.end(body ?? undefined);
   });
 }

@@ -1,4 +1,5 @@
 import { isatty } from 'node:tty';
+import { onAbort } from '@smalti/core';
 
 /** How long to wait after SIGHUP before checking for the terminal. A closing terminal may send SIGHUP shortly before it goes away. */
 const TERMINAL_CHECK_MS = 1_000;
@@ -16,9 +17,7 @@ export class NodeSignals {
     const controller = new AbortController();
     const stop = (reason: string): void => controller.abort(reason);
     this.stopping = controller.signal;
-    this.stop = new Promise((resolve) =>
-      this.stopping.addEventListener('abort', () => resolve(this.stopping.reason)),
-    );
+    this.stop = new Promise((resolve) => onAbort([this.stopping], () => resolve(this.stopping.reason)));
     // The terminal and the parent process may both send a signal, so a second signal has no further effect.
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stop(signal));
 

@@ -1,6 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { type OptionNames, SmaltiError, withSignal } from '@smalti/core';
 import { isFinal } from '../typed/results.ts';
-import { withSignal } from '../waiting/abort.ts';
 import { aborting, continuous, firstOf } from '../waiting/deadline.ts';
 import type { Held } from './held.ts';
 import type { LockOptions, Terms } from './options.ts';

@@ -1,10 +1,9 @@
 // `Held` is `AsyncDisposable`, and a consumer without the Node.js types has no other source for that type. / <reference
 // lib="esnext.disposable" preserve="true" />
-import { SmaltiError, type Timer } from '@smalti/core';
+import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { type KvCondition, leaseKey } from '@smalti/keyspace/wire';
 import { clientFailure, isFinal } from '../typed/results.ts';
 import { toText } from '../typed/texts.ts';
-import { onAbort } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { type Claim, type Permit, RENEW_SHARE } from './claim.ts';

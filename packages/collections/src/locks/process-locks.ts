@@ -1,9 +1,8 @@
-import { SmaltiError, type Timer } from '@smalti/core';
+import { SmaltiError, type Timer, withSignal } from '@smalti/core';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { scoredOf } from '../typed/results.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { toText } from '../typed/texts.ts';
-import { withSignal } from '../waiting/abort.ts';
 import { Deadline } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { Claim, NOT_WAITING, type Permit } from './claim.ts';

@@ -1,10 +1,10 @@
+import { onAbort, withSignal } from '@smalti/core';
 import { type JobEventPage, type JobEventView, shownId } from '@smalti/keyspace/wire';
 import { dateOf } from '../typed/keyspace-client.ts';
 import { viewOf } from '../typed/local-view.ts';
 import { isFinal, jsonIn } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
-import { onAbort, withSignal } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import { eventIterator } from '../waiting/iterators.ts';
 import { configureCommand, configuredIn, sendUntilApplied } from './settings.ts';

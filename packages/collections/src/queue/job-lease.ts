@@ -1,4 +1,4 @@
-import { SmaltiError, type Timer } from '@smalti/core';
+import { onAbort, SmaltiError, type Timer } from '@smalti/core';
 import {
   type JobTerms,
   type KvPlainCommand,
@@ -13,7 +13,6 @@ import type { CallOptions } from '../typed/keyspace-client.ts';
 import { clientFailure, integerOf } from '../typed/results.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toStored, toText } from '../typed/texts.ts';
-import { onAbort } from '../waiting/abort.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import type { Cancellations } from './cancellations.ts';
 import type { Completions } from './completions.ts';

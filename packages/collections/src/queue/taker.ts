@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { abortedError, onAbort, SmaltiError } from '@smalti/core';
 import {
   type ExpiredLease,
   effectiveTerms,
@@ -14,8 +14,7 @@ import { integerOf, isFinal } from '../typed/results.ts';
 import type { Observation } from '../typed/state-view.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
-import { onAbort } from '../waiting/abort.ts';
-import { abortedError, aborting, Deadline, type Listen, Notifier } from '../waiting/deadline.ts';
+import { aborting, Deadline, type Listen, Notifier } from '../waiting/deadline.ts';
 import type { Shutdown } from '../waiting/shutdown.ts';
 import { WaitQueues } from '../waiting/wait-queues.ts';
 import { Cancellations } from './cancellations.ts';
@@ -218,9 +217,9 @@ export class Taker {
     suspect: boolean,
     signal: AbortSignal | undefined,
   ): Promise<readonly JobLease[]> {
-    if (signal?.aborted === true) return Promise.reject(abortedError());
+    if (signal?.aborted === true) return Promise.reject(abortedError({ outcome: 'not-applied' }));
     return new Promise((resolve, reject) => {
-      const unsubscribe = onAbort([signal], () => reject(abortedError()));
+      const unsubscribe = onAbort([signal], () => reject(abortedError({ outcome: 'not-applied' })));
       const sent = this.#send(count, suspect).then((leases) => {
         // A lease may also have run out while the answer was on its way.
         const usable = new Set(signal?.aborted === true ? [] : leases.filter((lease) => !lease.isLost));

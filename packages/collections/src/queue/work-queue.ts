@@ -1,3 +1,4 @@
+import { withSignal } from '@smalti/core';
 import { JOB_STATES } from '@smalti/keyspace/wire';
 import { StoredSchedules } from '../schedule/stored-schedules.ts';
 import {
@@ -13,7 +14,6 @@ import type { Backend } from '../typed/state-view.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import type { Name } from '../typed/texts.ts';
 import { Values } from '../typed/values.ts';
-import { withSignal } from '../waiting/abort.ts';
 import { type CancelOptions, cancel, type Drained, drain, type JobReference, lookUp } from './control.ts';
 import { DeadJobs } from './dead-jobs.ts';
 import { eventsOf, type JobEvent, type JobEventOptions, type JobEventsLagged } from './events.ts';

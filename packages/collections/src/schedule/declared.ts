@@ -1,9 +1,8 @@
-import type { OptionNames } from '@smalti/core';
+import { type OptionNames, withSignal } from '@smalti/core';
 import { JOB_OPTIONS, type JobOptions } from '../queue/options.ts';
 import type { ProcessWorkers, WorkOptions } from '../queue/worker.ts';
 import { badOption, checkFunction } from '../typed/options.ts';
 import type { StoredKey } from '../typed/stored-key.ts';
-import { withSignal } from '../waiting/abort.ts';
 import { Scheduler } from './scheduler.ts';
 import { TIMING_OPTIONS, type Timing, timingOf, warnOfMisleadingTiming } from './spec.ts';
 import type { ScheduleOptions } from './types.ts';

@@ -1,4 +1,4 @@
-import { type Codec, jsonCodec } from '@smalti/core';
+import { abortedError, type Codec, jsonCodec } from '@smalti/core';
 import { SCHEDULE_QUEUE_PREFIX } from '@smalti/keyspace/wire';
 import type { PutResult } from '../queue/put.ts';
 import { queueViews } from '../queue/stats.ts';
@@ -9,7 +9,6 @@ import { badOption } from '../typed/options.ts';
 import type { Backend } from '../typed/state-view.ts';
 import { StoredKey } from '../typed/stored-key.ts';
 import { toText } from '../typed/texts.ts';
-import { abortedError } from '../waiting/deadline.ts';
 import type { ScheduleCall } from './declared.ts';
 import { stateOf } from './schedule-state.ts';
 import type { RunningSchedule, ScheduledRun, ScheduleInfo } from './types.ts';
@@ -47,7 +46,7 @@ export function schedule(
     cron.runDeclared({ ...given, at: queueOf(client, given.name), handler, workerOf, onStored }, workers),
   );
   const ended = running.then(
-    () => onEnded(abortedError()),
+    () => onEnded(abortedError({ outcome: 'not-applied' })),
     (error) => {
       onEnded(error);
       throw error;

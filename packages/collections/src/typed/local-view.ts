@@ -1,4 +1,4 @@
-import type { Clock } from '@smalti/core';
+import { type Clock, withSignal } from '@smalti/core';
 import {
   CALENDAR_KEY,
   type Changes,
@@ -9,7 +9,6 @@ import {
   queueKey,
   waitersKey,
 } from '@smalti/keyspace/wire';
-import { withSignal } from '../waiting/abort.ts';
 import { aborting, firstOf, type Listen } from '../waiting/deadline.ts';
 import { callOf, type KeyspaceClient, type ReadOptions } from './keyspace-client.ts';
 import { isFinal } from './results.ts';

@@ -1,7 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import { SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
 import { dequal } from 'dequal';
-import { onAbort } from '../waiting/abort.ts';
 import { checked, textIn, throwIfFailed, valuesOf } from './results.ts';
 import type { Backend, FeedSubject, LocalCopy, Mirror } from './state-view.ts';
 import { toText } from './texts.ts';

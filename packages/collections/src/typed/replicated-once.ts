@@ -1,4 +1,4 @@
-import { withSignal } from '../waiting/abort.ts';
+import { withSignal } from '@smalti/core';
 import {
   CALL_OPTIONS,
   type CallOptions,

@@ -1,8 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { ClosableIterator, type OptionNames, SmaltiError } from '@smalti/core';
+import { ClosableIterator, type OptionNames, onAbort, SmaltiError } from '@smalti/core';
 import { Fifo } from '@smalti/keyspace/wire';
-import { onAbort } from '../waiting/abort.ts';
 import { aborting, Deadline, firstOf, Notifier } from '../waiting/deadline.ts';
 import { endWith } from '../waiting/iterators.ts';
 import {

@@ -1,6 +1,5 @@
-import { type OptionNames, SmaltiError } from '@smalti/core';
+import { type OptionNames, onAbort, SmaltiError } from '@smalti/core';
 import type { KvQuery, KvResult } from '@smalti/keyspace/wire';
-import { onAbort } from '../waiting/abort.ts';
 import { aborting, firstOf } from '../waiting/deadline.ts';
 import { eventIterator } from '../waiting/iterators.ts';
 import type { CallOptions } from './keyspace-client.ts';

@@ -1,6 +1,5 @@
-import { type Clock, SmaltiError } from '@smalti/core';
+import { abortedError, type Clock, onAbort, SmaltiError } from '@smalti/core';
 import { type CallOptions, callOf } from '../typed/keyspace-client.ts';
-import { onAbort } from './abort.ts';
 
 /** Subscribes `wake` to an event, and returns a function that unsubscribes it. */
 export type Listen = (wake: () => void) => () => void;
@@ -100,7 +99,7 @@ export class Deadline {
 
   /** @throws SmaltiError `ABORTED` or `TIMEOUT` if the call was aborted or has timed out. */
   check(): void {
-    if (this.#options.signal?.aborted === true) throw abortedError();
+    if (this.#options.signal?.aborted === true) throw abortedError({ outcome: 'not-applied' });
     if (this.leftMs > 0) return;
     throw new SmaltiError('TIMEOUT', this.#message(this.#options.timeoutMs ?? 0), {
       outcome: 'not-applied',
@@ -114,8 +113,4 @@ export class Deadline {
     await firstOf(this.#clock, ms, timeout, aborting(this.#options.signal), ...events);
     this.check();
   }
-}
-
-export function abortedError(): SmaltiError {
-  return new SmaltiError('ABORTED', 'the call was aborted by its caller', { outcome: 'not-applied' });
 }

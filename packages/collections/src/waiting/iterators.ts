@@ -1,8 +1,6 @@
-import { ClosableIterator, type IteratorSource, SmaltiError } from '@smalti/core';
+import { abortedError, ClosableIterator, type IteratorSource, onAbort, SmaltiError } from '@smalti/core';
 import type { CallOptions } from '../typed/keyspace-client.ts';
 import { clientFailure } from '../typed/results.ts';
-import { onAbort } from './abort.ts';
-import { abortedError } from './deadline.ts';
 
 export type Pages<T> = AsyncIterable<Iterable<T>>;
 
@@ -59,7 +57,7 @@ export function readIterator<T, Options extends CallOptions>(
       onAbort([signal, closed], () => {
         if (!closed.aborted) iterator.fail(error());
       });
-    failAt(options.signal, abortedError);
+    failAt(options.signal, () => abortedError({ outcome: 'not-applied' }));
     const pages = generate({ ...options, signal: closed })[Symbol.asyncIterator]();
     const nextPage = async (): Promise<IteratorResult<Iterable<T>>> => {
       if (client.ended.aborted) {

@@ -1,4 +1,4 @@
-import type { Clock, Outcome, SmaltiError, Timer } from '@smalti/core';
+import { abortedError, type Clock, type Outcome, onAbort, type SmaltiError, type Timer } from '@smalti/core';
 import {
   type Answer,
   type CallOptions,
@@ -50,7 +50,7 @@ interface Call {
 /** The waiting calls that have the same abort signal. They share a listener, because Node.js takes linear time to add a listener. */
 interface Listening {
   readonly calls: Set<Call>;
-  readonly onAbort: () => void;
+  readonly unsubscribe: () => void;
 }
 
 export interface CallQueueDeps<Command, Query, Result> {
@@ -272,13 +272,12 @@ export class CallQueue<Command, Query, Result> {
 
   #listen(signal: AbortSignal): Listening {
     const calls = new Set<Call>();
-    const onAbort = (): void => {
+    const unsubscribe = onAbort([signal], () => {
       for (const call of calls) this.#fail(call, abortError(call));
       this.#sendSoon();
-    };
-    signal.addEventListener('abort', onAbort);
-    this.#signals.set(signal, { calls, onAbort });
-    return { calls, onAbort };
+    });
+    this.#signals.set(signal, { calls, unsubscribe });
+    return { calls, unsubscribe };
   }
 
   #unlisten(call: Call): void {
@@ -287,7 +286,7 @@ export class CallQueue<Command, Query, Result> {
     if (signal === undefined || listening === undefined) return;
     listening.calls.delete(call);
     if (listening.calls.size > 0) return;
-    signal.removeEventListener('abort', listening.onAbort);
+    listening.unsubscribe();
     this.#signals.delete(signal);
   }
 }
@@ -297,7 +296,7 @@ function outcomeOf({ request }: Call): Outcome {
 }
 
 function abortError(call: Call): SmaltiError {
-  return new GroupError('ABORTED', 'the call was aborted by its caller', { outcome: outcomeOf(call) });
+  return abortedError({ outcome: outcomeOf(call) }, GroupError);
 }
 
 function endError({ code, message, cause }: SmaltiError, call: Call): SmaltiError {

@@ -1,4 +1,4 @@
-import { type Clock, type Logger, SmaltiError } from '@smalti/core';
+import { type Clock, type Logger, onAbort, SmaltiError } from '@smalti/core';
 
 /** How often work is retried on a full disk. */
 const AGAIN_MS = 1_000;
@@ -35,13 +35,13 @@ export async function whenRoom<T>(
 /** Waits for the next retry, or until the signal aborts. */
 function pause(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
-    const end = (): void => {
-      timer.cancel();
-      signal?.removeEventListener('abort', end);
+    const timer = clock.setTimer(AGAIN_MS, () => {
+      unsubscribe();
       resolve();
-    };
-    const timer = clock.setTimer(AGAIN_MS, end);
-    signal?.addEventListener('abort', end);
-    if (signal?.aborted === true) end();
+    });
+    const unsubscribe = onAbort([signal], () => {
+      timer.cancel();
+      resolve();
+    });
   });
 }

@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import { abortedError, SmaltiError } from '@smalti/core';
 import { READ_BARRIER } from '@smalti/keyspace';
 import type { CallOptions } from '@smalti/raft';
 import type { TypedCalls } from '../gateway/index.ts';
@@ -18,8 +18,9 @@ export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
       const sending = sent.then(async () => {
         await barrier;
         await broker.ready();
-        if (calls.ended.aborted) throw notSent('GROUP_CLOSED', 'this member has closed');
-        if (options.signal?.aborted) throw notSent('ABORTED', 'the call was aborted by its caller');
+        if (calls.ended.aborted)
+          throw new SmaltiError('GROUP_CLOSED', 'this member has closed', { outcome: 'not-applied' });
+        if (options.signal?.aborted) throw abortedError({ outcome: 'not-applied' });
         return broker.publish('channel', name, payload);
       });
       sent = sending.catch(() => {});
@@ -32,8 +33,4 @@ export function typedTopics(broker: TopicBroker, calls: TypedCalls) {
     },
     subscribe: (name: string, listener: ChannelListener) => broker.follow(name, listener),
   };
-}
-
-function notSent(code: 'GROUP_CLOSED' | 'ABORTED', text: string): SmaltiError {
-  return new SmaltiError(code, text, { outcome: 'not-applied' });
 }

@@ -1,4 +1,5 @@
 import {
+  abortedError,
   brand,
   type CommandId,
   type Cursor,
@@ -304,9 +305,8 @@ export function indexPassed(wanted: Index, { index: applied }: Cursor): GroupErr
   return new GroupError('INDEX_PASSED', text, { details: { index: wanted, applied } });
 }
 
-export function aborted(outcome: Outcome, id: CommandId | null = null): GroupError {
-  const text = 'the call was aborted by its caller';
-  return commandError('ABORTED', text, outcome, outcome === 'unknown' ? id : null);
+export function aborted(outcome: Outcome, id: CommandId | null = null): SmaltiError {
+  return abortedError({ outcome, details: outcome === 'unknown' && id !== null ? { id } : {} }, GroupError);
 }
 
 export function stopped(cause: SmaltiError, outcome: Outcome, id: CommandId | null = null): GroupError {

@@ -1,4 +1,4 @@
-import { type Clock, type Outcome, SmaltiError, type Timer } from '@smalti/core';
+import { type Clock, type Outcome, onAbort, SmaltiError, type Timer } from '@smalti/core';
 import { aborted } from './errors.ts';
 import type { CallOptions } from './options.ts';
 
@@ -48,18 +48,18 @@ export function waitFor<T>(
     let isOver = false;
     let stop = (): void => {};
     let timer: Timer | null = null;
+    let unsubscribe: (() => void) | null = null;
     const end = (): boolean => {
       if (isOver) return false;
       isOver = true;
       timer?.cancel();
-      signal?.removeEventListener('abort', onAbort);
+      unsubscribe?.();
       stop();
       return true;
     };
     const fail = (error: unknown): void => {
       if (end()) reject(error);
     };
-    const onAbort = (): void => fail(ends.gaveUp?.() ?? aborted(ends.outcome));
     const stopWaiting = begin((value) => {
       if (end()) resolve(value);
     }, fail);
@@ -68,9 +68,10 @@ export function waitFor<T>(
       return;
     }
     stop = stopWaiting;
-    signal?.addEventListener('abort', onAbort);
     if (timeoutMs !== undefined)
       timer = (clock.continuous ?? clock).setTimer(timeoutMs, () => fail(ends.late()));
+    if (signal !== undefined)
+      unsubscribe = onAbort([signal], () => fail(ends.gaveUp?.() ?? aborted(ends.outcome)));
   });
 }
 

@@ -7,6 +7,7 @@ import {
   InFlightMap,
   invariant,
   type Outcome,
+  onAbort,
   type SessionKey,
   type SessionPlace,
   type SmaltiError,
@@ -172,9 +173,9 @@ export class Commands {
     if (!this.#isAwake) this.#wake();
     request.deadline = timeoutMs === undefined ? this.#usual : this.#deadlines.in(timeoutMs);
     if (signal !== undefined) {
-      const onAbort = (): void => this.#giveUp(request, aborted(outcomeOf(request), idOf(request)));
-      signal.addEventListener('abort', onAbort);
-      request.unlisten = () => signal.removeEventListener('abort', onAbort);
+      request.unlisten = onAbort([signal], () =>
+        this.#giveUp(request, aborted(outcomeOf(request), idOf(request))),
+      );
     }
     return request;
   }

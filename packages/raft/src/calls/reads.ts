@@ -1,4 +1,4 @@
-import type { Index, SmaltiError } from '@smalti/core';
+import { type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS } from '../api/defaults.ts';
 import { aborted, unconfirmed } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
@@ -106,11 +106,7 @@ export class Reads {
     };
     this.#open.add(read);
     const { signal } = options;
-    if (signal !== undefined) {
-      const onAbort = (): void => read.fail(aborted('none'));
-      signal.addEventListener('abort', onAbort);
-      read.unlisten = () => signal.removeEventListener('abort', onAbort);
-    }
+    if (signal !== undefined) read.unlisten = onAbort([signal], () => read.fail(aborted('none')));
     calls.ask(read);
     // Sweep finished reads, so that they do not accumulate while no ReadIndex request can be sent.
     if (this.#waiting.length >= 2 * this.#open.size + SWEEP_THRESHOLD)

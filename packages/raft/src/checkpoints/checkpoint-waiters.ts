@@ -1,4 +1,4 @@
-import type { Anchor, Index, SmaltiError } from '@smalti/core';
+import { type Anchor, type Index, onAbort, type SmaltiError } from '@smalti/core';
 import { aborted, callError } from '../api/errors.ts';
 
 interface Take {
@@ -19,17 +19,16 @@ export class CheckpointWaiters {
   open(wanted: Index, signal: AbortSignal | undefined): Promise<Anchor> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(aborted('none'));
-      const onAbort = (): void => take.settle(aborted('none'), null);
       const take: Take = {
         wanted,
         settle: (error, anchor) => {
           this.#waiting.delete(take);
-          signal?.removeEventListener('abort', onAbort);
+          unsubscribe();
           if (anchor !== null) resolve(anchor);
           else reject(error);
         },
       };
-      signal?.addEventListener('abort', onAbort);
+      const unsubscribe = onAbort([signal], () => take.settle(aborted('none'), null));
       this.#waiting.add(take);
     });
   }

@@ -1,4 +1,4 @@
-import { type Clock, ClosableIterator, type IteratorSource, type Timer } from '@smalti/core';
+import { type Clock, ClosableIterator, type IteratorSource, onAbort, type Timer } from '@smalti/core';
 import { callError } from '../api/errors.ts';
 import type { CallOptions } from '../api/options.ts';
 
@@ -71,13 +71,12 @@ class StreamBuffer<T> implements IteratorSource<T> {
       this.#over = true;
       return;
     }
-    const onAbort = (): void => this.#end();
+    const unsubscribe = onAbort([signal], () => this.#end());
     let unlisten = (): void => {};
     this.#stop = () => {
       unlisten();
-      signal?.removeEventListener('abort', onAbort);
+      unsubscribe();
     };
-    signal?.addEventListener('abort', onAbort);
     unlisten = this.#source.begin(
       (value) => this.#give(value),
       () => this.#end(),

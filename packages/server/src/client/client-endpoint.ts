@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { FRAME_BYTES, MAX_HELLO_BYTES } from '@smalti/client/internal';
-import { SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
 import { type Access, type NodeService, processHeap } from '@smalti/node/internal';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { processClock } from '../shares/process-clock.ts';
@@ -57,7 +57,7 @@ export class ClientEndpoint {
     });
     const maxPayload = maxCommandBytes + 2 * FRAME_BYTES;
     this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
-    this.#context.renewals.ended.addEventListener('abort', () => this.drain());
+    onAbort([this.#context.renewals.ended], () => this.drain());
   }
 
   /** False once the group has ended on this node. */

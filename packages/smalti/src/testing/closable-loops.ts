@@ -1,4 +1,4 @@
-import type { ClosableIterator } from '@smalti/core';
+import { type ClosableIterator, onAbort } from '@smalti/core';
 
 /** The methods that return a promise which stays pending for as long as the process runs. */
 const LOOPS = ['work', 'schedule', 'elect'];
@@ -53,7 +53,7 @@ export class ClosableLoops {
     const { close, closed } = stream as ClosableIterator<unknown>;
     if (this.#isClosed) close();
     if (!closed.aborted) this.#pending.add(close);
-    closed.addEventListener('abort', () => this.#pending.delete(close));
+    onAbort([closed], () => this.#pending.delete(close));
     return stream;
   }
 

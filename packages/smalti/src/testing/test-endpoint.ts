@@ -1,5 +1,5 @@
 import type { ClientSocket } from '@smalti/client/internal';
-import { SmaltiError } from '@smalti/core';
+import { onAbort, SmaltiError } from '@smalti/core';
 import type { NodeParts, ProtocolDeps, ProtocolServer } from '@smalti/node/internal';
 import { ClientConnection, type ClientContext, clientContextOf, Shares } from '@smalti/server/internal';
 import type { Accept } from './test-sockets.ts';
@@ -93,7 +93,7 @@ export class TestEndpoint implements ProtocolServer {
         clock,
         random,
       });
-      this.#context.renewals.ended.addEventListener('abort', () => void this.close());
+      onAbort([this.#context.renewals.ended], () => void this.close());
     }
     return this.#context;
   }

@@ -1,3 +1,5 @@
+import { type ErrorFacts, SmaltiError } from '../errors/smalti-error.ts';
+
 interface Subscribers {
   readonly listeners: Set<() => void>;
   readonly notify: () => void;
@@ -47,6 +49,11 @@ export async function withSignal<T>(
   }
 }
 
+/** Returns the `ABORTED` error of a call whose caller has aborted its signal. `errorClass` selects a subclass of `SmaltiError`. */
+export function abortedError(facts?: ErrorFacts, errorClass: typeof SmaltiError = SmaltiError): SmaltiError {
+  return new errorClass('ABORTED', 'the call was aborted by its caller', facts);
+}
+
 function subscribe(signal: AbortSignal, listener: () => void): () => void {
   const { listeners, notify } = subscribers.get(signal) ?? listenTo(signal);
   listeners.add(listener);
@@ -60,7 +67,12 @@ function subscribe(signal: AbortSignal, listener: () => void): () => void {
 function listenTo(signal: AbortSignal): Subscribers {
   const listeners = new Set<() => void>();
   const notify = (): void => {
-    for (const listener of listeners) listener();
+    try {
+      for (const listener of listeners) listener();
+    } finally {
+      // A listener is removed before it runs, so these are the ones after a listener that threw.
+      if (listeners.size > 0) notify();
+    }
   };
   const all = { listeners, notify };
   subscribers.set(signal, all);
