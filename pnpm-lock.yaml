@@ -1034,6 +1034,9 @@ importers:
       '@smalti/adapters':
         specifier: workspace:^
         version: link:../adapters
+      '@smalti/cli':
+        specifier: workspace:^
+        version: link:../cli
       '@smalti/client':
         specifier: workspace:^
         version: link:../client

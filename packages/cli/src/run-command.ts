@@ -9,6 +9,7 @@ import { lastLineHere } from './progress/index.ts';
 import { runRecover, terminal } from './recovery/index.ts';
 import type { OfflineSettings } from './settings/index.ts';
 import { lastingOutput, runStart } from './start/index.ts';
+import { guardStartup } from './startup-signals.ts';
 
 /** How long pending output may take to flush before the process exits. */
 const FLUSH_MS = 500;
@@ -23,6 +24,7 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
  * nodes with the script that started this process.
  */
 export async function runCommand(parts: NodeParts): Promise<void> {
+  guardStartup();
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];

@@ -1,3 +1,5 @@
-import { runCommand } from '@smalti/server/command';
+import { guardStartup } from '@smalti/cli/startup-signals';
 
+guardStartup();
+const { runCommand } = await import('@smalti/server/command');
 await runCommand();

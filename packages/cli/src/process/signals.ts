@@ -1,5 +1,6 @@
 import { isatty } from 'node:tty';
 import { onAbort } from '@smalti/core';
+import { takeOverSignals } from '../startup-signals.ts';
 
 /** How long to wait after SIGHUP before checking for the terminal. A closing terminal may send SIGHUP shortly before it goes away. */
 const TERMINAL_CHECK_MS = 1_000;
@@ -34,6 +35,7 @@ export class NodeSignals {
       if (this.#reload === null) this.#isReloadPending = true;
       else this.#reload();
     });
+    takeOverSignals();
   }
 
   /** Calls `reload` on every SIGHUP, and at once if a SIGHUP has arrived during startup. */

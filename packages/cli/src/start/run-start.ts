@@ -1,5 +1,6 @@
 import type { StartSettings } from '@smalti/node/internal';
 import { ExitCode, type Output } from '../program/index.ts';
+import { takeOverSignals } from '../startup-signals.ts';
 import { Cluster } from './cluster.ts';
 import { writeMarker } from './marker.ts';
 import { prepare } from './prepare.ts';
@@ -19,6 +20,7 @@ export async function runStart(
     isStopped = true;
   };
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop());
+  takeOverSignals();
   const { layout, made, cluster: known, kept, release } = await prepare(settings);
   if (isStopped) {
     await release();
