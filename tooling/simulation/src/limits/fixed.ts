@@ -25,6 +25,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'core/link-pulses',
     'core/record',
     'core/messages',
+    'raft/defaults:MAX_ENTRY_COMMAND_BYTES',
     'raft/greetings',
     'raft/join-options',
     'raft/directory-marks',
@@ -111,6 +112,9 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   'paces the saving of diverged states, for which no run has a saver': ['raft/unsaved-states'],
   'bounds the preparation of commands, which only the scenarios of scripts have': [
     'raft/prepared-round',
+    'raft/log-end-fork',
+    'raft/parked-sessions',
+    'raft/slow-commands',
     'raft/proposals:MAX_ROUND_ENTRIES',
     'raft/commands:MAX_LOST_LEADERS',
   ],
