@@ -28,7 +28,7 @@ console.log(JSON.stringify(loaded));
 it('programs load neither the command nor servers that they do not open', async () => {
   const { stdout } = await run(process.execPath, ['--input-type=module', '-e', LOADED], { cwd: folder });
   const loaded: readonly string[] = JSON.parse(stdout);
-  expect(loaded.some((url) => url.includes('/raft/dist/'))).toBe(true);
-  const heavy = /\/(hono|commander|pino)\/|\/(server|cli)\/dist\//;
+  expect(loaded.some((url) => /\/raft\/(dist|src)\//.test(url))).toBe(true);
+  const heavy = /\/(hono|commander|pino)\/|\/(server|cli)\/(dist|src)\//;
   expect(loaded.filter((url) => heavy.test(url))).toEqual([]);
 });

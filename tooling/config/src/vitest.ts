@@ -1,7 +1,9 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
-import { configDefaults, defineConfig, type ViteUserConfig } from 'vitest/config';
+import { join, normalize, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
+import { currentFile, findStaleBuilds } from './stale-builds.ts';
 import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
@@ -63,6 +65,44 @@ const reporters: NonNullable<Settings['reporters']> = reports
 const isReplaced = process.env.SMALTI_REPLACED !== undefined;
 
 /**
+ * Makes the tests, and the processes that they start, load every package with a stale build from its sources. A current build is used as
+ * it is, because it loads two to three times as fast.
+ * @returns the plugins that do the same for the modules that Vite loads.
+ */
+function replaceStaleBuilds(): Plugin[] {
+  const stale = findStaleBuilds(process.cwd());
+  if (stale.packages.length + stale.generated.length === 0) return [];
+  // Vitest can load these settings more than once.
+  if (process.env.SMALTI_STALE === undefined) {
+    const names = (paths: readonly string[]) => paths.map((path) => relative(root, path)).join(', ');
+    if (stale.packages.length > 0)
+      console.warn(`Loading from source, because the build is stale: ${names(stale.packages)}`);
+    if (stale.generated.length > 0)
+      console.warn(`Tests that load ${names(stale.generated)} fail until you run \`pnpm build\`.`);
+    process.env.SMALTI_STALE = JSON.stringify(stale);
+    const preload = `--import=${pathToFileURL(join(import.meta.dirname, 'load-sources.ts'))}`;
+    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
+  }
+  return [
+    {
+      name: 'replace-stale-builds',
+      enforce: 'pre',
+      async resolveId(id, importer, options) {
+        const resolved = await this.resolve(id, importer, options);
+        if (resolved === null) return null;
+        const file = normalize(resolved.id);
+        const current = currentFile(stale, file);
+        return current === file ? resolved : this.resolve(current, importer, options);
+      },
+    },
+  ];
+}
+
+/** Turborepo, which sets `TURBO_HASH`, and `pnpm check`, which sets `SMALTI_BUILT`, build before they test. */
+const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
+const plugins = isBuilt || isReplaced ? [] : replaceStaleBuilds();
+
+/**
  * @param mocking the test files that mock modules.
  * @param measuring the test files that depend on the size of the heap. Each gets a new process, which holds no garbage of other files.
  */
@@ -74,7 +114,7 @@ export function testsWith(mocking: readonly string[], measuring: readonly string
     { ...usual, ...byNode, isolate: true, include: [...measuring], exclude, name: 'measuring' },
   ].filter((project) => project.include.length > 0);
   if (apart.length === 0) return defineConfig({ test: { ...others, reporters } });
-  const projects = [{ ...others, name: 'others' }, ...apart].map((test) => ({ test }));
+  const projects = [{ ...others, name: 'others' }, ...apart].map((test) => ({ plugins, test }));
   return defineConfig({ test: { reporters, projects } });
 }
 

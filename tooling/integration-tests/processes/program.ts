@@ -45,7 +45,10 @@ export class Program {
     this.#options = options;
     const { program: main = PROGRAM, namespace = null, env = {} } = options;
     const { ownGroup = false, descriptors = null, log } = options;
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    // The inherited NODE_OPTIONS are kept, because they may replace stale builds with sources.
+    const variables = Object.entries(env).map(([name, value]) =>
+      name === 'NODE_OPTIONS' ? `${name}=${process.env.NODE_OPTIONS ?? ''} ${value}` : `${name}=${value}`,
+    );
     const program = [process.execPath, main, ...args];
     const limit = descriptors === null ? [] : ['sh', '-c', `ulimit -n ${descriptors}; exec "$0" "$@"`];
     const command = [...limit, ...(variables.length === 0 ? [] : ['env', ...variables]), ...program];

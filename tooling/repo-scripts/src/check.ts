@@ -77,7 +77,7 @@ function runTests(folder: string, files: readonly string[]) {
   const cwd = join(root, folder);
   const args = [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...files];
   // Set PATH as the package manager does, because tests call their package's tools by name.
-  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter) };
+  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter), SMALTI_BUILT: '1' };
   const result = run(process.execPath, args, { output: 'inherit', cwd, env, timeoutMs });
   return (result.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT' ? null : result;
 }

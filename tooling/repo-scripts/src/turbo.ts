@@ -72,8 +72,17 @@ export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, R
   return spawn(process.execPath, [TURBO, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
 }
 
+/** Returns true for `run build` with no flag that could leave a package unbuilt. */
+function isFullBuild([command, task, ...flags]: readonly string[]): boolean {
+  const isHarmless = (flag: string) => /^--(output-logs|concurrency|force)\b/.test(flag);
+  return command === 'run' && task === 'build' && flags.every(isHarmless);
+}
+
 if (import.meta.main) {
-  const result = turbo(process.argv.slice(2), { output: 'inherit' });
+  const [args, startedAtMs] = [process.argv.slice(2), Date.now()];
+  const result = turbo(args, { output: 'inherit' });
+  if (result.status === 0 && isFullBuild(args))
+    (await import('@smalti/config/stale-builds')).recordFullBuild(startedAtMs);
   if (result.error !== undefined) console.error(`cannot run turbo: ${result.error.message}`);
   process.exitCode = result.status ?? 1;
 }
