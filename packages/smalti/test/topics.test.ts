@@ -145,7 +145,7 @@ it(
   async () => {
     using subscription = await first.topic<number>('script').subscribe();
     const publish = (value: number) => `EVAL "return redis.call('publish', 'script', ${value})" 0`;
-    const undone = `EVAL "redis.call('publish', 'script', 0) return string.rep('x', 5e6)" 0`;
+    const undone = `EVAL "redis.call('publish', 'script', 0) return string.rep(string.rep('x', 1000), 17000)" 0`;
     const lines = [publish(1), 'PUBLISH script 2', undone, 'MULTI', publish(3), 'PUBLISH script 4', 'EXEC'];
     for (const member of members) {
       await redisOf(member)(lines.join('\r\n'), '*2 :1 :1');
