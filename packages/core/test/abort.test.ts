@@ -5,7 +5,7 @@ import { abortedError, onAbort, SmaltiError } from '../src/index.ts';
 it('calls a listener once, with the reason of the first signal, and leaves no event listener', () => {
   const [first, second] = [new AbortController(), new AbortController()];
   const listener = vi.fn();
-  onAbort([first.signal, undefined, second.signal], listener);
+  onAbort([first.signal, undefined, null, second.signal], listener);
   second.abort('second');
   expect(getEventListeners(first.signal, 'abort')).toEqual([]);
   first.abort('first');

@@ -14,16 +14,16 @@ const subscribers = new WeakMap<AbortSignal, Subscribers>();
  * many. `AbortSignal.any` is no alternative: on Node.js 22 a long-lived source keeps a record of every signal that was derived from it.
  */
 export function onAbort(
-  signals: readonly (AbortSignal | undefined)[],
+  signals: readonly (AbortSignal | null | undefined)[],
   listener: (reason: unknown) => void,
 ): () => void {
   const aborted = signals.find((signal) => signal?.aborted);
-  if (aborted !== undefined) {
+  if (aborted != null) {
     listener(aborted.reason);
     return () => {};
   }
   const unsubscribes = signals.map((signal) => {
-    if (signal === undefined) return null;
+    if (signal == null) return null;
     return subscribe(signal, () => {
       unsubscribe();
       listener(signal.reason);
@@ -37,7 +37,7 @@ export function onAbort(
 
 /** Runs `work` with a signal that aborts when one of `signals` does. */
 export async function withSignal<T>(
-  signals: readonly (AbortSignal | undefined)[],
+  signals: readonly (AbortSignal | null | undefined)[],
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const controller = new AbortController();
