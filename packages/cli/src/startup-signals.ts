@@ -15,6 +15,8 @@ export function guardStartup(): void {
   if (!['node', 'start'].includes(process.argv[2] ?? '') || events.listenerCount(TAKE_OVER) > 0) return;
   // Nothing has been opened yet, so there is nothing to close.
   const exit = (): void => process.exit();
+  const hasTerminal = (): boolean => process.getBuiltinModule?.('node:tty').isatty(0);
+  const hadTerminal = hasTerminal();
   let isHangupPending = false;
   const hold = (): void => {
     isHangupPending = true;
@@ -22,6 +24,8 @@ export function guardStartup(): void {
   events.on('SIGINT', exit).on('SIGTERM', exit).on('SIGHUP', hold);
   events.once(TAKE_OVER, () => {
     events.off('SIGINT', exit).off('SIGTERM', exit).off('SIGHUP', hold);
+    // The node could no longer tell this SIGHUP from a request to reload.
+    if (isHangupPending && hadTerminal && !hasTerminal()) exit();
     if (isHangupPending) events.emit('SIGHUP', 'SIGHUP');
   });
 }
