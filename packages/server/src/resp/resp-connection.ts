@@ -20,16 +20,16 @@ const CLOSE_TIMEOUT_MS = 5_000;
 /** How long a client may stop reading while a streamed reply holds a snapshot for it, in milliseconds. */
 export const MAX_STALL_MS = 60_000;
 /**
- * A client that has read nothing for this long may be writing its whole pipeline first, as redis-py does. Its requests are then buffered,
+ * A client whose replies have filled the socket for this long may be writing its whole pipeline first, as redis-py does. Its requests are then buffered,
  * within the limit of `ClientMemory`, because otherwise both sides would wait for ever.
  */
-const READ_AHEAD_AFTER_MS = 250;
+const READ_AHEAD_AFTER_MS = 1_000;
 /** A client is disconnected when this many bytes of push messages wait for it. */
 export const MAX_PUSHED_BYTES = 32 * 1024 * 1024;
 
 /**
  * One client connection. Requests start as they are read, and are answered in order. Reading pauses while too many are in flight
- * or the socket's write buffer is full.
+ * or the socket's write buffer is full, except for {@link READ_AHEAD_AFTER_MS}.
  */
 export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder, ClientLink {
   readonly state: ConnectionState;
@@ -89,7 +89,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
       if (this.#closing) return;
       this.bytesRead += chunk.length;
       this.state.run.heard();
-      this.#parser.push(chunk);
+      this.#parser.push(chunk, this.#readsAhead);
       this.#read();
     });
     socket.on('drain', () => {

@@ -1,3 +1,4 @@
+import { Fifo } from '@smalti/keyspace';
 import { splitInline } from './inline.ts';
 
 /** The limits of one request. */
@@ -72,6 +73,9 @@ export class RespParser {
   #passing = false;
   /** The error message for the limit that the last returned request exceeded; null if it exceeded none. */
   #beyond: string | null = null;
+  /** Chunks that follow the buffer. Each is released once it is parsed, so a long backlog needs no large buffer. */
+  readonly #backlog = new Fifo<Buffer>();
+  #backlogBytes = 0;
 
   constructor(limits: RequestLimits) {
     this.limits = limits;
@@ -84,12 +88,12 @@ export class RespParser {
 
   /** The memory held for incomplete requests, including the overhead of their arguments. */
   get held(): number {
-    return this.buffered + (this.#arguments.length === 0 ? 0 : this.#keptBytes);
+    return this.buffered + this.#backlogBytes + (this.#arguments.length === 0 ? 0 : this.#keptBytes);
   }
 
   /** True if no request is partly received. */
   get between(): boolean {
-    return this.#missing === 0 && this.buffered === 0;
+    return this.#missing === 0 && this.buffered === 0 && this.#backlogBytes === 0;
   }
 
   /**
@@ -100,8 +104,19 @@ export class RespParser {
     return this.#beyond;
   }
 
-  /** Appends received bytes. The chunk must not be modified until it is parsed. */
-  push(chunk: Buffer): void {
+  /**
+   * Appends received bytes. The chunk must not be modified until it is parsed.
+   *
+   * @param isBacklog is true if many more chunks may arrive before this one is parsed.
+   */
+  push(chunk: Buffer, isBacklog = false): void {
+    if (isBacklog || this.#backlogBytes > 0) {
+      this.#backlog.add(chunk);
+      this.#backlogBytes += chunk.length;
+    } else this.#append(chunk);
+  }
+
+  #append(chunk: Buffer): void {
     if (this.buffered === 0) {
       this.#buffer = chunk;
       this.#at = 0;
@@ -121,6 +136,16 @@ export class RespParser {
    * @throws ProtocolError, after which the rest of the input cannot be parsed.
    */
   next(): string[] | null {
+    for (;;) {
+      const request = this.#nextInBuffer();
+      const chunk = request === null && this.#backlogBytes > 0 ? this.#backlog.shift() : undefined;
+      if (chunk === undefined) return request;
+      this.#backlogBytes -= chunk.length;
+      this.#append(chunk);
+    }
+  }
+
+  #nextInBuffer(): string[] | null {
     this.#beyond = null;
     for (;;) {
       if (this.#missing === 0) {

@@ -35,6 +35,17 @@ describe('RespParser', () => {
     );
   });
 
+  it('counts a backlog of chunks, and parses it in order', () => {
+    const all = [['SET', 'key', 'value'], ['PING'], ['ECHO', 'last']];
+    const bytes = Buffer.from(all.map(encode).join(''));
+    const parser = new RespParser(limits);
+    // Chunks that arrive behind a backlog join it.
+    for (let at = 0; at < bytes.length; at += 5) parser.push(bytes.subarray(at, at + 5), at === 5);
+    expect([parser.held, parser.between]).toEqual([bytes.length, false]);
+    expect([parser.next(), parser.next(), parser.next(), parser.next()]).toEqual([...all, null]);
+    expect([parser.held, parser.between]).toEqual([0, true]);
+  });
+
   it('parses requests that arrive byte by byte, or split in two anywhere', () => {
     const all = [['SET', 'key', 'a\r\nb\0\xff'], ['PING'], ['ECHO', ''], ['GET', '$5\r\nhello']];
     const bytes = `${encode(all[0] ?? [])}PING\r\n${encode(all[2] ?? [])}\r\n${encode(all[3] ?? [])}`;

@@ -356,6 +356,16 @@ describe('RespServer', () => {
     expect((await client.rest()).length).toBe(300 * `$100000\r\n${value}\r\n`.length + '+OK\r\n'.length);
   });
 
+  it('closes a client that never reads once its requests exceed maxClientBytes', async () => {
+    const logger = { ...silentLogger, warn: (...output: unknown[]) => void warnings.push(output) };
+    const small = new RespServer(service, logger, { maxClientBytes: 5_000_000 });
+    const { socket } = new RawClient(await small.listen('127.0.0.1:0'));
+    socket.pause().write(request('ECHO', 'v'.repeat(100_000)).repeat(400));
+    await new Promise((resolve) => socket.once('close', resolve));
+    expect(warnings).toEqual([[expect.stringContaining('maxClientBytes'), expect.anything()]]);
+    await small.close(10);
+  });
+
   it('holds no value twice for a client that requests many at once and does not read', async () => {
     const command = { op: 'append', key: 'k', value: 'v'.repeat(1_000_000) } as const;
     group.machine.apply(command, { time: 0 });
