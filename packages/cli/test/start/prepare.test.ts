@@ -51,7 +51,7 @@ async function prepare(settings: StartSettings): Promise<Prepared> {
 }
 
 async function settingsOf(changes: Partial<StartSettings> = {}): Promise<StartSettings> {
-  const basePort = await freeBase(changes.nodes ?? 3);
+  const basePort = changes.basePort ?? (await freeBase(changes.nodes ?? 3));
   return { nodes: 3, basePort, data, fresh: false, logLevel: 'info', ...changes };
 }
 
@@ -92,7 +92,8 @@ describe('preparing smalti start', () => {
     const { layout, release } = await prepareOnly(await settingsOf());
     await release();
     expect(startedNodes(data)).toEqual(layout.nodes);
-    const moved = await prepare(await settingsOf({ basePort: 16_500 }));
+    const moved = await prepare(await settingsOf());
+    expect(moved.layout.nodes).not.toEqual(layout.nodes);
     expect(startedNodes(data)).toEqual(moved.layout.nodes);
     writeFileSync(layout.marker, '{"nodes": "many"}');
     expect(startedNodes(data)).toEqual([]);
@@ -100,7 +101,7 @@ describe('preparing smalti start', () => {
 
   it('resumes with the existing data and the same number of nodes', async () => {
     madeGroup(5);
-    const { layout, made } = await prepare(await settingsOf({ nodes: null }));
+    const { layout, made } = await prepare(await settingsOf({ nodes: null, basePort: await freeBase(5) }));
     expect(made).toBe(false);
     expect(layout.nodes).toHaveLength(5);
     expect(readFileSync(layout.keyFile, 'utf8')).toBe('a key');
