@@ -4,9 +4,9 @@
  */
 import { registerHooks } from 'node:module';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { currentFile, type StaleBuilds } from './stale-builds.ts';
+import { currentFile, staleBuildsOfRun } from './stale-builds.ts';
 
-const stale: StaleBuilds = JSON.parse(process.env.SMALTI_STALE ?? '{ "packages": [], "generated": [] }');
+const stale = staleBuildsOfRun();
 
 registerHooks({
   resolve(specifier, context, next) {

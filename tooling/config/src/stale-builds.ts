@@ -1,5 +1,13 @@
 /** Finds the build outputs that are older than their sources. */
-import { existsSync, readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 
 /** What `load-sources.ts` must not load from a build. All paths are absolute. */
@@ -10,13 +18,22 @@ export interface StaleBuilds {
   readonly generated: readonly string[];
 }
 
-/** The files that exist only in `dist`, each with a function that returns the folders from which it is made. */
-const GENERATED: Readonly<Record<string, (folder: string) => string[]>> = {
-  'dist/command.bundle.js': (folder) => withDependencies(folder, RUNTIME).map((each) => join(each, 'src')),
-  'dist/dashboard/embedded-files.js': (folder) => [join(folder, 'src/dashboard/browser')],
-};
+/** Returns the sources from which a file of the package in `folder` is made. */
+type InputsOf = (folder: string) => string[];
 
 const RUNTIME = ['dependencies', 'peerDependencies'];
+
+const bundledSources: InputsOf = (folder) =>
+  withDependencies(folder, RUNTIME).map((each) => join(each, 'src'));
+
+/** The files in `dist` that are not compiled from one source file, by package. The chunks of a bundle load only through its entry point. */
+const GENERATED: Readonly<Record<string, Readonly<Record<string, InputsOf>>>> = {
+  '@smalti/node-cluster': { 'dist/main.js': bundledSources },
+  '@smalti/server': {
+    'dist/command.bundle.js': bundledSources,
+    'dist/dashboard/embedded-files.js': (folder) => [join(folder, 'src/dashboard/browser')],
+  },
+};
 
 const BUILD_RECORD = join(import.meta.dirname, '../../../node_modules/.smalti-built-at');
 
@@ -34,22 +51,39 @@ function lastFullBuild(): number {
 
 /** Checks the package in `folder` and all workspace packages that its tests can import. */
 export function findStaleBuilds(folder: string, fullBuildMs = lastFullBuild()): StaleBuilds {
-  const changedAfter = (input: string, madeAtMs: number) =>
-    lastChange(input) > Math.max(madeAtMs, fullBuildMs);
+  const changedAfter = (sources: string, madeAtMs: number) =>
+    lastChange(sources) > Math.max(madeAtMs, fullBuildMs);
   const built = withDependencies(folder, [...RUNTIME, 'devDependencies']).filter((each) =>
     existsSync(join(each, 'dist')),
   );
-  const packages = built.filter((each) => changedAfter(join(each, 'src'), lastChange(join(each, 'dist'))));
+  const packages = built.filter((each) => changedAfter(join(each, 'src'), lastWrite(join(each, 'dist'))));
+  // A bundle is made from the builds of other packages, so a new bundle of a stale build is stale too.
+  const isUnbuilt = (sources: string) => packages.some((each) => sources === join(each, 'src'));
   const generated = built.flatMap((each) =>
-    Object.entries(GENERATED).flatMap(([name, inputsOf]) => {
-      const file = join(each, name);
+    generatedFiles(each).flatMap(([file, inputsOf]) => {
       const madeAt = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
-      return madeAt !== undefined && inputsOf(each).some((input) => changedAfter(input, madeAt))
-        ? [file]
-        : [];
+      if (madeAt === undefined) return [];
+      return inputsOf(each).some((input) => isUnbuilt(input) || changedAfter(input, madeAt)) ? [file] : [];
     }),
   );
   return { packages, generated };
+}
+
+/** Returns the environment variables that make a process avoid these builds. */
+export function preloadVariables(stale: StaleBuilds): Record<string, string> {
+  if (stale.packages.length + stale.generated.length === 0) return {};
+  const preload = new URL('load-sources.ts', import.meta.url);
+  return { SMALTI_STALE: JSON.stringify(stale), NODE_OPTIONS: `--import=${preload}` };
+}
+
+/** Returns the stale builds that were found when this test run started. */
+export function staleBuildsOfRun(): StaleBuilds {
+  return JSON.parse(process.env.SMALTI_STALE ?? '{ "packages": [], "generated": [] }');
+}
+
+/** Returns an environment for a child process that inherits only `PATH` and the protection from stale builds. */
+export function cleanEnvironment(): Record<string, string | undefined> {
+  return { PATH: process.env.PATH, ...preloadVariables(staleBuildsOfRun()) };
 }
 
 /**
@@ -60,17 +94,31 @@ export function currentFile({ packages, generated }: StaleBuilds, file: string):
   if (generated.includes(file))
     throw new Error(`${file} is older than its sources; run \`pnpm build\`, then run the test again`);
   const folder = packages.find((each) => file.startsWith(join(each, 'dist/')));
-  if (folder === undefined) return file;
-  const source = join(folder, 'src', file.slice(join(folder, 'dist/').length));
+  if (folder === undefined || generatedFiles(folder).some(([each]) => each === file)) return file;
+  const script = join(folder, 'src', file.slice(join(folder, 'dist/').length));
   // Code that is generated from schemas is JavaScript in `src` too.
-  return [source.replace(/\.js$/, '.ts'), source].find((each) => existsSync(each)) ?? file;
+  const source = [script.replace(/\.js$/, '.ts'), script].find((each) => existsSync(each));
+  if (source === undefined)
+    throw new Error(
+      `the source of ${file} was deleted or renamed; correct the import or the package's exports`,
+    );
+  return source;
+}
+
+function generatedFiles(folder: string): [file: string, inputsOf: InputsOf][] {
+  const files = GENERATED[manifestOf(folder).name] ?? {};
+  return Object.entries(files).map(([name, inputsOf]) => [join(folder, name), inputsOf]);
+}
+
+function manifestOf(folder: string) {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 }
 
 /** Returns `folder` and the folders of the workspace packages that it depends on through these fields, directly or indirectly. */
 function withDependencies(folder: string, fields: readonly string[]): string[] {
   const found = new Set([realpathSync(folder)]);
   for (const each of found) {
-    const manifest = JSON.parse(readFileSync(join(each, 'package.json'), 'utf8'));
+    const manifest = manifestOf(each);
     for (const [name, range] of fields.flatMap((field) => Object.entries<string>(manifest[field] ?? {}))) {
       const link = join(each, 'node_modules', name);
       if (range.startsWith('workspace:') && existsSync(link)) found.add(realpathSync(link));
@@ -79,8 +127,20 @@ function withDependencies(folder: string, fields: readonly string[]): string[] {
   return [...found];
 }
 
-/** Returns the modification time of the newest file under `folder`, in milliseconds. */
+/**
+ * Returns when anything under `folder` last changed, in milliseconds. A deletion or a rename shows in the time of the directory. A file
+ * that was restored with its old modification time shows in its status change time.
+ */
 function lastChange(folder: string): number {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' });
+  return ['.', ...names].reduce((newest, name) => {
+    const { mtimeMs, ctimeMs } = lstatSync(join(folder, name));
+    return Math.max(newest, mtimeMs, ctimeMs);
+  }, 0);
+}
+
+/** Returns the modification time of the newest file under `folder`, in milliseconds. */
+function lastWrite(folder: string): number {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .reduce((newest, entry) => Math.max(newest, statSync(join(entry.parentPath, entry.name)).mtimeMs), 0);

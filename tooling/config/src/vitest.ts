@@ -1,9 +1,8 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join, normalize, relative } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
-import { currentFile, findStaleBuilds } from './stale-builds.ts';
+import { currentFile, findStaleBuilds, preloadVariables } from './stale-builds.ts';
 import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
@@ -79,9 +78,9 @@ function replaceStaleBuilds(): Plugin[] {
       console.warn(`Loading from source, because the build is stale: ${names(stale.packages)}`);
     if (stale.generated.length > 0)
       console.warn(`Tests that load ${names(stale.generated)} fail until you run \`pnpm build\`.`);
-    process.env.SMALTI_STALE = JSON.stringify(stale);
-    const preload = `--import=${pathToFileURL(join(import.meta.dirname, 'load-sources.ts'))}`;
-    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
+    const { SMALTI_STALE, NODE_OPTIONS } = preloadVariables(stale);
+    process.env.SMALTI_STALE = SMALTI_STALE;
+    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${NODE_OPTIONS}`.trim();
   }
   return [
     {
@@ -98,7 +97,10 @@ function replaceStaleBuilds(): Plugin[] {
   ];
 }
 
-/** Turborepo, which sets `TURBO_HASH`, and `pnpm check`, which sets `SMALTI_BUILT`, build before they test. */
+/**
+ * Turborepo, which sets `TURBO_HASH`, and `pnpm check`, which sets `SMALTI_BUILT`, build before they test. Every task in `turbo.json` that
+ * runs Vitest must therefore depend on `^build`.
+ */
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;
 const plugins = isBuilt || isReplaced ? [] : replaceStaleBuilds();
 

@@ -6,6 +6,7 @@
 import { type ChildProcessByStdio, type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { recordFullBuild } from '@smalti/config/stale-builds';
 
 /** The root of the repository. */
 export const root = join(import.meta.dirname, '..', '..', '..');
@@ -48,8 +49,12 @@ export function lint(): SpawnSyncReturns<string> {
   return run(process.execPath, [BIOME, 'check', '--error-on-warnings'], { output: 'inherit' });
 }
 
+/** Runs Turborepo to completion. A successful build of all packages is recorded, so that later tests trust the builds. */
 export function turbo(args: readonly string[], options: CommandOptions): SpawnSyncReturns<string> {
-  return run(process.execPath, [TURBO, ...args], { ...options, env: { ...quiet, ...options.env } });
+  const startedAtMs = Date.now();
+  const result = run(process.execPath, [TURBO, ...args], { ...options, env: { ...quiet, ...options.env } });
+  if (result.status === 0 && isFullBuild(args)) recordFullBuild(startedAtMs);
+  return result;
 }
 
 /** Runs Turborepo concurrently with other commands on the same terminal. @returns its exit code. */
@@ -74,15 +79,12 @@ export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, R
 
 /** Returns true for `run build` with no flag that could leave a package unbuilt. */
 function isFullBuild([command, task, ...flags]: readonly string[]): boolean {
-  const isHarmless = (flag: string) => /^--(output-logs|concurrency|force)\b/.test(flag);
+  const isHarmless = (flag: string) => /^--(output-logs|concurrency|continue|force)\b/.test(flag);
   return command === 'run' && task === 'build' && flags.every(isHarmless);
 }
 
 if (import.meta.main) {
-  const [args, startedAtMs] = [process.argv.slice(2), Date.now()];
-  const result = turbo(args, { output: 'inherit' });
-  if (result.status === 0 && isFullBuild(args))
-    (await import('@smalti/config/stale-builds')).recordFullBuild(startedAtMs);
+  const result = turbo(process.argv.slice(2), { output: 'inherit' });
   if (result.error !== undefined) console.error(`cannot run turbo: ${result.error.message}`);
   process.exitCode = result.status ?? 1;
 }

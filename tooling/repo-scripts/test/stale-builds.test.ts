@@ -10,32 +10,49 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { findStaleBuilds } from '@smalti/config/stale-builds';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { cleanEnvironment, currentFile, findStaleBuilds } from '@smalti/config/stale-builds';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-const PRELOAD = new URL('load-sources.ts', import.meta.resolve('@smalti/config/stale-builds'));
+/** The files get times in the future, because their status change times cannot be set and would otherwise be the newest. */
+const START_MS = Date.now() + 3_600_000;
 let root: string;
 
+const timeAt = (second: number) => new Date(START_MS + second * 1_000);
+const staleBuilds = (fullBuildMs = 0) => findStaleBuilds(join(root, 'app'), fullBuildMs);
+
+function setTime(path: string, time: Date): void {
+  utimesSync(join(root, path), time, time);
+}
+
 function write(path: string, text: string, second: number): void {
-  const file = join(root, path);
-  mkdirSync(dirname(file), { recursive: true });
-  writeFileSync(file, text);
-  utimesSync(file, second, second);
+  mkdirSync(dirname(join(root, path)), { recursive: true });
+  writeFileSync(join(root, path), text);
+  setTime(path, timeAt(second));
+}
+
+function nameApp(name: string): void {
+  write(
+    'app/package.json',
+    JSON.stringify({ name, type: 'module', dependencies: { lib: 'workspace:^' } }),
+    1,
+  );
 }
 
 /** Runs a built file of `app` as a test's child process would. */
 function run(file: string) {
-  const SMALTI_STALE = JSON.stringify(findStaleBuilds(join(root, 'app'), 0));
-  const env = { ...process.env, SMALTI_STALE, NODE_OPTIONS: `--import=${PRELOAD}` };
+  vi.stubEnv('SMALTI_STALE', JSON.stringify(staleBuilds()));
+  const env = cleanEnvironment();
   return spawnSync(process.execPath, [join(root, 'app/dist', file)], { env, encoding: 'utf8' });
 }
 
 beforeEach(() => {
   root = realpathSync(mkdtempSync(join(tmpdir(), 'smalti-stale-')));
-  write('app/package.json', '{ "type": "module", "dependencies": { "lib": "workspace:^" } }', 1);
+  nameApp('@smalti/server');
   write('app/src/main.ts', '', 1);
+  write('app/src/dashboard/browser/page.ts', '', 1);
   write('app/dist/main.js', "import { origin } from 'lib'; console.log(origin);", 2);
   write('app/dist/command.bundle.js', "console.log('bundle');", 2);
+  write('app/dist/dashboard/embedded-files.js', '', 2);
   write('lib/package.json', '{ "type": "module", "exports": "./dist/index.js" }', 1);
   write('lib/src/index.ts', '', 1);
   write('lib/dist/index.js', "export const origin = 'build';", 2);
@@ -43,15 +60,20 @@ beforeEach(() => {
   symlinkSync(join(root, 'lib'), join(root, 'app/node_modules/lib'), 'junction');
 });
 
-afterEach(() => rmSync(root, { recursive: true }));
+afterEach(() => {
+  vi.unstubAllEnvs();
+  rmSync(root, { recursive: true });
+});
 
-it('finds nothing after a build', () => {
-  expect(findStaleBuilds(join(root, 'app'), 0)).toEqual({ packages: [], generated: [] });
+it('finds nothing after a build, and then preloads nothing', () => {
+  expect(staleBuilds()).toEqual({ packages: [], generated: [] });
+  vi.stubEnv('SMALTI_STALE', undefined);
+  expect(cleanEnvironment()).toEqual({ PATH: process.env.PATH });
 });
 
 it('trusts a full build that had no need to rewrite the outputs', () => {
   write('lib/src/index.ts', '', 3);
-  expect(findStaleBuilds(join(root, 'app'), 4_000)).toEqual({ packages: [], generated: [] });
+  expect(staleBuilds(timeAt(4).getTime())).toEqual({ packages: [], generated: [] });
 });
 
 it('loads a dependency from its sources if they changed after its build', () => {
@@ -59,11 +81,42 @@ it('loads a dependency from its sources if they changed after its build', () => 
   expect(run('main.js').stdout).toBe('source\n');
 });
 
-it('refuses a bundle that is older than a package in it, even if that package was built again', () => {
+it('notices a source that was restored with its old modification time', () => {
+  for (const path of ['lib/src/index.ts', 'lib/src']) setTime(path, new Date(1_000));
+  setTime('lib/dist/index.js', new Date(2_000));
+  expect(staleBuilds().packages).toEqual([join(root, 'lib')]);
+});
+
+it('refuses the output of a deleted source', () => {
+  rmSync(join(root, 'lib/src/index.ts'));
+  setTime('lib/src', timeAt(3));
+  expect(() => currentFile(staleBuilds(), join(root, 'lib/dist/index.js'))).toThrow('was deleted or renamed');
+});
+
+it('uses a current generated file of a stale package', () => {
+  write('app/src/main.ts', '', 3);
+  const file = join(root, 'app/dist/dashboard/embedded-files.js');
+  expect(currentFile(staleBuilds(), file)).toBe(file);
+});
+
+it.each([
+  ['@smalti/server', 'command.bundle.js'],
+  ['@smalti/node-cluster', 'main.js'],
+])(
+  'refuses the bundle of %s if a package in it is newer, even if that package was built again',
+  (name, file) => {
+    nameApp(name);
+    write('lib/src/index.ts', '', 3);
+    write('lib/dist/index.js', '', 4);
+    expect(run(file)).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining(`${file} is older than its sources; run \`pnpm build\``),
+    });
+  },
+);
+
+it('refuses a new bundle of a stale build', () => {
   write('lib/src/index.ts', '', 3);
-  write('lib/dist/index.js', '', 4);
-  expect(run('command.bundle.js')).toMatchObject({
-    status: 1,
-    stderr: expect.stringContaining('command.bundle.js is older than its sources; run `pnpm build`'),
-  });
+  write('app/dist/command.bundle.js', '', 4);
+  expect(staleBuilds().generated).toEqual([join(root, 'app/dist/command.bundle.js')]);
 });
