@@ -16,7 +16,7 @@ export function encodeMessage(message: object): Uint8Array {
   const marker = randomUUID();
   const binaries: Uint8Array[] = [];
   const replace = (value: unknown) =>
-    isBinary(value) ? `${marker}${binaries.push(bytesOf(value)) - 1}` : value;
+    isBinary(value) ? `${marker}${binaries.push(asUint8Array(value)) - 1}` : value;
   // Binary values are replaced in their parent, because JSON.stringify would first turn a Buffer into an array of numbers.
   const json = JSON.stringify(message, (_key, value: unknown) => {
     if (typeof value !== 'object' || value === null || isBinary(value)) return replace(value);
@@ -54,7 +54,7 @@ function isBinary(value: unknown): value is ArrayBuffer | ArrayBufferView {
   return value instanceof ArrayBuffer || ArrayBuffer.isView(value);
 }
 
-function bytesOf(value: ArrayBuffer | ArrayBufferView): Uint8Array {
+function asUint8Array(value: ArrayBuffer | ArrayBufferView): Uint8Array {
   return value instanceof ArrayBuffer
     ? new Uint8Array(value)
     : new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
