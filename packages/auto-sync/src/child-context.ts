@@ -30,10 +30,10 @@ export function childContext<Cx extends Outer>(outer: Cx, child: number, life: L
     (...args) => {
       alive();
       const done = args.at(-1) as Callback;
-      const told: Callback = (...results) => {
+      const guardedDone: Callback = (...results) => {
         if (!life.over) done(...results);
       };
-      Reflect.apply(method, target, [...args.slice(0, -1), typeof done === 'function' ? told : done]);
+      Reflect.apply(method, target, [...args.slice(0, -1), typeof done === 'function' ? guardedDone : done]);
     };
   const facade = (
     target: object,

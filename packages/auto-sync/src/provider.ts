@@ -46,8 +46,8 @@ export class AutoSyncProvider implements SyncProvider<Machine, ChildMessage> {
   /** Returns the lowest of the children's log compaction limits, or null if no child sets a limit. */
   safeToPrunePrefix(outer: Context): Index | null {
     const words = this.#each(outer, (provider, cx) => provider.safeToPrunePrefix?.(cx) ?? null);
-    const said = words.filter((word) => word !== null);
-    return said.length === 0 ? null : (Math.min(...said) as Index);
+    const bounds = words.filter((word) => word !== null);
+    return bounds.length === 0 ? null : (Math.min(...bounds) as Index);
   }
 
   marker(bytes: Uint8Array, at: Cursor, snapshot: Snapshot | null, outer: Context): void {

@@ -44,7 +44,7 @@ export interface AutoSessionDeps {
  * fails before it has requested an install, the session falls back to another.
  */
 export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
-  readonly #parts: AutoSessionDeps;
+  readonly #deps: AutoSessionDeps;
   readonly #began: number;
   /** The candidates, or only the chosen child once there is one. */
   #ways: Way[];
@@ -52,10 +52,10 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
   readonly #failures: string[] = [];
   readonly #tried = new Set<number>();
 
-  constructor(parts: AutoSessionDeps, cx: Context) {
-    this.#parts = parts;
+  constructor(deps: AutoSessionDeps, cx: Context) {
+    this.#deps = deps;
     this.#began = cx.clock.now();
-    this.#ways = parts.order.flatMap((child) => this.#open(child, cx) ?? []);
+    this.#ways = deps.order.flatMap((child) => this.#open(child, cx) ?? []);
   }
 
   poll(cx: Context): SessionPoll {
@@ -102,10 +102,10 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
 
   /** Creates a child session. If that throws, records the child as failed and returns null. */
   #open(child: number, outer: Context): Way | null {
-    const strategy = this.#parts.strategies[child] as AnyStrategy;
+    const strategy = this.#deps.strategies[child] as AnyStrategy;
     const life: Life = { over: false, installing: false };
     const cx = childContext(outer, child, life);
-    const { leaderCommit, entries, position } = this.#parts;
+    const { leaderCommit, entries, position } = this.#deps;
     const now = position.index >= outer.position.index ? position : outer.position;
     const most = Math.max(leaderCommit, outer.ceiling) as Index;
     try {
@@ -128,7 +128,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
       cx.wakeAfter(cx.timing.heartbeatMs);
       return;
     }
-    const weigh = this.#parts.choose === 'first' ? obstacleOf : weightOf;
+    const weigh = this.#deps.choose === 'first' ? obstacleOf : weightOf;
     const ranked = [...this.#ways].sort((a, b) => weigh(a) - weigh(b));
     const [best] = ranked;
     if (best === undefined) return;
@@ -149,7 +149,7 @@ export class AutoSyncSession implements SyncSession<Machine, ChildMessage> {
     this.#failures.push(`${name}: ${failed.message}`);
     close(way, cx);
     this.#ways = [];
-    const left = way.life.installing ? [] : this.#parts.order.filter((child) => !this.#tried.has(child));
+    const left = way.life.installing ? [] : this.#deps.order.filter((child) => !this.#tried.has(child));
     for (const child of left) {
       const next = this.#open(child, cx);
       if (next === null) continue;
@@ -171,15 +171,15 @@ function reasonOf(error: unknown): string {
 function close({ life, session, child }: Way, closeContext: SyncFarewell<ChildMessage>): void {
   if (life.over) return;
   life.over = true;
-  let isHeard = true;
+  let isValid = true;
   const sendTo = (peer: PeerId, message: unknown): boolean => {
-    if (!isHeard) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has already finished');
+    if (!isValid) throw new SmaltiError('CONTEXT_REVOKED', 'this strategy has already finished');
     return closeContext.sendTo(peer, { child, message });
   };
   try {
     atOnce(session.close?.({ sendTo }));
   } finally {
-    isHeard = false;
+    isValid = false;
   }
 }
 
