@@ -3,7 +3,13 @@ import { type PartSource, reachedParts, readAll, requireAgreed } from '../reache
 import type { ArchiveClient } from './archive-client.ts';
 import { byIndex, type LogPoint, pointOf } from './claims.ts';
 import { HistoryKeeper, type RecordedHistory } from './history-keeper.ts';
-import { type ArchivedCheckpoint, bytesOf, type Generation, manifestKey, nextGeneration } from './layout.ts';
+import {
+  type ArchivedCheckpoint,
+  type Generation,
+  manifestKey,
+  nextGeneration,
+  totalBytes,
+} from './layout.ts';
 import { checksumOf, encodeManifestObject, readManifestObject } from './objects.ts';
 import type { HistoryEvidence, OwnHistory } from './own-history.ts';
 import { type Pack, PackSet } from './pack-set.ts';
@@ -225,7 +231,7 @@ export class ArchiveUploader {
     const own = usable.flatMap(({ checkpoints }) => checkpoints.filter((each) => history.has(each)));
     this.listed = {
       newest: own.sort(byIndex).at(-1) ?? null,
-      bytes: bytesOf(generations) + bytesOf(segments),
+      bytes: totalBytes(generations) + totalBytes(segments),
     };
   }
 
@@ -260,7 +266,7 @@ export class ArchiveUploader {
       const others = history.foreign.flatMap(({ record }) => record?.checkpoints.slice(-1) ?? []);
       const stateBytes =
         manifest.bytes +
-        bytesOf(others.filter(({ name }) => checkpoints.some((each) => each.root.startsWith(name))));
+        totalBytes(others.filter(({ name }) => checkpoints.some((each) => each.root.startsWith(name))));
       const [first] = checkpoints;
       if (first === undefined || checkpoints.some((each) => each.root === manifest.root)) return highest;
       // A jump of time must not start a generation, because the oldest generation might then be deleted.

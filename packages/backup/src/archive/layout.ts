@@ -65,7 +65,7 @@ export function manifestKey({
   return `${VERSION}/${cluster}/${generation}/manifests/${name}`;
 }
 
-export function bytesOf(objects: readonly { readonly bytes: number }[]): number {
+export function totalBytes(objects: readonly { readonly bytes: number }[]): number {
   return objects.reduce((sum, { bytes }) => sum + bytes, 0);
 }
 

@@ -9,7 +9,7 @@ import {
   type LogPoint,
   listCluster,
 } from './claims.ts';
-import { type ArchivedCheckpoint, bytesOf, listCheckpoints } from './layout.ts';
+import { type ArchivedCheckpoint, listCheckpoints, totalBytes } from './layout.ts';
 import { checkpointsOn, endsOf, type Path, type Segment, shortName } from './log-layout.ts';
 import { readManifestObject } from './objects.ts';
 import { readSegment } from './segment.ts';
@@ -137,9 +137,9 @@ export class ArchivedHistory {
     for (const { from, to, segments } of stretches.sort((a, b) => byIndex(a.from, b.from))) {
       const last = ranges.at(-1);
       if (last === undefined || from.index > /* mark: range-end */ last.to.index)
-        ranges.push({ from, to, logBytes: bytesOf(segments) });
+        ranges.push({ from, to, logBytes: totalBytes(segments) });
       else if (to.index > last.to.index) {
-        const added = bytesOf(segments.filter((each) => each.last > last.to.index));
+        const added = totalBytes(segments.filter((each) => each.last > last.to.index));
         ranges[ranges.length - 1] = { from: last.from, to, logBytes: last.logBytes + added };
       }
     }
@@ -209,7 +209,7 @@ export class ArchivedHistory {
       if (first === undefined) continue;
       const segments = path.filter(({ last }) => last > first.index);
       const [from, to] = [this.pointOf(first), endOf(endsOf(path).tip)];
-      stretches.push({ from, to, logBytes: bytesOf(segments), checkpoints: starts, segments });
+      stretches.push({ from, to, logBytes: totalBytes(segments), checkpoints: starts, segments });
     }
     return stretches;
   }
@@ -264,7 +264,7 @@ export class RestorePoint {
 
   /** The size of the segments to read. */
   get logBytes(): number {
-    return bytesOf(this.#segments);
+    return totalBytes(this.#segments);
   }
 
   /**

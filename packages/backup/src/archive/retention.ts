@@ -1,4 +1,4 @@
-import { type ArchivedCheckpoint, bytesOf, type Generation, manifestKey, numberOf } from './layout.ts';
+import { type ArchivedCheckpoint, type Generation, manifestKey, numberOf, totalBytes } from './layout.ts';
 import type { Segment } from './log-layout.ts';
 
 export const DAY_MS = 86_400_000;
@@ -239,7 +239,7 @@ function thinned(
     const optional = left.flatMap(({ generation, bytes }, at) =>
       kept.has(generation) ? [] : [{ at, bytes }],
     );
-    if (bytesOf(optional) <= budgetBytes) return left;
+    if (totalBytes(optional) <= budgetBytes) return left;
     left.splice(optional.reduce((a, b) => (costAt(b.at) < costAt(a.at) ? b : a)).at, 1);
   }
 }

@@ -1,6 +1,6 @@
 import { SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
-import { bytesOf, type Generation, indexKey, manifestKey, packKey } from './layout.ts';
+import { type Generation, indexKey, manifestKey, packKey, totalBytes } from './layout.ts';
 import { type Segment, segmentKey } from './log-layout.ts';
 import type { OwnHistory } from './own-history.ts';
 
@@ -28,7 +28,7 @@ export async function sweep(
   const deletions = [
     { steps: [records], bytes: 0 },
     ...generations.map((each) => deletionOf(each, history)),
-    { steps: [segments.map(segmentKey)], bytes: bytesOf(segments) },
+    { steps: [segments.map(segmentKey)], bytes: totalBytes(segments) },
   ];
   const result = { bytes: 0, failure: null as string | null };
   for (const { steps, bytes } of deletions) {
