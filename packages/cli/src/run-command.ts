@@ -23,19 +23,19 @@ const NODE_OPTIONS = ['--max-semi-space-size=16', '--v8-pool-size=1'];
  * Runs the `smalti` command with this process's arguments. It takes over the process, which exits soon afterwards. `start` launches its
  * nodes with the script that started this process.
  */
-export async function runCommand(parts: NodeParts): Promise<void> {
+export async function runCommand(deps: NodeParts): Promise<void> {
   guardStartup();
   const output = standardStreams();
   const [, script = '', ...args] = process.argv;
   const program = [process.execPath, ...NODE_OPTIONS, ...process.execArgv, script];
   const withParts = <Settings extends OfflineSettings>(settings: Settings): Settings => ({
     ...settings,
-    plugins: { ...parts.plugins, ...settings.plugins },
+    plugins: { ...deps.plugins, ...settings.plugins },
   });
   const code = await runProgram(
     args,
     {
-      node: (settings, keys) => runNodeProcess(settings, keys, parts),
+      node: (settings, keys) => runNodeProcess(settings, keys, deps),
       start: (settings) => runStart(settings, program, lastingOutput()),
       client: (settings) => runClient(settings, output),
       bench: (settings) => runBench(settings, output, interrupted()),

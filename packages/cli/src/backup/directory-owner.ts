@@ -4,7 +4,7 @@ import { isUnfinished } from '@smalti/node/internal';
 import type { Output } from '../program/index.ts';
 
 /** The permission bits of the group and of other users. */
-const SHARED = 0o077;
+const SHARED_MODE_BITS = 0o077;
 
 /** The paths whose owners show which user will run a new node. */
 interface Place {
@@ -60,7 +60,8 @@ async function ownerOf({
 }: Place): Promise<{ uid: number; gid: number; of: string } | null> {
   for (const path of [data, predecessor ?? data, keyFile]) {
     const found = await statOf(path);
-    if (found === null || found.uid === 0 || (path === keyFile && (found.mode & SHARED) !== 0)) continue;
+    if (found === null || found.uid === 0 || (path === keyFile && (found.mode & SHARED_MODE_BITS) !== 0))
+      continue;
     return { uid: found.uid, gid: found.gid, of: path };
   }
   return null;

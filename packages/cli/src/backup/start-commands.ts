@@ -22,8 +22,8 @@ export interface MadeNode {
 }
 
 /** The client port numbers are lower than the peer port by these offsets, as with `smalti start`. */
-const RESP = 2_000;
-const HTTP = 1_000;
+const RESP_PORT_OFFSET = 2_000;
+const HTTP_PORT_OFFSET = 1_000;
 const FIRST_FREE_PORT = 1_024;
 const USUAL_PORT = 9_001;
 
@@ -31,7 +31,7 @@ const USUAL_PORT = 9_001;
 export function startCommands(node: MadeNode): string {
   const { id, data, cluster, network, keyFile, listen, address, config, usual = {} } = node;
   const { port } = splitAddress(listen);
-  const base = port - RESP < FIRST_FREE_PORT ? USUAL_PORT : port;
+  const base = port - RESP_PORT_OFFSET < FIRST_FREE_PORT ? USUAL_PORT : port;
   const common = ['--cluster', cluster, '--key-file', keyFile];
   if (network !== 'smalti' || usual.network !== undefined) common.push('--network', network);
   if (node.fromArchive !== undefined && !usual.hasArchive) common.push('--archive', node.fromArchive);
@@ -41,8 +41,8 @@ export function startCommands(node: MadeNode): string {
   if (address !== '' && address !== listen) own.push('--advertise', address);
   own.push('--data', data, ...common);
   if (config !== undefined) own.push('--config', config);
-  if (hasResp && !usual.hasHttp && !usual.hasResp) own.push('--resp', `127.0.0.1:${base - RESP}`);
-  if (!usual.hasHttp) own.push('--http', `127.0.0.1:${base - HTTP}`);
+  if (hasResp && !usual.hasHttp && !usual.hasResp) own.push('--resp', `127.0.0.1:${base - RESP_PORT_OFFSET}`);
+  if (!usual.hasHttp) own.push('--http', `127.0.0.1:${base - HTTP_PORT_OFFSET}`);
 
   const others = ['--join', address === '' ? `HOST:${port}` : address, ...common];
   // This node's file would give another node this node's advertised address, or make it bootstrap.

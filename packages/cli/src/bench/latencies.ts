@@ -1,5 +1,5 @@
 /** The ratio between consecutive bucket bounds. A reported latency is too high by at most this factor. */
-const STEP = 1.02;
+const BUCKET_RATIO = 1.02;
 /** The bound of the first bucket. */
 const FIRST_MS = 0.01;
 
@@ -13,7 +13,7 @@ export class Latencies {
   }
 
   note(ms: number): void {
-    const step = Math.max(0, Math.ceil(Math.log(ms / FIRST_MS) / Math.log(STEP)));
+    const step = Math.max(0, Math.ceil(Math.log(ms / FIRST_MS) / Math.log(BUCKET_RATIO)));
     this.#counts[step] = (this.#counts[step] ?? 0) + 1;
     this.#all += 1;
   }
@@ -23,7 +23,7 @@ export class Latencies {
     let left = this.#all * share;
     for (const [step, count = 0] of this.#counts.entries()) {
       left -= count;
-      if (count > 0 && left <= 0) return FIRST_MS * STEP ** step;
+      if (count > 0 && left <= 0) return FIRST_MS * BUCKET_RATIO ** step;
     }
     return null;
   }

@@ -23,7 +23,7 @@ export function command(...words: readonly string[]): string {
 export class LoadConnection {
   readonly #socket: Socket;
   /** The callbacks for the outstanding replies, in order. */
-  readonly #hearers: ((line: string | null) => void)[] = [];
+  readonly #replyHandlers: ((line: string | null) => void)[] = [];
   /** The part of the current line received so far. */
   #line = '';
   /** The remaining bytes of a bulk value, which are skipped. */
@@ -37,7 +37,7 @@ export class LoadConnection {
     socket.on('error', () => {});
     socket.on('close', () => {
       this.#isLost = true;
-      for (const heard of this.#hearers.splice(0)) heard(null);
+      for (const onReply of this.#replyHandlers.splice(0)) onReply(null);
     });
   }
 
@@ -57,13 +57,13 @@ export class LoadConnection {
     return this.#isLost;
   }
 
-  /** Sends `count` commands at once. `heard` is called for each reply, or with null if the connection is lost before it arrives. */
-  send(commands: string, count: number, heard: (line: string | null) => void): void {
+  /** Sends `count` commands at once. `onReply` is called for each reply, or with null if the connection is lost before it arrives. */
+  send(commands: string, count: number, onReply: (line: string | null) => void): void {
     if (this.#isLost) {
-      for (let i = 0; i < count; i++) heard(null);
+      for (let i = 0; i < count; i++) onReply(null);
       return;
     }
-    for (let i = 0; i < count; i++) this.#hearers.push(heard);
+    for (let i = 0; i < count; i++) this.#replyHandlers.push(onReply);
     this.#socket.write(commands, 'latin1');
   }
 
@@ -92,7 +92,7 @@ export class LoadConnection {
         const passed = Math.min(this.#passing, chunk.length - at);
         this.#passing -= passed;
         at += passed;
-        if (this.#passing === 0) this.#hear();
+        if (this.#passing === 0) this.#finishReply();
         continue;
       }
       const end = chunk.indexOf(LF, at);
@@ -101,15 +101,15 @@ export class LoadConnection {
       at = end + 1;
       this.#line = this.#line.trimEnd();
       const length = this.#line.startsWith('$') ? Number(this.#line.slice(1)) : -1;
-      if (length < 0) this.#hear();
+      if (length < 0) this.#finishReply();
       else this.#passing = length + 2;
     }
   }
 
-  #hear(): void {
+  #finishReply(): void {
     const line = this.#line;
     this.#line = '';
-    this.#hearers.shift()?.(line);
+    this.#replyHandlers.shift()?.(line);
   }
 }
 

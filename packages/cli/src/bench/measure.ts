@@ -28,7 +28,7 @@ export interface Measured extends Trial {
 }
 
 /** How long a client waits before it reconnects. */
-const AGAIN_MS = 100;
+const RECONNECT_DELAY_MS = 100;
 
 /** Runs the trial's clients in a closed loop, spread evenly over the nodes. The signal ends the trial early. */
 export async function measure(
@@ -99,7 +99,7 @@ class LoadClient {
         continue;
       }
       if (connection === null) answered(null, 0);
-      await pause(AGAIN_MS);
+      await pause(RECONNECT_DELAY_MS);
       await this.connect();
     }
     this.#connection?.close();

@@ -23,8 +23,8 @@ export async function runBench(
   const { ids, resp, failures } = await findNodes(settings);
   const [failure] = failures;
   if (resp.length === 0 && failure !== undefined) return printFailure(withAdvice(failure), json, output);
-  const say = (text: string): void => (json ? undefined : output.error(text));
-  for (const { code, message } of failures) say(`${code} ${message}; measuring the other nodes\n`);
+  const printNotice = (text: string): void => (json ? undefined : output.error(text));
+  for (const { code, message } of failures) printNotice(`${code} ${message}; measuring the other nodes\n`);
 
   const entrance = { password, tls, timeoutMs };
   const keys = new OwnKeys(settings.keys, () => openAny(resp, entrance));
@@ -32,7 +32,7 @@ export async function runBench(
   const measured: Measured[] = [];
   let wrong: Failure | null = null;
   try {
-    say(`${resp.join(', ')}: ${introduction(await keys.all(), keys, trials)}`);
+    printNotice(`${resp.join(', ')}: ${introduction(await keys.all(), keys, trials)}`);
     await measureAll(trials, keys, signal, async (trial, number) => {
       const { lastLine } = output;
       lastLine?.show(`${number} of ${trials.length}: ${trial.work}`.slice(0, lastLine.width));

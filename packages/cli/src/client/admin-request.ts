@@ -53,6 +53,6 @@ export function requestOf(command: GroupCommand, { force, timeoutMs }: ClientSet
 /** Omits the fields that were not given, because the node may already know their values. */
 function newMember(command: Extract<GroupCommand, { name: 'add' }>): string {
   const { id, incarnation, address, preference } = command;
-  const said = Object.entries({ id, incarnation, address, preference });
-  return JSON.stringify(Object.fromEntries(said.filter(([, value]) => value !== null)));
+  const fields = Object.entries({ id, incarnation, address, preference });
+  return JSON.stringify(Object.fromEntries(fields.filter(([, value]) => value !== null)));
 }

@@ -84,10 +84,12 @@ export function askNode(
 /** Describes an error. For a response that is not HTTP, it suggests which kind of port was reached. */
 export function failureOf(error: NodeJS.ErrnoException & { readonly rawPacket?: Buffer }): string {
   if (error.code?.startsWith('HPE_') !== true) return error.message;
-  const said = error.rawPacket?.toString('latin1') ?? '';
+  const received = error.rawPacket?.toString('latin1') ?? '';
   // If the request reached the wrong port of a node, the node's reply includes the correct HTTP address.
-  const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(said) ?? [];
-  const what = /^[-+:$*]/.test(said) ? 'this is a Redis port, not an HTTP port' : 'this is not an HTTP port';
+  const [, http] = /that is spoken at ([\w.:[\]-]+)/.exec(received) ?? [];
+  const what = /^[-+:$*]/.test(received)
+    ? 'this is a Redis port, not an HTTP port'
+    : 'this is not an HTTP port';
   return `${what}; ${http === undefined ? "use the node's --http address" : `use --http ${http}`}`;
 }
 

@@ -1,7 +1,7 @@
 import { type Body, cell, listOf } from './body.ts';
 
 /** Returns whether the reporting node considers the member reachable; null if the response has no such information. */
-export function isHeard(member: Body, { id }: Body): boolean | null {
+export function isReachable(member: Body, { id }: Body): boolean | null {
   if (typeof member.heard === 'boolean') return member.heard;
   // Nodes of release 0.1.0 report only whether they are connected to a member (`bonded`). That field is false for the reporting node
   // itself.
@@ -13,7 +13,8 @@ export function memberNews(body: Body): string {
   const members = listOf(body.members);
   const twice = members.flatMap((member, i) => {
     const other = members.find(({ id }, j) => id === member.id && j > i);
-    const run = other !== undefined && isHeard(member, body) === true && isHeard(other, body) === true;
+    const run =
+      other !== undefined && isReachable(member, body) === true && isReachable(other, body) === true;
     return run ? [twiceLine(member, other)] : [];
   });
   return [...silentLine(body), ...twice].map((line) => `${line}\n`).join('');
@@ -21,14 +22,14 @@ export function memberNews(body: Body): string {
 
 function silentLine(body: Body): string[] {
   const voters = listOf(body.members).filter(({ role }) => role === 'voter');
-  const silent = voters.filter((voter) => isHeard(voter, body) === false);
+  const silent = voters.filter((voter) => isReachable(voter, body) === false);
   if (silent.length === 0) return [];
   const up = voters.length - silent.length;
   const spare = up - Math.floor(voters.length / 2) - 1;
   const names = silent.map(({ id }) => cell(id)).join(', ');
   if (spare < 0) {
-    const hears = `${cell(body.id)} can reach ${up} of ${voters.length} voters (unreachable: ${names})`;
-    return [`${hears}: writes through this node fail until it reaches ${-spare} more`];
+    const summary = `${cell(body.id)} can reach ${up} of ${voters.length} voters (unreachable: ${names})`;
+    return [`${summary}: writes through this node fail until it reaches ${-spare} more`];
   }
   const rest =
     spare === 0

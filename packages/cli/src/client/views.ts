@@ -3,7 +3,7 @@ import { showBytes } from '../progress/index.ts';
 import type { NodeAnswer } from './ask-node.ts';
 import { backupNews } from './backup-news.ts';
 import { type Body, cell, listOf, NONE, timeCell } from './body.ts';
-import { isHeard, memberNews } from './member-news.ts';
+import { isReachable, memberNews } from './member-news.ts';
 import { table } from './table.ts';
 
 /** Formats the members as the queried node sees them. */
@@ -12,7 +12,7 @@ export function showMembers(body: Body): string {
   const rows = members.map((member) => [
     cell(member.id),
     member.id === body.leader && member.role === 'voter' ? 'leader' : cell(member.role),
-    HEARD[String(isHeard(member, body))] ?? NONE,
+    REACHABLE_LABELS[String(isReachable(member, body))] ?? NONE,
     cell(member.preference),
     cell(member.match),
     cell(member.address),
@@ -28,7 +28,7 @@ export function showMembers(body: Body): string {
   return table(head, rows) + sum + memberNews(body);
 }
 
-const HEARD: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
+const REACHABLE_LABELS: Readonly<Record<string, string>> = { true: 'yes', false: 'no' };
 
 const ORDER: readonly string[] = ['leader', 'voter', 'outgoing', 'learner'];
 
@@ -54,10 +54,13 @@ export function showStatuses(answers: readonly (readonly [string, NodeAnswer])[]
     ];
   });
   const head = ['NODE', 'HTTP', 'ROLE', 'VOTES', 'LEADER', 'TERM', 'COMMITTED', 'APPLIED', 'STATE'];
-  const told = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
-  const best = bestOf(told);
+  const bodies = answers.flatMap(([, answer]) => (answer.ok ? [answer.body] : []));
+  const best = bestOf(bodies);
   return (
-    table(head, rows) + showResources(told) + backupNews(told) + (best === undefined ? '' : memberNews(best))
+    table(head, rows) +
+    showResources(bodies) +
+    backupNews(bodies) +
+    (best === undefined ? '' : memberNews(best))
   );
 }
 
@@ -110,9 +113,9 @@ function showPlugins(statuses: readonly Body[]): string {
 
 /** Formats the audit entries of all queried nodes, oldest first. */
 export function showAudit(answers: readonly (readonly [string, NodeAnswer])[]): string {
-  const told = answers.flatMap(([, answer]) => (answer.ok ? [listOf(answer.body.entries)] : []));
-  if (told.length === 0) return '';
-  const rows = told
+  const logs = answers.flatMap(([, answer]) => (answer.ok ? [listOf(answer.body.entries)] : []));
+  if (logs.length === 0) return '';
+  const rows = logs
     .flat()
     .sort((a, b) => Number(a.time) - Number(b.time))
     .map(({ time, node, detail, by, outcome }) => [timeCell(time), ...[node, detail, outcome, by].map(cell)]);

@@ -52,7 +52,7 @@ export async function examineNode(
   plugins?: Plugins,
 ): Promise<NodeReport> {
   const before = await findHolder(directory, NODE_LOCK);
-  const first = await look(directory, onProgress, plugins);
+  const first = await examineDirectory(directory, onProgress, plugins);
   const holder = before ?? (await findHolder(directory, NODE_LOCK));
   if (holder === null) return first;
   const usedBy = holder.name;
@@ -74,11 +74,15 @@ export async function examineNode(
   }
   // Data that is being written can look corrupt, so keep only the findings that a second pass confirms.
   const seen = new Set(first.findings.map(({ message }) => message));
-  const second = await look(directory, onProgress, plugins);
+  const second = await examineDirectory(directory, onProgress, plugins);
   return { ...second, usedBy, findings: second.findings.filter(({ message }) => seen.has(message)) };
 }
 
-async function look(directory: string, onProgress: ProgressCallback, plugins?: Plugins): Promise<NodeReport> {
+async function examineDirectory(
+  directory: string,
+  onProgress: ProgressCallback,
+  plugins?: Plugins,
+): Promise<NodeReport> {
   const findings: Finding[] = [];
   const [space, successor] = [await spaceOf(directory), await successorOf(directory)];
   await refuseUnfinished(directory).catch((error: unknown) => findings.push(damageOf(error)));

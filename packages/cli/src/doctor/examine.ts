@@ -44,7 +44,7 @@ export async function examine(path: string, section: Section, plugins?: Plugins)
     throw new UsageError('PATH', path, rule);
   }
   if (names.some((each) => OF_NODE.test(each.name)))
-    return reportOf(path, { nodes: [await lookAtNode(path, section, plugins)] });
+    return reportOf(path, { nodes: [await examineNodeFolder(path, section, plugins)] });
   const folders = await foldersOfNodes(path, names);
   if (folders.length > 0 || names.some((each) => each.name === FileName.marker))
     return await examineNodes(path, folders, section, plugins);
@@ -55,7 +55,7 @@ function reportOf(path: string, parts: Partial<Report>): Report {
   return { path, nodes: [], backups: [], findings: [], ...parts };
 }
 
-async function lookAtNode(folder: string, section: Section, plugins?: Plugins): Promise<NodeReport> {
+async function examineNodeFolder(folder: string, section: Section, plugins?: Plugins): Promise<NodeReport> {
   return await readable(folder, () =>
     section(`reading ${folder}`, (onProgress) => examineNode(folder, onProgress, plugins)),
   );
@@ -87,7 +87,7 @@ async function examineNodes(
     findings.push(damageOf(error));
   }
   const nodes: NodeReport[] = [];
-  for (const folder of folders) nodes.push(await lookAtNode(folder, section, plugins));
+  for (const folder of folders) nodes.push(await examineNodeFolder(folder, section, plugins));
   if (marker !== null && nodes.length > 0 && !(await isWritten(join(path, FileName.key)))) {
     const where = join(path, FileName.key);
     const text = `${where} is missing or empty, but ${nodes[0]?.node} has data; restore the key file`;

@@ -17,7 +17,7 @@ import { nodePlatform, openDisk } from '@smalti/platform-node';
 import { type ChunksOwner, findChunksOwner } from '@smalti/storage-chunks';
 import { called } from '../backup/index.ts';
 import { damage, damageOf, type Finding } from './finding.ts';
-import { heardWarnings, meaningOfCheckpoints } from './heard-warnings.ts';
+import { findingsLogger, meaningOfCheckpoints } from './findings-logger.ts';
 
 /** A checkpoint, and whether it is complete. */
 export interface CheckpointReport {
@@ -53,7 +53,7 @@ export async function readCheckpoints(
   findings: Finding[],
 ): Promise<ReadCheckpoints | null> {
   const folder = join(directory, CHECKPOINTS);
-  const platform = nodePlatform({ logger: heardWarnings(folder, meaningOfCheckpoints, findings) });
+  const platform = nodePlatform({ logger: findingsLogger(folder, meaningOfCheckpoints, findings) });
   try {
     const disk = await openDisk(folder, { readOnly: 'shared' });
     const recorded = await readStoreRecord(folder);
@@ -69,7 +69,7 @@ export async function readCheckpoints(
     const roots = new Map<PartName, CheckpointRoot>();
     for (const manifest of store.manifests()) {
       const { anchor, agreed, bytes } = manifest;
-      const { parts, missing, root } = await lookAt(store, manifest, platform.hasher);
+      const { parts, missing, root } = await checkChunks(store, manifest, platform.hasher);
       reports.push({ ...anchor, agreed, bytes, parts, missing });
       if (root !== null && missing === 0) roots.set(manifest.root, root);
       else if (agreed) findings.push(notWhole(folder, manifest, parts, missing));
@@ -90,7 +90,7 @@ function notWhole(folder: string, { anchor }: Manifest, parts: number, missing: 
 }
 
 /** Checks that every chunk of a checkpoint exists. Only chunks that refer to others are read, since the store has verified all chunks. */
-async function lookAt(
+async function checkChunks(
   store: SnapshotStore,
   { root: name }: Manifest,
   hasher: Hasher,

@@ -21,7 +21,7 @@ import { findRemains, type Remains, wentBack } from '@smalti/raft';
 import { findWalOwner } from '@smalti/storage-wal';
 import { called } from '../backup/index.ts';
 import { damage, damageOf, type Finding, note } from './finding.ts';
-import { heardWarnings, meaningOfLog } from './heard-warnings.ts';
+import { findingsLogger, meaningOfLog } from './findings-logger.ts';
 import { isOf, type ReadCheckpoints, rootIn } from './read-checkpoints.ts';
 
 /** The approximate number of bytes of entries that are read at once. */
@@ -67,7 +67,7 @@ export async function readLog(
   stores: DirectoryStores,
   findings: Finding[],
 ): Promise<LogStore | null> {
-  const platform = nodePlatform({ logger: heardWarnings(directory, meaningOfLog, findings) });
+  const platform = nodePlatform({ logger: findingsLogger(directory, meaningOfLog, findings) });
   try {
     return await stores.openLog(platform, { node });
   } catch (error) {

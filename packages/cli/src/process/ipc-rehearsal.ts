@@ -26,10 +26,11 @@ export class IpcRehearsal implements KvRehearsal {
 
   /** Listens to the parent process, if there is an IPC channel. */
   listen(): void {
-    if (process.connected === true) process.on('message', (message) => this.hear(message as ParentMessage));
+    if (process.connected === true)
+      process.on('message', (message) => this.receive(message as ParentMessage));
   }
 
-  hear(message: ParentMessage): void {
+  receive(message: ParentMessage): void {
     if (message.type === 'rehearsal') this.view = message.view;
     else if (message.type === 'pause') blockUntilInput();
     else if (message.type === 'cut-off') this.#node.cutOff(message.isCutOff);

@@ -41,7 +41,7 @@ export class LogOutput {
   #torn = false;
   #lost = 0;
   #because = '';
-  #untold = false;
+  #hasUnreportedLoss = false;
 
   constructor(writeBytes: WriteBytes, onLostLines: LostLinesCallback, clock: Clock = nodeClock) {
     this.#writeBytes = writeBytes;
@@ -91,8 +91,8 @@ export class LogOutput {
   #succeeded(): void {
     this.#torn = false;
     // Lost lines must be reported after the buffered lines, so the report is delayed while the buffer is full.
-    if (!this.#untold || this.#full) return;
-    this.#untold = false;
+    if (!this.#hasUnreportedLoss || this.#full) return;
+    this.#hasUnreportedLoss = false;
     this.#onLostLines(this.#lost, this.#because);
   }
 
@@ -106,7 +106,7 @@ export class LogOutput {
   #lose(lines: number, because: string): void {
     this.#lost += lines;
     this.#because = because;
-    this.#untold = true;
+    this.#hasUnreportedLoss = true;
   }
 }
 

@@ -39,7 +39,7 @@ type LineWriter = Pick<LogOutput, 'write'>;
 export async function runNodeProcess(
   settings: ProcessSettings,
   keys: GroupKeys,
-  parts: NodeParts,
+  deps: NodeParts,
 ): Promise<number> {
   const hasPassword = Boolean(settings.passwordFile ?? settings.passwords?.length);
   const warnings = checkEnvironment(process.env, hasPassword);
@@ -72,7 +72,7 @@ export async function runNodeProcess(
       logger,
       events,
       signals.stopping,
-      parts,
+      deps,
     );
     node = await Promise.race([started, signals.stop.then(tooLate)]);
   } catch (error) {

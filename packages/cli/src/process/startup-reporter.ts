@@ -4,7 +4,7 @@ import { Bar, type LastLine } from '../progress/index.ts';
 import { sendToParent } from './node-messages.ts';
 
 /** How often the node's progress is polled. */
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** How often the startup progress is logged. */
 const LOG_MS = 5_000;
 
@@ -13,7 +13,7 @@ export class StartupReporter {
   readonly #logger: Logger;
   readonly #bar: Bar | null;
   #timer: NodeJS.Timeout | null = null;
-  #told = false;
+  #hasReportedStage = false;
   #logged = performance.now();
 
   /** @param lastLine undefined if there is no interactive terminal. */
@@ -27,12 +27,12 @@ export class StartupReporter {
     this.#timer = setInterval(() => {
       if (node.online || node.group === null) this.end();
       else this.report(startStage(node.group.status()));
-    }, LOOK_MS);
+    }, POLL_INTERVAL_MS);
   }
 
   report(stage: StartStage | null): void {
-    if (stage === null && !this.#told) return;
-    this.#told = stage !== null;
+    if (stage === null && !this.#hasReportedStage) return;
+    this.#hasReportedStage = stage !== null;
     if (process.connected === true) sendToParent({ type: 'stage', stage });
     else if (this.#bar !== null) this.#bar.show(stage);
     else if (stage !== null && performance.now() - this.#logged >= LOG_MS) {

@@ -3,7 +3,7 @@ import type { KvCommand, KvPlainCommand } from '@smalti/keyspace';
 import { gatewayOf, guardedHandle, type KvService } from '@smalti/node/internal';
 
 /** The interval between batches of writes, and the size of a batch. */
-const EVERY_MS = 20;
+const BATCH_INTERVAL_MS = 20;
 const AT_A_TIME = 12;
 /** The maximum number of writes in flight. */
 const MAX_IN_FLIGHT = 240;
@@ -30,7 +30,7 @@ export class SteadyWrites {
   write(isWanted: boolean): void {
     if (isWanted === (this.#timer !== null)) return;
     if (this.#timer !== null) clearInterval(this.#timer);
-    this.#timer = isWanted ? setInterval(() => this.#send(), EVERY_MS).unref() : null;
+    this.#timer = isWanted ? setInterval(() => this.#send(), BATCH_INTERVAL_MS).unref() : null;
   }
 
   #send(): void {

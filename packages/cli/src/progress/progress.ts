@@ -38,14 +38,14 @@ export async function withProgress<T>(
   }
 }
 
-/** Returns a reporter that periodically writes a progress line to `say`. */
-function progressLines(what: string, say: (text: string) => void, now: () => number): ProgressCallback {
+/** Returns a reporter that periodically writes a progress line to `print`. */
+function progressLines(what: string, print: (text: string) => void, now: () => number): ProgressCallback {
   let last = now();
   return (done, all, stage = what, unit = 'bytes') => {
     const at = now();
     if (at - last < LINE_MS || (all > 0 && done >= all)) return;
     last = at;
-    if (all > 0) say(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
-    else say(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);
+    if (all > 0) print(`${stage}: ${Math.floor((100 * done) / all)} %\n`);
+    else print(done > 0 ? `${stage}: ${unit === 'bytes' ? showBytes(done) : done}\n` : `${stage}\n`);
   };
 }

@@ -61,7 +61,7 @@ export class ChildNode {
         this.stage = message.stage;
         listener.advanced();
       } else {
-        this.#hear(message);
+        this.#receive(message);
         listener.changed();
       }
     });
@@ -105,7 +105,7 @@ export class ChildNode {
     else this.#process.stdin?.write('\n');
   }
 
-  #hear(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' | 'warning' }>): void {
+  #receive(message: Exclude<NodeMessage, Wish | { readonly type: 'stage' | 'warning' }>): void {
     if (message.type === 'online') {
       this.online = message.online;
       this.cluster = message.cluster;

@@ -21,7 +21,7 @@ export class Cluster {
   readonly #settings: StartSettings;
   readonly #program: readonly string[];
   #cluster: string | null;
-  readonly #born: (cluster: string) => void;
+  readonly #onBootstrap: (cluster: string) => void;
   readonly #output: Output;
   readonly #nodes: ChildNode[] = [];
   readonly #announced = new Set<ChildNode>();
@@ -33,12 +33,12 @@ export class Cluster {
   readonly #rehearsal = new Rehearsal({
     nodes: () => this.#nodes.filter((node) => !node.removed),
     startAgain: (node) => this.#launch(node.place),
-    say: (line) => this.#say(line),
+    print: (line) => this.#print(line),
   });
 
   /**
    * @param cluster the nodes' cluster id, if it is known.
-   * @param born called once when the id becomes known.
+   * @param onBootstrap called once when the id becomes known.
    */
   constructor(
     layout: Layout,
@@ -46,10 +46,10 @@ export class Cluster {
     program: readonly string[],
     output: Output,
     cluster: string | null,
-    born: (cluster: string) => void,
+    onBootstrap: (cluster: string) => void,
   ) {
     this.#cluster = cluster;
-    this.#born = born;
+    this.#onBootstrap = onBootstrap;
     this.#layout = layout;
     this.#settings = settings;
     this.#program = program;
@@ -79,7 +79,7 @@ export class Cluster {
     this.#stopping = true;
     this.#stoppedAt = performance.now();
     this.#showStage();
-    this.#say('stopping');
+    this.#print('stopping');
     for (const node of this.#nodes) node.stop();
     const late = setTimeout(() => {
       for (const node of this.#nodes) node.kill('SIGKILL');
@@ -114,7 +114,7 @@ export class Cluster {
   }
 
   #changed(): void {
-    this.#look();
+    this.#checkNodes();
     this.#rehearsal.share();
   }
 
@@ -130,25 +130,25 @@ export class Cluster {
     return nodeCommand(this.#program, this.#layout, place, this.#settings, this.#cluster);
   }
 
-  #look(): void {
+  #checkNodes(): void {
     if (this.#stopping) return;
-    const born = this.#nodes.find((node) => node.cluster !== null)?.cluster ?? null;
-    if (this.#cluster === null && born !== null) {
-      this.#cluster = born;
-      this.#born(born);
+    const clusterId = this.#nodes.find((node) => node.cluster !== null)?.cluster ?? null;
+    if (this.#cluster === null && clusterId !== null) {
+      this.#cluster = clusterId;
+      this.#onBootstrap(clusterId);
     }
     for (const node of this.#nodes) {
       if (!node.online || this.#announced.has(node)) continue;
       this.#announced.add(node);
       const { id, resp, http } = node.place;
       const redis = this.#settings.machineName === undefined ? `  redis ${resp}` : '';
-      this.#say(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
+      this.#print(`${id}  online${redis}  http ${http}  pid ${node.pid}`);
     }
     const living = this.#living;
     if (this.#ready || living.length === 0 || living.some((node) => !node.online)) return;
     this.#ready = true;
-    this.#say(this.#pageLine());
-    this.#say(this.#readyLine());
+    this.#print(this.#pageLine());
+    this.#print(this.#readyLine());
   }
 
   /** On a terminal, the URL includes the token. The dashboard removes the token from the URL as soon as it has read it. */
@@ -180,8 +180,8 @@ export class Cluster {
     const living = this.#living;
     if (node.removed && living.length > 0) {
       const back = `stop the cluster, delete ${node.place.data}, start the cluster again, and run smalti add ${id}`;
-      this.#say(`${id} was removed from the group and has exited; to add it again: ${back}`);
-      this.#look();
+      this.#print(`${id} was removed from the group and has exited; to add it again: ${back}`);
+      this.#checkNodes();
       return;
     }
     this.#complain(`${id} (pid ${node.pid ?? 'none'}) exited: ${reason}`);
@@ -202,7 +202,7 @@ export class Cluster {
       this.#fail();
       return;
     }
-    this.#look();
+    this.#checkNodes();
   }
 
   /** Stops the remaining nodes, because too few are left to form the group. */
@@ -215,11 +215,11 @@ export class Cluster {
   #printWaitingNodes(): void {
     if (this.#ready || this.#stopping) return;
     for (const node of this.#nodes) {
-      if (node.alive && !node.online) this.#say(`${node.place.id}  waiting  ${whyWaiting(node)}`);
+      if (node.alive && !node.online) this.#print(`${node.place.id}  waiting  ${whyWaiting(node)}`);
     }
   }
 
-  #say(line: string): void {
+  #print(line: string): void {
     this.#output.out(`${line}\n`);
   }
 

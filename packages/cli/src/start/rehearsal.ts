@@ -8,27 +8,27 @@ export interface RehearsalDeps {
   nodes(): readonly ChildNode[];
   /** Restarts a node whose process has exited. */
   startAgain(node: ChildNode): void;
-  say(line: string): void;
+  print(line: string): void;
 }
 
 /** Injects the faults that dashboard users request, to demonstrate how the other nodes react. */
 export class Rehearsal {
-  readonly #parts: RehearsalDeps;
+  readonly #deps: RehearsalDeps;
   #writes = false;
 
-  constructor(parts: RehearsalDeps) {
-    this.#parts = parts;
+  constructor(deps: RehearsalDeps) {
+    this.#deps = deps;
   }
 
   fulfil(wish: Wish): void {
     if (wish.type === 'write') this.#writes = wish.isWanted;
-    else this.#strike(wish);
+    else this.#injectFault(wish);
     this.share();
   }
 
   /** Sends the state of all nodes to every node. */
   share(): void {
-    const nodes = this.#parts.nodes();
+    const nodes = this.#deps.nodes();
     const states = nodes.map(
       (node): RehearsedNode => ({ id: node.place.id, http: node.place.http, state: stateOf(node) }),
     );
@@ -41,14 +41,14 @@ export class Rehearsal {
     }
   }
 
-  #strike({ node: id, misfortune }: Extract<Wish, { readonly type: 'strike' }>): void {
-    const node = this.#parts.nodes().find(({ place }) => place.id === id);
+  #injectFault({ node: id, misfortune }: Extract<Wish, { readonly type: 'strike' }>): void {
+    const node = this.#deps.nodes().find(({ place }) => place.id === id);
     if (node === undefined) return;
-    this.#parts.say(`${id}  ${misfortune}  requested from the dashboard`);
+    this.#deps.print(`${id}  ${misfortune}  requested from the dashboard`);
     if (misfortune === 'kill') node.kill('SIGKILL');
     else if (misfortune === 'pause') node.pause(true);
     else if (misfortune === 'cut-off') this.#cutOff(node, true);
-    else if (!node.alive) this.#parts.startAgain(node);
+    else if (!node.alive) this.#deps.startAgain(node);
     else {
       if (node.paused) node.pause(false);
       if (node.cutOff) this.#cutOff(node, false);

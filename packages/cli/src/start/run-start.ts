@@ -31,8 +31,8 @@ export async function runStart(
   output.out(
     `starting ${what} of ${layout.nodes.length} in ${layout.directory}; logs are in n1.log and so on\n`,
   );
-  const remember = (born: string): void => {
-    const marker = { nodes: layout.nodes.length, cluster: born, basePort: settings.basePort };
+  const remember = (clusterId: string): void => {
+    const marker = { nodes: layout.nodes.length, cluster: clusterId, basePort: settings.basePort };
     writeMarker(layout.directory, marker).catch((error: unknown) => {
       output.error(`smalti: could not record the cluster id: ${String(error)}\n`);
     });

@@ -53,7 +53,7 @@ beforeEach(() => {
     startAgain: ({ place }) => {
       nodes = nodes.map((node) => (node.place.id === place.id ? new FakeNode(place.id) : node));
     },
-    say: () => {},
+    print: () => {},
   });
 });
 

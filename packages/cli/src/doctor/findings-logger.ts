@@ -5,14 +5,14 @@ import { damage, type Finding, note } from './finding.ts';
 export type Meaning = (message: string, fields: LogFields, where: string) => Finding;
 
 /** Returns a logger that turns a store's warnings about recoverable damage into findings. */
-export function heardWarnings(folder: string, meaning: Meaning, findings: Finding[]): Logger {
-  const hear = (message: string, fields: LogFields = {}): void => {
+export function findingsLogger(folder: string, meaning: Meaning, findings: Finding[]): Logger {
+  const record = (message: string, fields: LogFields = {}): void => {
     const { file, offset } = fields;
     const path = typeof file === 'string' && !file.startsWith('/') ? `${folder}/${file}` : (file ?? folder);
     const where = offset === undefined ? String(path) : `${String(path)}, byte ${String(offset)}`;
     findings.push(meaning(message, fields, where));
   };
-  const logger: Logger = { debug() {}, info() {}, warn: hear, error: hear, with: () => logger };
+  const logger: Logger = { debug() {}, info() {}, warn: record, error: record, with: () => logger };
   return logger;
 }
 
