@@ -25,7 +25,7 @@ const CALL_BYTES = 512;
 /** `flush` ends when no call has succeeded for this long, which is enough for an election. */
 const MAX_FLUSH_IDLE_MS = 2_500;
 /** The client switches to another node if a lease renewal is not answered within this fraction of the renewal's timeout. */
-const RENEWAL_PATIENCE_SHARE = 1 / 5;
+const RENEWAL_FAILOVER_SHARE = 1 / 5;
 
 /**
  * A `write` gets a sequence number in the client session. Writes and `strong` reads are sent in call order. A `weak` read and a lease
@@ -63,7 +63,7 @@ interface Call {
   unlisten: (() => void) | null;
   state: 'waiting' | 'sent' | 'settled';
   /** True once the caller has a result or an error. */
-  isTold: boolean;
+  isSettled: boolean;
   /** A write's sequence number in the client session, and the log index at which it was applied. */
   sequence: number;
   appliedAt: number;
@@ -148,13 +148,13 @@ export class Calls {
   }
 
   /** How long a pending lease renewal may go unanswered before the client tries another node; infinite if no renewal is pending. */
-  get renewalPatienceMs(): number {
-    let patienceMs = Number.POSITIVE_INFINITY;
-    if (this.#renewals.inFlight === 0) return patienceMs;
-    for (const { spec, timeoutMs = DEFAULT_TIMEOUT_MS, isTold } of this.#sent.values())
-      if (spec.kind === 'renewal' && !isTold)
-        patienceMs = Math.min(patienceMs, timeoutMs * RENEWAL_PATIENCE_SHARE);
-    return patienceMs;
+  get renewalFailoverMs(): number {
+    let failoverMs = Number.POSITIVE_INFINITY;
+    if (this.#renewals.inFlight === 0) return failoverMs;
+    for (const { spec, timeoutMs = DEFAULT_TIMEOUT_MS, isSettled } of this.#sent.values())
+      if (spec.kind === 'renewal' && !isSettled)
+        failoverMs = Math.min(failoverMs, timeoutMs * RENEWAL_FAILOVER_SHARE);
+    return failoverMs;
   }
 
   call(spec: CallSpec, { signal, timeoutMs }: CallOptions = {}): Promise<Answered> {
@@ -173,7 +173,7 @@ export class Calls {
         timer: null,
         unlisten: null,
         state: 'waiting',
-        isTold: false,
+        isSettled: false,
         sequence: 0,
         appliedAt: Number.POSITIVE_INFINITY,
         rivals: null,
@@ -217,7 +217,7 @@ export class Calls {
     for (const call of [...this.#sent.values()].reverse()) {
       const { kind, operation } = call.spec;
       if (kind === 'write') later.push(call);
-      else if (call.isTold || kind === 'page' || kind === 'publish') {
+      else if (call.isSettled || kind === 'page' || kind === 'publish') {
         this.#fail(call, kind === 'publish' ? lostMessage() : lostPages());
         this.#settle(call);
       } else if (kind === 'strong') {
@@ -246,7 +246,7 @@ export class Calls {
       this.#fail(call, errorOf(failure));
     } else if (answer != null) {
       call.appliedAt = answer.index;
-      if (call.isTold) call.spec.orphaned?.(id, answer);
+      if (call.isSettled) call.spec.orphaned?.(id, answer);
       else this.#held.push({ call, answer });
     }
     this.#settle(call);
@@ -285,7 +285,7 @@ export class Calls {
     const { link } = this.#deps;
     for (let call = lane.waiting.at(0); call !== undefined; call = lane.waiting.at(0)) {
       const { kind, payload } = call.spec;
-      if (!call.isTold) {
+      if (!call.isSettled) {
         if (link.welcome === null) return;
         if (lane.inFlight >= lane.maxInFlight || lane.inFlightBytes >= MAX_LANE_BYTES) return;
         const { maxCommandBytes } = link.welcome;
@@ -294,7 +294,7 @@ export class Calls {
       }
       lane.waiting.shift();
       lane.waitingBytes -= payload.length + CALL_BYTES;
-      if (call.isTold) continue;
+      if (call.isSettled) continue;
       call.state = 'sent';
       lane.inFlight++;
       lane.inFlightBytes += payload.length;
@@ -355,7 +355,7 @@ export class Calls {
     const { link } = this.#deps;
     if (kind === 'write') {
       const through = (this.#session?.writes.at(0)?.sequence ?? sequence) - 1;
-      const write = call.isTold
+      const write = call.isSettled
         ? { sequence, through, fill: true }
         : { sequence, through, first, command: payload };
       link.send({ id, write }, payload.length);
@@ -380,7 +380,7 @@ export class Calls {
   /** Returns false if the answer has to wait. */
   #deliver(call: Call, answer: Answer, now: number, isLate: boolean): boolean {
     const { id, spec, rivals } = call;
-    if (call.isTold) {
+    if (call.isSettled) {
       spec.orphaned?.(id, answer);
       return true;
     }
@@ -395,7 +395,7 @@ export class Calls {
       return true;
     }
     call.lane.progressAt = now;
-    this.#tell(call);
+    this.#markSettled(call);
     call.resolve({ id, answer });
     return true;
   }
@@ -418,15 +418,15 @@ export class Calls {
   }
 
   #fail(call: Call, error: SmaltiError): void {
-    if (call.isTold) return;
-    this.#tell(call);
+    if (call.isSettled) return;
+    this.#markSettled(call);
     call.reject(error);
     // While the link is down, nothing else removes the calls whose callers have given up.
     if (!this.#deps.link.isUp) this.#pump(call.lane);
   }
 
-  #tell(call: Call): void {
-    call.isTold = true;
+  #markSettled(call: Call): void {
+    call.isSettled = true;
     call.timer?.cancel();
     call.unlisten?.();
     this.#open.delete(call.id);

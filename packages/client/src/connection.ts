@@ -8,11 +8,11 @@ import type { ClientPlatform } from './platform.ts';
 import type { NodeFrame, Read, Welcome } from './protocol/frames.ts';
 import { Subscriptions } from './subscriptions.ts';
 
-const WHILE_CALLING: Vigilance = { pingMs: 250, patienceMs: 1_500 };
-const WHILE_SUBSCRIBED: Vigilance = { pingMs: 3_000, patienceMs: 2_000 };
+const WHILE_CALLING: Vigilance = { pingMs: 250, failoverMs: 1_500 };
+const WHILE_SUBSCRIBED: Vigilance = { pingMs: 3_000, failoverMs: 2_000 };
 /** Proxies close a connection that is idle for 30 to 60 seconds. */
-const WHILE_IDLE: Vigilance = { pingMs: 20_000, patienceMs: 5_000 };
-const MIN_PATIENCE_MS = 100;
+const WHILE_IDLE: Vigilance = { pingMs: 20_000, failoverMs: 5_000 };
+const MIN_FAILOVER_MS = 100;
 
 /** A client's connection to a cluster. It outlives the failure of any node. */
 export class Connection {
@@ -185,9 +185,9 @@ export class Connection {
   #vigilance(): Vigilance {
     const isFollowed = this.subscriptions.size > 0 || this.status.hasListeners;
     if (!this.#calls.isBusy) return isFollowed ? WHILE_SUBSCRIBED : WHILE_IDLE;
-    const patienceMs = Math.max(MIN_PATIENCE_MS, this.#calls.renewalPatienceMs);
-    if (patienceMs >= WHILE_CALLING.patienceMs) return WHILE_CALLING;
-    return { pingMs: Math.min(WHILE_CALLING.pingMs, patienceMs / 2), patienceMs };
+    const failoverMs = Math.max(MIN_FAILOVER_MS, this.#calls.renewalFailoverMs);
+    if (failoverMs >= WHILE_CALLING.failoverMs) return WHILE_CALLING;
+    return { pingMs: Math.min(WHILE_CALLING.pingMs, failoverMs / 2), failoverMs };
   }
 }
 

@@ -25,7 +25,7 @@ export interface Vigilance {
   /** The link pings a node that has been silent for this long. */
   readonly pingMs: number;
   /** The link switches to another node if the current node has not answered a ping, or has had no leader, for this long. */
-  readonly patienceMs: number;
+  readonly failoverMs: number;
 }
 
 export interface LinkEvents {
@@ -411,14 +411,14 @@ export class Link {
 
   /** @param gapMs the time since the last tick, which can be a minute in a hidden tab. */
   #watch(now: number, gapMs: number): void {
-    const { pingMs, patienceMs } = this.#events.vigilance();
+    const { pingMs, failoverMs } = this.#events.vigilance();
     // After one late tick, the answer may be waiting to be read, because the event loop was blocked. So a delay counts against the node
     // only if the previous tick had it too.
     this.#silentMs += this.#isPinged ? Math.max(this.#tickMs, Math.min(gapMs, this.#lastGapMs)) : gapMs;
     this.#lastGapMs = this.#isPinged ? gapMs : 0;
     if (this.#isPinged) {
-      if (this.#silentMs >= patienceMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
-    } else if (this.#offlineSince !== null && now - this.#offlineSince >= patienceMs + pingMs) {
+      if (this.#silentMs >= failoverMs * this.#slowness) /* mark: drops-silent-node */ this.#dropSilent();
+    } else if (this.#offlineSince !== null && now - this.#offlineSince >= failoverMs + pingMs) {
       /* mark: drops-leaderless-node */ this.drop('the node has no leader');
     } else if (this.#silentMs >= (this.#offlineSince === null ? pingMs : 0)) {
       this.#isPinged = true;

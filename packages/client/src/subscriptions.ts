@@ -154,7 +154,7 @@ export class RemoteFeed implements Feed, Subscription {
       if (event === undefined && this.#failure !== null) throw this.#failure;
       if (event === undefined) return null;
       if ('pages' in event) return 'content';
-      this.#take(bytesOf(event));
+      this.#take(feedChangeBytes(event));
       const following = this.#events.at(0);
       if (!this.#request.merges || following === undefined || 'pages' in following) return event;
     }
@@ -213,7 +213,7 @@ export class RemoteFeed implements Feed, Subscription {
   #receiveChange({ index, ordinal, member, value }: Change): void {
     const change = { index, ordinal, type: this.#request.type, member: textOf(member), item: textOf(value) };
     this.position = { index, ordinal };
-    this.#add(change, bytesOf(change));
+    this.#add(change, feedChangeBytes(change));
   }
 
   #receivePages({ results, index, more }: Answer): void {
@@ -256,6 +256,6 @@ function textOf(bytes: Uint8Array | null | undefined): string | null {
   return bytes == null ? null : latin1Of(bytes, 0);
 }
 
-function bytesOf({ member, item }: FeedChange): number {
+function feedChangeBytes({ member, item }: FeedChange): number {
   return changeBytes(member, item as string | null);
 }

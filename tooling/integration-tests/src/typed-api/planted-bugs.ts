@@ -286,7 +286,7 @@ export const BUGS: readonly Bug[] = [
       what: 'A write that was given up is not resent as a fill, so its number stays unused',
       file: CALLS,
       find: "if (kind === 'write') later.push(call);",
-      replace: "if (kind === 'write' && !call.isTold) later.push(call);",
+      replace: "if (kind === 'write' && !call.isSettled) later.push(call);",
       symptom: /timed out waiting for the cluster to recover|did not leave a node|without a fault/,
     },
     'refusal-is-final': {
