@@ -167,9 +167,9 @@ export class Attempt implements Transaction {
   #reading(what: string): Backend {
     const look = async (query: KvQuery): Promise<Looked & { readonly placed: Placed }> => {
       const { at } = await this.#upToDate();
-      const looked = await viewOf(this.#client).look(this.#readable(what, query));
-      this.#require(what, looked.conditions);
-      return { ...looked, at: at.index, placed: { result: looked.result, at } };
+      const versioned = await viewOf(this.#client).look(this.#readable(what, query));
+      this.#require(what, versioned.conditions);
+      return { ...versioned, at: at.index, placed: { result: versioned.result, at } };
     };
     return only<RemoteBackend>(what, {
       query: async (query) => (await look(query)).placed,

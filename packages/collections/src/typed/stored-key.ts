@@ -146,9 +146,9 @@ export class StoredKey {
 
   /** Runs a query. Returns its result, together with conditions that hold while the data it read is unchanged. */
   async look(query: KvQuery, options: ReadOptions): Promise<Looked> {
-    const looked = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
-    checked(looked.result, this.where);
-    return looked;
+    const versioned = await viewOf(this.client).look(query, this.options(options, READ_OPTIONS));
+    checked(versioned.result, this.where);
+    return versioned;
   }
 
   /** Returns the condition that the whole collection is unchanged from now on. */
