@@ -25,11 +25,11 @@ export function serveLogStore(open: OpenLogStore): void {
   process.on('disconnect', () => process.exit());
   const { directory, node, options } = JSON.parse(process.argv[2] ?? '{}') as ChildOptions;
   new Promise<LogStore>((resolve) => resolve(open(directory, node, options))).then(serve, (error: unknown) =>
-    say({ type: 'refused', error: packError(error) }),
+    sendReply({ type: 'refused', error: packError(error) }),
   );
 }
 
-function say(reply: Reply): void {
+function sendReply(reply: Reply): void {
   process.send?.(reply);
 }
 
@@ -39,13 +39,13 @@ function serve(store: LogStore): void {
     objects.set(objects.size, log);
     return objects.size - 1;
   };
-  store.onFault((error) => say({ type: 'fault', error: packError(error) }));
+  store.onFault((error) => sendReply({ type: 'fault', error: packError(error) }));
   process.on('message', (message) => {
     const { id, target, kind, name, args } = message as Request;
     const callback = (error: SmaltiError | null, given: unknown): void => {
       const opened = error === null && name === 'openGroup';
       const value = opened ? keep(given as GroupLog) : given;
-      say({ type: 'done', id, error: error === null ? null : packError(error), value });
+      sendReply({ type: 'done', id, error: error === null ? null : packError(error), value });
     };
     try {
       const object = objects.get(target);
@@ -55,11 +55,11 @@ function serve(store: LogStore): void {
       let value = member;
       if (kind === 'call') value = call.apply(object, [...args]);
       if (kind === 'submit') value = void call.apply(object, [...args, callback]);
-      say({ type: 'answer', id, error: null, value });
+      sendReply({ type: 'answer', id, error: null, value });
     } catch (error) {
-      say({ type: 'answer', id, error: packError(error), value: undefined });
+      sendReply({ type: 'answer', id, error: packError(error), value: undefined });
     }
   });
   const { descriptor, identity, durable } = store;
-  say({ type: 'opened', facts: { descriptor, identity, durable } });
+  sendReply({ type: 'opened', facts: { descriptor, identity, durable } });
 }

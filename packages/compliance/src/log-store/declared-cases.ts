@@ -40,11 +40,11 @@ export const declaredCases: readonly LogStoreCase[] = [
       };
       for (const [ability, want] of Object.entries(wants)) {
         if (abilities.includes(ability as keyof typeof wants)) continue;
-        const told = await want().then(
+        const refusal = await want().then(
           () => '',
           (error: unknown) => String(error),
         );
-        check(told.includes(ability), `using the undeclared ability ${ability} should be refused`);
+        check(refusal.includes(ability), `using the undeclared ability ${ability} should be refused`);
       }
     },
   },

@@ -15,7 +15,7 @@ export const recordCases: readonly LogStoreCase[] = [
       if (store.record === undefined) return;
       same(recordOf(store).bytes.length, 0, 'the length of the record of a new store');
       for (const length of [3, 40_000, 0, 700]) {
-        const bytes = bytesOf(length, length);
+        const bytes = patternBytes(length, length);
         const write: Change = { kind: 'write', write: { hardState: hardState(length + 1) } };
         await Promise.all([
           bench.call((done) => recordOf(store).replace(bytes, done)),
@@ -24,7 +24,7 @@ export const recordCases: readonly LogStoreCase[] = [
         expectOneOf(store, [bytes]);
       }
       await bench.close(store);
-      if (bench.reopens) expectOneOf(await bench.open(), [bytesOf(700, 700)]);
+      if (bench.reopens) expectOneOf(await bench.open(), [patternBytes(700, 700)]);
     },
   },
   {
@@ -39,7 +39,7 @@ export const recordCases: readonly LogStoreCase[] = [
       for (let round = 1; round <= 6; round++) {
         const store = await bench.open();
         if (store.record === undefined) return;
-        const next = bytesOf(random.below(3000), round);
+        const next = patternBytes(random.below(3000), round);
         let completed = false;
         recordOf(store).replace(next, (error) => {
           completed = error === null;
@@ -60,7 +60,7 @@ export const recordCases: readonly LogStoreCase[] = [
     async run(bench) {
       const { store, log } = await bench.openLog();
       if (store.record === undefined) return;
-      const [old, large] = [bytesOf(500, 1), bytesOf(2_000_000, 2)];
+      const [old, large] = [patternBytes(500, 1), patternBytes(2_000_000, 2)];
       await bench.call((done) => recordOf(store).replace(old, done));
       await bench.harness.fill();
       const code = await bench
@@ -75,8 +75,8 @@ export const recordCases: readonly LogStoreCase[] = [
       );
       expectOneOf(store, [code === null ? large : old]);
       await bench.harness.free();
-      await bench.call((done) => recordOf(store).replace(bytesOf(600, 3), done));
-      expectOneOf(store, [bytesOf(600, 3)]);
+      await bench.call((done) => recordOf(store).replace(patternBytes(600, 3), done));
+      expectOneOf(store, [patternBytes(600, 3)]);
       await bench.make(log, { kind: 'write', write: { entries: commands(1, 2, 1) } });
     },
   },
@@ -87,7 +87,7 @@ function recordOf(store: LogStore): NodeRecord {
   return store.record;
 }
 
-function bytesOf(length: number, salt: number): Uint8Array<ArrayBuffer> {
+function patternBytes(length: number, salt: number): Uint8Array<ArrayBuffer> {
   return new Uint8Array(length).map((_, i) => (i * 7 + salt * 13) & 0xff);
 }
 

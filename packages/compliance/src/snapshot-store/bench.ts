@@ -71,10 +71,10 @@ export class Bench {
   call<T = void>(submitted: (done: StoreCallback<T>) => void): Promise<T> {
     const answer = new Promise<T>((resolve, reject) => {
       let within = true;
-      let told = false;
+      let wasCalled = false;
       submitted((error, value) => {
-        if (within || told) throw new ComplianceError('a callback was called synchronously, or twice');
-        told = true;
+        if (within || wasCalled) throw new ComplianceError('a callback was called synchronously, or twice');
+        wasCalled = true;
         if (error !== null) reject(error);
         else resolve(value);
       });

@@ -66,13 +66,13 @@ export const plainCases: readonly MachineCase[] = [
       const steps = historyOf(factory, seed, LENGTH);
       const here = new Replica(factory);
       const outcomes = here.run(steps);
-      const seen = here.look(seed);
+      const seen = here.render(seed);
       elsewhere(() => {
         const there = new Replica(factory);
         for (const [i, outcome] of there.run(steps).entries()) {
           same(outcome, outcomes[i], `the outcome of entry ${i + 1} on another replica`);
         }
-        same(there.look(seed), seen, 'the state of another replica');
+        same(there.render(seed), seen, 'the state of another replica');
       });
     },
   },
@@ -98,16 +98,16 @@ export const plainCases: readonly MachineCase[] = [
     seeded: true,
     run(factory, seed) {
       const replica = new Replica(factory);
-      let before = replica.look(seed);
+      let before = replica.render(seed);
       for (const step of historyOf(factory, seed, LENGTH)) {
         const { rejected } = replica;
         if (step.context.version !== replica.version) {
           // A new version may present the same state differently.
           replica.version = step.context.version;
-          before = replica.look(seed);
+          before = replica.render(seed);
         }
         replica.run([step]);
-        const after = replica.look(seed);
+        const after = replica.render(seed);
         if (replica.rejected > rejected) {
           same(after, before, `the state after it rejected entry ${step.context.at.index}`);
         }
@@ -148,7 +148,7 @@ export const plainCases: readonly MachineCase[] = [
           `the outcome of entry ${i + 1} after earlier commands and results were mutated`,
         );
       }
-      same(changed.look(seed), kept.look(seed), 'the state after commands and results were mutated');
+      same(changed.render(seed), kept.render(seed), 'the state after commands and results were mutated');
     },
   },
   {
@@ -159,11 +159,11 @@ export const plainCases: readonly MachineCase[] = [
       const steps = historyOf(factory, seed, LENGTH);
       const [asked, other] = [new Replica(factory), new Replica(factory)];
       for (const [i, step] of steps.entries()) {
-        const first = i % 20 === 0 ? asked.look(seed) : null;
-        if (first !== null) same(asked.look(seed), first, 'a repeated query');
+        const first = i % 20 === 0 ? asked.render(seed) : null;
+        if (first !== null) same(asked.render(seed), first, 'a repeated query');
         same(asked.run([step]), other.run([step]), `entry ${i + 1}, with and without queries in between`);
       }
-      same(asked.look(seed), other.look(seed), 'the state, with and without queries');
+      same(asked.render(seed), other.render(seed), 'the state, with and without queries');
     },
   },
   {
@@ -179,7 +179,7 @@ export const plainCases: readonly MachineCase[] = [
         const batched = new Replica(factory);
         const random = new SimRandom(`batches ${seed} ${most}`);
         same(batched.runInBatches(steps, most, random), outcomes, `the outcomes of batches of up to ${most}`);
-        same(batched.look(seed), single.look(seed), `the state after batches of up to ${most}`);
+        same(batched.render(seed), single.render(seed), `the state after batches of up to ${most}`);
       }
     },
   },

@@ -63,7 +63,7 @@ export class Replica<C, Q, R> {
   }
 
   /** Renders all observable state as text. */
-  look(seed: number): string {
+  render(seed: number): string {
     const random = new SimRandom(`queries ${seed}`);
     const answers = Array.from({ length: QUERIES }, () => this.#ask(this.#factory.query(random)));
     const deadline = this.machine.nextDeadline?.() ?? null;

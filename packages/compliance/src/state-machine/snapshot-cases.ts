@@ -132,10 +132,10 @@ export const snapshotCases: readonly MachineCase[] = [
       const { version } = original;
       copy.install(built(copy, version, items, new SimRandom(`install ${seed}`)), version);
       same(copy.items().map(showItem), items.map(showItem), 'the items after an install');
-      same(copy.look(seed), original.look(seed), 'the state after an install');
+      same(copy.render(seed), original.render(seed), 'the state after an install');
       const rest = steps.slice(LENGTH);
       same(copy.run(rest), original.run(rest), 'the outcomes of later entries');
-      same(copy.look(seed), original.look(seed), 'the state after later entries');
+      same(copy.render(seed), original.render(seed), 'the state after later entries');
     },
   },
   {
@@ -180,7 +180,7 @@ export const snapshotCases: readonly MachineCase[] = [
       used.install(empty, version);
       const other = new Replica<unknown, unknown, unknown>(factory);
       other.install(other.snapshots.emptySnapshot(version), version);
-      same(used.look(1), other.look(1), 'the state after installing an empty snapshot');
+      same(used.render(1), other.render(1), 'the state after installing an empty snapshot');
     },
   },
 ];

@@ -64,8 +64,8 @@ export const versionCases: readonly MachineCase[] = [
         );
         if (i % 20 === 19) {
           same(
-            young.look(seed),
-            old.look(seed),
+            young.render(seed),
+            old.render(seed),
             `the state after entry ${i + 1}, in older code and in this code`,
           );
         }
@@ -89,7 +89,7 @@ export const versionCases: readonly MachineCase[] = [
       const rest = raised(steps.slice(LENGTH / 2), versionsOf(long.machine).newest);
       same(joiner.run(rest), long.run(rest), 'the outcomes of entries after the newest version is activated');
       same(joiner.items().map(showItem), long.items().map(showItem), 'the items after those entries');
-      same(joiner.look(seed), long.look(seed), 'the state after those entries');
+      same(joiner.render(seed), long.render(seed), 'the state after those entries');
     },
   },
 ];

@@ -80,7 +80,7 @@ function lying(scene: Scene, liars: readonly string[], lie: ByteLie): void {
  * Runs the scenario twice. First, one follower starts to send wrong data during the sync session. Then, all followers send wrong data.
  * The leader stays honest.
  */
-async function told(bench: SyncBench, lie: ByteLie): Promise<void> {
+async function runWithLie(bench: SyncBench, lie: ByteLie): Promise<void> {
   for (const all of [false, true]) {
     const scene = await bench.gap({ entries: 200, seed: all ? 2 : 1 });
     await scene.fetched(0.1);
@@ -99,11 +99,11 @@ export function ownLies(bench: SyncBench, lie: Lie<unknown>): ByteLie {
   const strategy = bench.factory.create('liar');
   return ({ version, bytes }, earlier) => {
     const codec = strategy.messages(version);
-    const said = lie(
+    const forged = lie(
       codec.decode(bytes),
       earlier.map((passing) => codec.decode(passing.bytes)),
     );
-    return said.map((message) => ({ bytes: codec.encode(message) }));
+    return forged.map((message) => ({ bytes: codec.encode(message) }));
   };
 }
 
@@ -112,7 +112,7 @@ export function ownLieCases(lies: Readonly<Record<string, Lie<unknown>>>): reado
   return Object.entries(lies).map(([name, lie]) => ({
     id: `own-lie/${name}`,
     title: `one follower lies, or all: ${name}`,
-    run: (bench) => told(bench, ownLies(bench, lie)),
+    run: (bench) => runWithLie(bench, ownLies(bench, lie)),
   }));
 }
 
@@ -122,7 +122,7 @@ export const lieCases: readonly SyncCase[] = [
     ([id, [title, lie]]): SyncCase => ({
       id: `lie-${id}`,
       title: `one follower, or all of them: ${title}`,
-      run: (bench) => told(bench, lie),
+      run: (bench) => runWithLie(bench, lie),
     }),
   ),
   {
@@ -133,7 +133,7 @@ export const lieCases: readonly SyncCase[] = [
       const { cluster, joiner } = scene;
       await scene.boot();
       await scene.equal();
-      const old = cluster.tampering.said.filter(({ to }) => to === joiner);
+      const old = cluster.tampering.sent.filter(({ to }) => to === joiner);
       check(old.length > 0, 'no peer responded');
       await scene.fallBehind(200, 300, [joiner]);
       lying(scene, scene.others(), ({ from, bytes }) => {
@@ -176,9 +176,9 @@ export const lieCases: readonly SyncCase[] = [
       let last: Uint8Array | null = null;
       cluster.tampering.add(({ from, to, bytes }) => {
         if (to !== joiner || from === leader) return null;
-        const said = last ?? bytes;
+        const replayed = last ?? bytes;
         last = bytes;
-        return [{ bytes: said.slice() }];
+        return [{ bytes: replayed.slice() }];
       });
       await scene.boot();
       await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 180_000);

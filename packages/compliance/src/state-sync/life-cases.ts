@@ -101,7 +101,7 @@ export const lifeCases: readonly SyncCase[] = [
         cluster.tampering.add(({ to }) => (to === joiner ? [] : null));
       });
       const { cluster, joiner } = scene;
-      const asked = (): number => cluster.tampering.said.filter(({ from }) => from === joiner).length;
+      const asked = (): number => cluster.tampering.sent.filter(({ from }) => from === joiner).length;
       const before = asked();
       const { sessions } = cluster.totals(joiner);
       await cluster.sim.runFor(WHILE_MS);
@@ -216,13 +216,13 @@ export const lifeCases: readonly SyncCase[] = [
       cluster.kill(other);
       await cluster.boot(other);
       await cluster.converge();
-      const before = cluster.tampering.said.length;
+      const before = cluster.tampering.sent.length;
       await scene.boot();
       await cluster.until('a session is done', () => cluster.totals(joiner).done > 0, 120_000);
       await scene.equal();
       scene.caughtUp();
-      const said = cluster.tampering.said.slice(before);
-      const mixed = said.filter(({ from, to }) => from === other || to === other);
+      const sent = cluster.tampering.sent.slice(before);
+      const mixed = sent.filter(({ from, to }) => from === other || to === other);
       same(mixed.length, 0, 'messages to or from the incompatible peer');
     },
   },

@@ -19,7 +19,7 @@ async function messagesOf(bench: SyncBench): Promise<readonly TransitMessage[]> 
   await scene.boot();
   await scene.equal();
   const lengths = new Map<number, number>();
-  const chosen = scene.cluster.tampering.said.filter(({ bytes }) => {
+  const chosen = scene.cluster.tampering.sent.filter(({ bytes }) => {
     const before = lengths.get(bytes.length) ?? 0;
     lengths.set(bytes.length, before + 1);
     return before < PER_LENGTH;

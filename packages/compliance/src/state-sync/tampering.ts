@@ -27,7 +27,7 @@ export class Tampering {
   /** The first rule that applies to a message is used. */
   readonly rules = new Set<Rule>();
   /** Every message that strategies tried to send, in order. */
-  readonly said: TransitMessage[] = [];
+  readonly sent: TransitMessage[] = [];
   /** The bytes of strategy messages actually passed to a transport, keyed by direction, such as `n1 n2`. */
   readonly carried = new Map<string, number>();
   /** The number of messages that rules have changed, withheld or added. */
@@ -109,7 +109,7 @@ export class Tampering {
       bytes: Uint8Array.from(body.bytes),
       at: this.#sim.now,
     };
-    this.said.push(passing);
+    this.sent.push(passing);
     this.#sim.note(`${from}>${passing.to} ${sum(passing.bytes)}`);
     const carry = (bytes: Uint8Array): boolean => {
       const sent = bond.send('bulk', encodeMessage(cluster, { type: 'sync', strategy, version, bytes }));

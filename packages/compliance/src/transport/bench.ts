@@ -38,7 +38,7 @@ export class TransportBench {
   /** Opens a group on a node, with a member name that differs from the node's. */
   joinAs(node: string, name: string, options: MemberOptions): Member {
     const changed = (): void => {
-      for (const look of [...this.#waiting]) look();
+      for (const recheck of [...this.#waiting]) recheck();
     };
     const member = new Member(this.#node(node), name, options, changed);
     this.members.push(member);
@@ -78,10 +78,10 @@ export class TransportBench {
     const wait = new Promise<void>((resolve, reject) => {
       const end = (settle: () => void): void => {
         timer.cancel();
-        this.#waiting.delete(look);
+        this.#waiting.delete(recheck);
         settle();
       };
-      const look = (): void => {
+      const recheck = (): void => {
         if (this.members.some(({ broken }) => broken !== null) || holds()) end(resolve);
       };
       const timer = this.harness.clock.setTimer(deadlineMs, () => {
@@ -91,8 +91,8 @@ export class TransportBench {
           ),
         );
       });
-      this.#waiting.add(look);
-      look();
+      this.#waiting.add(recheck);
+      recheck();
     });
     await this.harness.drive(wait);
     this.sound();

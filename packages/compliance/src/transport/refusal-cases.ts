@@ -98,9 +98,9 @@ export const refusalCases: readonly TransportCase[] = [
       const second = bench.joinAs('b2', 'b1', { incarnation: 77, boot: 2 });
       second.dial(bench.at('a'));
       await bench.until('it was refused', () => second.refusals.length > 0 && a.refusals.length > 0);
-      const [told] = second.refusals;
-      same([told?.code, a.refusals[0]?.code], ['ALREADY_BONDED', 'ALREADY_BONDED'], 'the codes');
-      check(told?.detail.includes('b1') === true, `the refusal should name both: ${told?.detail}`);
+      const [refusal] = second.refusals;
+      same([refusal?.code, a.refusals[0]?.code], ['ALREADY_BONDED', 'ALREADY_BONDED'], 'the codes');
+      check(refusal?.detail.includes('b1') === true, `the refusal should name both: ${refusal?.detail}`);
       await bench.pass(300);
       same([a.made.length, a.ended.length], [1, 0], 'bonds made and ended');
       // The transport may also refuse the duplicate after authentication. Its bonds (peer connections) then close as soon as they are
