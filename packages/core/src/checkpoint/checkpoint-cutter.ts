@@ -72,7 +72,7 @@ export interface CutCheckpoint {
  * ```
  */
 export class CheckpointCutter {
-  readonly #parts: CheckpointParts;
+  readonly #deps: CheckpointParts;
   readonly #work: Generator<void, CutCheckpoint>;
   #out: CutPart[] = [];
   #done = 0;
@@ -83,9 +83,9 @@ export class CheckpointCutter {
   #result: CutCheckpoint | null = null;
 
   /** @throws RangeError if the format is unknown or invalid. */
-  constructor(parts: CheckpointParts) {
-    checkFormat(parts.header.format);
-    this.#parts = parts;
+  constructor(deps: CheckpointParts) {
+    checkFormat(deps.header.format);
+    this.#deps = deps;
     this.#work = this.#cut();
   }
 
@@ -132,7 +132,7 @@ export class CheckpointCutter {
 
   /** Builds the checkpoint. This generator yields at the end of each step, as the other generators do. */
   *#cut(): Generator<void, CutCheckpoint> {
-    const { header, sections: sources, hasher, memory, base } = this.#parts;
+    const { header, sections: sources, hasher, memory, base } = this.#deps;
     const encoding = `${encodeFormat(header.format).join()} ${header.machine.version}`;
     const sections: Section[] = [];
     const remembered = new Map<string, { top: Subtree; positions: SpanPositions }>();
@@ -194,7 +194,7 @@ export class CheckpointCutter {
   /** Reads and adds the items up to `end`, exclusive. */
   *#addItems({ source, builder }: OpenSection, end: number): Generator<void, void> {
     invariant(builder.items <= end, 'the spans that two snapshots share are in the same order in both');
-    for (const items of itemsOf(source, this.#parts.header.format.targetBytes, builder.items, end)) {
+    for (const items of itemsOf(source, this.#deps.header.format.targetBytes, builder.items, end)) {
       for (const item of items) {
         if (builder.addShort(item)) {
           if (this.#processed(item.key.length + item.value.length)) yield;

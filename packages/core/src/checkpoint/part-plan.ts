@@ -50,7 +50,7 @@ interface Taken {
  * the plan's memory to the tree height times the fan-out, plus the chunks in flight.
  */
 export class PartPlan {
-  readonly #parts: PartPlanParts;
+  readonly #deps: PartPlanParts;
   /**
    * A stack of the chunks that `take` has yet to return, grouped into runs of sibling chunks. The next run is on top. No run starts
    * inside the byte range of another run.
@@ -64,8 +64,8 @@ export class PartPlan {
   #added = 0;
   #reused = 0;
 
-  constructor(parts: PartPlanParts) {
-    this.#parts = parts;
+  constructor(deps: PartPlanParts) {
+    this.#deps = deps;
   }
 
   /** The root, or null until it has been added. */
@@ -92,7 +92,7 @@ export class PartPlan {
     if (this.#root === null) {
       if (this.#rootTaken || most < 1) return [];
       this.#rootTaken = true;
-      return [this.#parts.root];
+      return [this.#deps.root];
     }
     const { format } = this.#root;
     const names: PartName[] = [];
@@ -103,7 +103,7 @@ export class PartPlan {
       const taken = this.#taken.get(name);
       if (taken !== undefined) {
         taken.push(next);
-      } else if (this.#parts.whole(name)) {
+      } else if (this.#deps.whole(name)) {
         this.#reused += bytesBelow(next.expected, format);
       } else {
         this.#taken.set(name, [next]);
@@ -120,15 +120,15 @@ export class PartPlan {
    */
   add(name: PartName, bytes: Uint8Array): boolean {
     if (this.#root === null) {
-      if (!this.#rootTaken || name !== this.#parts.root) return false;
-      this.#begin(openRoot(name, bytes, this.#parts.hasher), bytes.length);
+      if (!this.#rootTaken || name !== this.#deps.root) return false;
+      this.#begin(openRoot(name, bytes, this.#deps.hasher), bytes.length);
       return true;
     }
     const taken = this.#taken.get(name);
     if (taken === undefined) return false;
     const { format } = this.#root;
     const checked = taken.map(({ expected, at }) => {
-      const { below } = checkPart(bytes, expected, format, this.#parts.hasher);
+      const { below } = checkPart(bytes, expected, format, this.#deps.hasher);
       return { below, at: at + bytes.length };
     });
     this.#taken.delete(name);
@@ -141,7 +141,7 @@ export class PartPlan {
 
   /** Puts back a chunk that will not arrive, so that `take` returns it next. Does nothing if the chunk is not in flight. */
   giveBack(name: PartName): void {
-    if (this.#root === null && name === this.#parts.root) this.#rootTaken = false;
+    if (this.#root === null && name === this.#deps.root) this.#rootTaken = false;
     const taken = this.#taken.get(name);
     if (taken === undefined) return;
     this.#taken.delete(name);

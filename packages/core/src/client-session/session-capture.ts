@@ -28,7 +28,7 @@ export interface SessionCaptureParts {
 export class SessionCapture implements ItemSource {
   readonly era: number;
   readonly length: number;
-  readonly #parts: SessionCaptureParts;
+  readonly #deps: SessionCaptureParts;
   /** The item index of each shard's first session, followed by the total length. */
   readonly #starts: readonly number[];
   /** For each session that has changed since the snapshot was taken, its state at the time of the snapshot. */
@@ -36,12 +36,12 @@ export class SessionCapture implements ItemSource {
   /** The most recently read shard, with its sorted keys. */
   #sorted: { readonly shard: number; readonly keys: readonly SessionKey[] } | null = null;
 
-  constructor(parts: SessionCaptureParts) {
-    this.#parts = parts;
-    this.era = parts.era;
+  constructor(deps: SessionCaptureParts) {
+    this.#deps = deps;
+    this.era = deps.era;
     const starts = [1];
-    for (let i = 0; i < parts.shards.length; i++) {
-      starts.push((starts[i] as number) + (parts.shards[i]?.size ?? 0));
+    for (let i = 0; i < deps.shards.length; i++) {
+      starts.push((starts[i] as number) + (deps.shards[i]?.size ?? 0));
     }
     this.#starts = starts;
     this.length = starts.at(-1) as number;
@@ -54,7 +54,7 @@ export class SessionCapture implements ItemSource {
   }
 
   items(from: number, to: number): readonly SnapshotItem[] {
-    const items = from === 0 && to > 0 ? [headItem(this.#parts.head)] : [];
+    const items = from === 0 && to > 0 ? [headItem(this.#deps.head)] : [];
     for (let shard = 0; shard + 1 < this.#starts.length; shard++) {
       const [start, end] = [this.#starts[shard] as number, this.#starts[shard + 1] as number];
       if (end <= from || start === end) continue;
@@ -68,13 +68,13 @@ export class SessionCapture implements ItemSource {
 
   /** Releases the snapshot. Call it once. */
   release(): void {
-    this.#parts.released(this);
+    this.#deps.released(this);
   }
 
   #keysOf(shard: number, count: number): readonly SessionKey[] {
     if (this.#sorted?.shard === shard) return this.#sorted.keys;
     const keys = [...(this.#saved[shard]?.keys() ?? [])];
-    for (const session of this.#parts.shards[shard] ?? []) {
+    for (const session of this.#deps.shards[shard] ?? []) {
       if (session.era <= this.era) keys.push(session.key);
     }
     invariant(keys.length === count, `a captured shard has ${keys.length} sessions of ${count}`);
@@ -84,7 +84,7 @@ export class SessionCapture implements ItemSource {
   }
 
   #session(shard: number, key: SessionKey): SessionState {
-    const session = this.#saved[shard]?.get(key) ?? this.#parts.sessions.get(key);
+    const session = this.#saved[shard]?.get(key) ?? this.#deps.sessions.get(key);
     invariant(session !== undefined, 'a captured session exists');
     return session;
   }

@@ -68,7 +68,7 @@ export class SessionTable {
   #floor: number;
   #bytes = 0;
   /** The copy-on-write generation: the number of table snapshots taken so far. */
-  #era = 0;
+  #generation = 0;
   /** The table snapshots that have not been released. */
   #captures: readonly SessionCapture[] = [];
 
@@ -107,7 +107,7 @@ export class SessionTable {
   capture(): SessionCapture {
     const capture = new SessionCapture({
       head: this.head,
-      era: this.#era,
+      era: this.#generation,
       sessions: this.#sessions,
       shards: this.#shards,
       released: (over) => {
@@ -115,7 +115,7 @@ export class SessionTable {
       },
     });
     this.#captures = [...this.#captures, capture];
-    this.#era += 1;
+    this.#generation += 1;
     return capture;
   }
 
@@ -175,8 +175,8 @@ export class SessionTable {
   /** Copies a session into the unreleased table snapshots before the session changes. */
   #changes(session: OpenSession): void {
     const { era } = session;
-    if (era === this.#era) return;
-    session.era = this.#era;
+    if (era === this.#generation) return;
+    session.era = this.#generation;
     const captures = this.#captures.filter((capture) => capture.era >= era);
     if (captures.length === 0) return;
     const copy = session.copy();
@@ -196,7 +196,7 @@ export class SessionTable {
     if (opening === null || opening < this.#floor) return null;
     if (this.#sessions.size >= MAX_SESSIONS && this.#lru.first !== null) this.#forget(this.#lru.first);
     const begun = new OpenSession(session, index, this.#time, index);
-    begun.era = this.#era;
+    begun.era = this.#generation;
     this.#add(begun);
     return begun;
   }

@@ -1,5 +1,5 @@
 /** The maximum size of the headers prepended to an outgoing message. Those headers identify the message's sync strategy and its group. */
-const ROOM = 160;
+const HEAD_ROOM_BYTES = 160;
 
 /** The arrays whose headroom is still unused. */
 const free = new WeakSet<Uint8Array>();
@@ -9,7 +9,7 @@ const free = new WeakSet<Uint8Array>();
  * message: see {@link behind}.
  */
 export function roomyBytes(length: number): Uint8Array {
-  const bytes = new Uint8Array(ROOM + length).subarray(ROOM);
+  const bytes = new Uint8Array(HEAD_ROOM_BYTES + length).subarray(HEAD_ROOM_BYTES);
   free.add(bytes);
   return bytes;
 }

@@ -86,10 +86,10 @@ export function openStore<Store>(
   faults: DiskFaults,
   done?: StoreCallback<Store | null>,
 ): Promise<Store> | undefined {
-  const open = (told: StoreCallback<Store | null>): void =>
+  const open = (onOpened: StoreCallback<Store | null>): void =>
     run(steps, (error, store) => {
       const meaning = error instanceof DiskError ? meaningOf(error, ports.disk.location, faults) : error;
-      ports.scheduler.endOfTurn(() => told(meaning, store ?? null));
+      ports.scheduler.endOfTurn(() => onOpened(meaning, store ?? null));
     });
   if (done !== undefined) {
     open(done);

@@ -129,6 +129,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
     'raft/core',
   ],
   'a performance tuning that does not affect behaviour': [
+    'core/head-room',
     'raft/applier:MAX_BATCH_MS',
     'core/byte-writer:SHORT_BYTES',
     'raft/entry-window:MAX_FRESH_BYTES',

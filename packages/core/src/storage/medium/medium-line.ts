@@ -63,14 +63,14 @@ export class MediumLine {
 
   /** Calls `done` asynchronously with a value that needs no call to the medium, or with the error if the medium has failed. */
   answer<T>(value: T, done: StoreCallback<T>): void {
-    this.tell(() => {
+    this.defer(() => {
       if (this.#end === null) done(null, value);
       else done(this.#end, undefined as T);
     });
   }
 
   /** Runs `work` asynchronously, at the end of the event loop turn. */
-  tell(work: () => void): void {
+  defer(work: () => void): void {
     this.#scheduler.endOfTurn(work);
   }
 
@@ -80,7 +80,7 @@ export class MediumLine {
       this.#end ??= closed(`the store at ${this.medium.location}`);
       // Everything acknowledged is already durable, so an error on closing can be ignored.
       this.#closing ??= this.medium.close().catch(() => {});
-      void this.#closing.then(() => this.tell(() => done(null)));
+      void this.#closing.then(() => this.defer(() => done(null)));
     };
     this.submit({ changes: [], done: close });
   }
@@ -88,7 +88,7 @@ export class MediumLine {
   #wake(): void {
     if (this.#working) return;
     this.#working = true;
-    this.tell(() => void this.#work());
+    this.defer(() => void this.#work());
   }
 
   async #work(): Promise<void> {
@@ -113,9 +113,9 @@ export class MediumLine {
     });
     await this.#turn(() => {
       // A failed batch also fails every operation submitted after it.
-      const told = error === null ? batch : [...batch, ...this.#changes.splice(0)];
-      if (error !== null) for (const { undo } of told.toReversed()) undo?.();
-      for (const { done } of told) done(error);
+      const completed = error === null ? batch : [...batch, ...this.#changes.splice(0)];
+      if (error !== null) for (const { undo } of completed.toReversed()) undo?.();
+      for (const { done } of completed) done(error);
     });
   }
 
@@ -133,7 +133,7 @@ export class MediumLine {
   /** Runs `work` at the end of the event loop turn, and resolves even if it throws. */
   #turn(work: () => void): Promise<void> {
     return new Promise((resolve) => {
-      this.tell(() => {
+      this.defer(() => {
         resolve();
         work();
       });
@@ -143,14 +143,14 @@ export class MediumLine {
   #batchSize(): number {
     let bytes = 0;
     const end = this.#changes.findIndex(({ changes }, i) => {
-      for (const change of changes) bytes += bytesOf(change);
+      for (const change of changes) bytes += appendedBytes(change);
       return i > 0 && bytes > BATCH_BYTES;
     });
     return end === -1 ? this.#changes.length : end;
   }
 }
 
-function bytesOf(change: LogChange): number {
+function appendedBytes(change: LogChange): number {
   return change.kind === 'append' ? change.entries.reduce((sum, { frame }) => sum + frame.length, 0) : 0;
 }
 

@@ -112,15 +112,15 @@ export class MediumLog implements GroupLog {
   #change(make: () => readonly LogChange[], done: StoreCallback): void {
     const undo = this.#log.begin();
     const changes = make();
-    const told: StoreCallback = (error) => {
+    const onWritten: StoreCallback = (error) => {
       if (error === null) this.#log.settle();
       done(error);
     };
-    this.#line.submit({ changes, undo, done: told });
+    this.#line.submit({ changes, undo, done: onWritten });
   }
 
   #refused<T>(done: StoreCallback<T>): boolean {
-    if (this.#closed) this.#line.tell(() => done(closed(`the log of ${this.group}`), undefined as T));
+    if (this.#closed) this.#line.defer(() => done(closed(`the log of ${this.group}`), undefined as T));
     return this.#closed;
   }
 }

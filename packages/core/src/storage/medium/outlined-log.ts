@@ -36,7 +36,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     this.group = outline.group;
     this.hardState = outline.hardState;
     this.#lengths = [...outline.lengths];
-    this.bytes = this.#bytesOf(0, this.#lengths.length);
+    this.bytes = this.#bytesBetween(0, this.#lengths.length);
   }
 
   /** Starts a change. Returns a function that rolls back this change and all later ones. */
@@ -116,7 +116,7 @@ export class OutlinedLog extends LogIndex<Entry> {
 
   override truncate(from: Index): void {
     const left = from - this.base.index - 1;
-    this.bytes -= this.#bytesOf(left, this.last.index - this.base.index);
+    this.bytes -= this.#bytesBetween(left, this.last.index - this.base.index);
     this.#lengths = this.#lengths.slice(0, left);
     this.#inFlight = this.#inFlight.map((entries) => entries.filter(({ index }) => index < from));
     super.truncate(from);
@@ -125,7 +125,7 @@ export class OutlinedLog extends LogIndex<Entry> {
   override prune(through: Index): void {
     const count = through - this.base.index;
     if (count <= 0) return;
-    this.bytes -= this.#bytesOf(0, count);
+    this.bytes -= this.#bytesBetween(0, count);
     this.#lengths = this.#lengths.slice(count);
     super.prune(through);
   }
@@ -151,7 +151,7 @@ export class OutlinedLog extends LogIndex<Entry> {
     return { kind: 'base', group, base, configuration };
   }
 
-  #bytesOf(from: number, until: number): number {
+  #bytesBetween(from: number, until: number): number {
     let bytes = 0;
     for (let at = from; at < until; at++) bytes += this.#lengths[at] ?? 0;
     return bytes;

@@ -86,14 +86,14 @@ class MediumStore implements LogStore {
     const head = { group, base: ORIGIN, configuration: null };
     const log = known ?? new OutlinedLog(outlineOf({ ...head, hardState: NO_HARD_STATE }, []));
     const changes: readonly LogChange[] = known ? [] : [{ kind: 'base', ...head }];
-    const told: StoreCallback = (error) => {
+    const onWritten: StoreCallback = (error) => {
       if (error === null) this.#logs.set(group, log);
       else this.#open.delete(group);
       const opened = error === null ? new MediumLog(log, this.#line, () => this.#open.delete(group)) : null;
       // The log is null on an error, which the callback's type cannot express.
       done(error, opened as GroupLog);
     };
-    this.#line.submit({ changes, done: told });
+    this.#line.submit({ changes, done: onWritten });
   }
 
   /** Does nothing, because every fault of the storage backend (medium) is reported to the call that found it. */
@@ -111,11 +111,11 @@ function recordIn(line: MediumLine, kept: Uint8Array): NodeRecord {
       return record;
     },
     replace(bytes, done) {
-      const told: StoreCallback = (error) => {
+      const onWritten: StoreCallback = (error) => {
         if (error === null) record = bytes;
         done(error);
       };
-      line.submit({ changes: [{ kind: 'record', bytes }], done: told });
+      line.submit({ changes: [{ kind: 'record', bytes }], done: onWritten });
     },
   };
 }

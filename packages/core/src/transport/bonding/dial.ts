@@ -21,7 +21,7 @@ export interface DialParts {
 /** Keeps one group connected to one address, redialling with exponential backoff. */
 export class Dial {
   readonly address: string;
-  readonly #parts: DialParts;
+  readonly #deps: DialParts;
   #timer: Timer | null = null;
   #failures = 0;
   #bondedAt = 0;
@@ -30,9 +30,9 @@ export class Dial {
   #rest: MemberKey | null = null;
   #isOwn = false;
 
-  constructor(parts: DialParts) {
-    this.address = parts.address;
-    this.#parts = parts;
+  constructor(deps: DialParts) {
+    this.address = deps.address;
+    this.#deps = deps;
   }
 
   get stopped(): boolean {
@@ -45,14 +45,14 @@ export class Dial {
   }
 
   start(): void {
-    if (!this.#stopped) this.#parts.attempt(this);
+    if (!this.#stopped) this.#deps.attempt(this);
   }
 
   /** Schedules a retry after a failed attempt. */
   failed(): void {
     this.#isOwn = false;
     this.#rest = null;
-    const { limits, random } = this.#parts;
+    const { limits, random } = this.#deps;
     const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
     this.#failures += 1;
     this.#again(longest * (0.5 + random.next() / 2));
@@ -62,8 +62,8 @@ export class Dial {
   rests(key: MemberKey): void {
     this.#isOwn = false;
     this.#rest = key;
-    this.#parts.reached();
-    this.#bondedAt = this.#parts.clock.now();
+    this.#deps.reached();
+    this.#bondedAt = this.#deps.clock.now();
   }
 
   /**
@@ -86,7 +86,7 @@ export class Dial {
   bondEnded(key: MemberKey): void {
     if (this.#rest !== key || this.#stopped) return;
     // Only a bond that has stayed up for a while resets the backoff. A flapping peer must not be redialled at full speed.
-    const { clock, limits } = this.#parts;
+    const { clock, limits } = this.#deps;
     if (clock.now() - this.#bondedAt >= limits.redialMaxMs) this.#failures = 0;
     this.failed();
   }
@@ -100,7 +100,7 @@ export class Dial {
   #again(delayMs: number): void {
     if (this.#stopped) return;
     this.#timer?.cancel();
-    this.#timer = this.#parts.clock.setTimer(delayMs, () => {
+    this.#timer = this.#deps.clock.setTimer(delayMs, () => {
       this.#timer = null;
       this.start();
     });

@@ -67,7 +67,7 @@ export class HandshakeChannel {
 
   /** Sends the first message. Called on the opening side. */
   start(): void {
-    if (this.#side instanceof Opener) this.#say(this.#side.start());
+    if (this.#side instanceof Opener) this.#sendHandshake(this.#side.start());
   }
 
   /** Handles a handshake message from the peer. */
@@ -80,7 +80,7 @@ export class HandshakeChannel {
       }
       const { reply, proven } = this.#side.receive(message);
       if (this.#side instanceof Acceptor) this.#group = this.#side.candidate;
-      if (reply) this.#say(reply);
+      if (reply) this.#sendHandshake(reply);
       if (!proven) return;
       const group = this.#group;
       if (!group || group.closed)
@@ -138,7 +138,7 @@ export class HandshakeChannel {
     );
   }
 
-  #say(message: HandshakeMessage): void {
+  #sendHandshake(message: HandshakeMessage): void {
     this.#session.send(RecordKind.handshake, this.channel, encodeHandshake(message));
   }
 
@@ -157,10 +157,10 @@ export class HandshakeChannel {
     return true;
   }
 
-  #fail(refused: BondRefused, tell: boolean): void {
+  #fail(refused: BondRefused, notifyPeer: boolean): void {
     if (!this.#finish()) return;
     const { code, told, quiet, message: detail } = refused;
-    if (tell) this.#say({ kind: 'refuse', code, quiet, detail: told });
+    if (notifyPeer) this.#sendHandshake({ kind: 'refuse', code, quiet, detail: told });
     const { address } = this.#session;
     const claimed = this.#side.claimed;
     const { refusals } = this.#session.board;

@@ -19,7 +19,7 @@ export class KeepAlive {
   #timer: Timer | null = null;
   #probe: Timer | null = null;
   #received = 0;
-  #heardAt = 0;
+  #lastReceivedAt = 0;
   #tickedAt = 0;
 
   constructor(clock: Clock, limits: BondLimits, link: Watched) {
@@ -30,7 +30,7 @@ export class KeepAlive {
 
   start(): void {
     if (this.#limits.pingMs <= 0) return;
-    this.#heardAt = this.#tickedAt = this.#clock.now();
+    this.#lastReceivedAt = this.#tickedAt = this.#clock.now();
     this.#schedule();
   }
 
@@ -59,10 +59,10 @@ export class KeepAlive {
     const now = this.#clock.now();
     const received = this.#link.received();
     // A late tick means that this process was paused, which says nothing about the peer.
-    if (received !== this.#received || now - this.#tickedAt > this.#limits.pingMs) this.#heardAt = now;
+    if (received !== this.#received || now - this.#tickedAt > this.#limits.pingMs) this.#lastReceivedAt = now;
     this.#received = received;
     this.#tickedAt = now;
-    const silent = now - this.#heardAt;
+    const silent = now - this.#lastReceivedAt;
     if (silent >= this.#limits.deadMs) {
       this.stop();
       this.#link.dead(silent);

@@ -63,8 +63,8 @@ export class LinkSession implements LinkEvents, ChannelHost {
     });
     this.pulses = new LinkPulses(board.parts.clock, {
       maxChannels: board.parts.limits.maxBondsPerLink,
-      pulse: (body) => this.#say(PULSE, body),
-      answer: (body) => this.#say(PULSE_ANSWER, body),
+      pulse: (body) => this.#sendPulse(PULSE, body),
+      answer: (body) => this.#sendPulse(PULSE_ANSWER, body),
       find: (channel) => this.#bondOn(channel)?.bond.pulse,
       objected: (channel) => {
         const at = this.#bondOn(channel);
@@ -77,7 +77,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
    * Sends a pulse (coalesced heartbeat) or its answer. A late frame of either kind is useless, so it is dropped if the control queue is
    * full.
    */
-  #say(head: Uint8Array, body: Uint8Array): void {
+  #sendPulse(head: Uint8Array, body: Uint8Array): void {
     const open = this.#phase === 'open' && this.link.queued('control') < this.limits.controlQueueBytes;
     if (open) this.link.send('control', head, body);
   }
@@ -167,7 +167,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
 
   closed(code: Refusal['code'], detail: string): void {
     if (this.#phase === 'closed') return;
-    const unheard =
+    const isUnreported =
       !this.#proven &&
       !this.#dialled &&
       this.#channels.size === 0 &&
@@ -176,7 +176,7 @@ export class LinkSession implements LinkEvents, ChannelHost {
     this.#dropAll(code, detail);
     this.#phase = 'closed';
     this.board.forget(this, true);
-    if (unheard && code !== 'LINK_LOST') this.board.turnedAway(code, detail, this.address);
+    if (isUnreported && code !== 'LINK_LOST') this.board.turnedAway(code, detail, this.address);
   }
 
   probe(): void {

@@ -3,10 +3,10 @@ import type { Logger } from '../../ports/logger.ts';
 import type { Refusal } from '../transport.ts';
 import type { AttachedGroup } from './attached-group.ts';
 
-const BURST = 32;
+const MAX_BURST_WARNINGS = 32;
 const PER_SECOND = 8;
 /** A node with the wrong key retries for hours, so the same reason is logged as a warning only once in this interval. */
-const AGAIN_MS = 60_000;
+const REPEAT_WARNING_MS = 60_000;
 /** A peer that cannot be reached is probably starting or restarting. The failure is logged as a warning only after this time. */
 const UNREACHABLE_GRACE_MS = 30_000;
 
@@ -30,9 +30,9 @@ export class RefusalReporter {
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #groups: Iterable<AttachedGroup>;
-  #tokens = BURST;
+  #tokens = MAX_BURST_WARNINGS;
   #filledAt: number;
-  #untold = 0;
+  #suppressed = 0;
   readonly #failedDials = new Map<string, FailedDials>();
   readonly #mayBeAbsent = new WeakMap<AttachedGroup, Set<string>>();
   /** When each reason for refusing an incoming connection was last logged as a warning. */
@@ -48,10 +48,10 @@ export class RefusalReporter {
   /** Reports an incoming handshake that either side refused. If `group` is null, the target is unknown and all groups are notified. */
   came(group: AttachedGroup | null, refusal: Refusal): void {
     const now = this.#clock.now();
-    this.#tokens = Math.min(BURST, this.#tokens + ((now - this.#filledAt) / 1000) * PER_SECOND);
+    this.#tokens = Math.min(MAX_BURST_WARNINGS, this.#tokens + ((now - this.#filledAt) / 1000) * PER_SECOND);
     this.#filledAt = now;
     if (this.#tokens < 1) {
-      this.#untold += 1;
+      this.#suppressed += 1;
       return;
     }
     this.#tokens -= 1;
@@ -65,12 +65,12 @@ export class RefusalReporter {
       return;
     }
     const reason = `${refusal.code} ${refusal.detail}`;
-    if (now - (this.#warnedAt.get(reason) ?? Number.NEGATIVE_INFINITY) < AGAIN_MS) {
+    if (now - (this.#warnedAt.get(reason) ?? Number.NEGATIVE_INFINITY) < REPEAT_WARNING_MS) {
       this.#logger.debug('refused an incoming connection again', { ...refusal });
       return;
     }
-    const more = this.#untold > 0 ? { untold: this.#untold } : {};
-    this.#untold = 0;
+    const more = this.#suppressed > 0 ? { untold: this.#suppressed } : {};
+    this.#suppressed = 0;
     this.#logger.warn('refused an incoming connection', { ...refusal, ...more });
     if (this.#warnedAt.size >= 1024) this.#warnedAt.clear();
     this.#warnedAt.set(reason, now);

@@ -32,9 +32,9 @@ export class Switchboard {
   readonly #sessions = new Set<LinkSession>();
   readonly #dialled = new Map<string, LinkSession>();
 
-  constructor(parts: SwitchboardParts) {
-    this.parts = parts;
-    this.refusals = new RefusalReporter(parts.clock, parts.logger, this.#groups);
+  constructor(deps: SwitchboardParts) {
+    this.parts = deps;
+    this.refusals = new RefusalReporter(deps.clock, deps.logger, this.#groups);
   }
 
   /** @deprecated The former name of {@link refusals}. */

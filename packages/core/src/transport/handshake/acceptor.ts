@@ -33,14 +33,14 @@ interface Challenged<C> {
 
 /** The accepting side of a handshake. Pass each message to `receive`. A throw ends the handshake. */
 export class Acceptor<C extends { readonly credentials: BondCredentials }> {
-  readonly #parts: AcceptorParts<C>;
+  readonly #deps: AcceptorParts<C>;
   #state: Challenged<C> | null = null;
   #claimed: PeerIdentity | null = null;
   #candidate: C | null = null;
   #over = false;
 
-  constructor(parts: AcceptorParts<C>) {
-    this.#parts = parts;
+  constructor(deps: AcceptorParts<C>) {
+    this.#deps = deps;
   }
 
   /** The identity that the peer claims, or null until it has sent one. */
@@ -90,7 +90,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     commonProtocol(local, open.identity);
     if (group === null)
       throw unknownGroup(open, 'both nodes belong to the same cluster, but have different group ids');
-    const nonce = this.#parts.random.bytes(NONCE_BYTES);
+    const nonce = this.#deps.random.bytes(NONCE_BYTES);
     const challenge: Challenge = { kind: 'challenge', group, identity: local, nonce };
     this.#state = { open, challenge, local, candidate };
     return challenge;
@@ -100,7 +100,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
     this.#claimed = open.identity;
     const others = new Set<string>();
     let ofNetwork = false;
-    for (const candidate of this.#parts.candidates) {
+    for (const candidate of this.#deps.candidates) {
       const { credentials } = candidate;
       if (credentials.network !== open.network) {
         others.add(credentials.network);
@@ -129,7 +129,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
   }
 
   #verify(prove: Prove, { open, challenge, local, candidate }: Challenged<C>): HandshakeStep {
-    const { hasher, binding } = this.#parts;
+    const { hasher, binding } = this.#deps;
     const conversation = { open, challenge, previous: prove.previous, binding };
     const key = keysOf(candidate.credentials).find((each) => {
       const expected = proofOf(hasher, 'opener', each, conversation);
@@ -153,7 +153,7 @@ export class Acceptor<C extends { readonly credentials: BondCredentials }> {
       bondId: bondIdOf(hasher, open, challenge),
       secret: secretOf(hasher, key, conversation),
     };
-    this.#parts.admit(candidate, proven, prove.previous);
+    this.#deps.admit(candidate, proven, prove.previous);
     return { reply: { kind: 'bonded', proof: proofOf(hasher, 'acceptor', key, conversation) }, proven };
   }
 }

@@ -44,23 +44,23 @@ export interface OpenerParts {
  * the peer.
  */
 export class Opener {
-  readonly #parts: OpenerParts;
+  readonly #deps: OpenerParts;
   readonly #local: PeerIdentity;
   readonly #open: Open;
   #challenge: Challenge | null = null;
   #previous: Uint8Array | null = null;
   #over = false;
 
-  constructor(parts: OpenerParts) {
-    const { credentials } = parts;
-    this.#parts = parts;
+  constructor(deps: OpenerParts) {
+    const { credentials } = deps;
+    this.#deps = deps;
     this.#local = credentials.local();
     this.#open = {
       kind: 'open',
       network: credentials.network,
       groups: groupsOf(credentials),
       identity: this.#local,
-      nonce: parts.random.bytes(NONCE_BYTES),
+      nonce: deps.random.bytes(NONCE_BYTES),
     };
   }
 
@@ -71,7 +71,7 @@ export class Opener {
 
   /** The id that the bond will have, or null until the challenge has arrived. */
   get bondId(): Uint8Array | null {
-    return this.#challenge && bondIdOf(this.#parts.hasher, this.#open, this.#challenge);
+    return this.#challenge && bondIdOf(this.#deps.hasher, this.#open, this.#challenge);
   }
 
   /** True while this side has sent its proof and waits for the peer's. */
@@ -112,14 +112,14 @@ export class Opener {
   }
 
   #answer(challenge: Challenge): Prove {
-    const { hasher, credentials, binding } = this.#parts;
+    const { hasher, credentials, binding } = this.#deps;
     const peer = challenge.identity;
     this.#challenge = challenge;
     refuseOneself(this.#local, peer);
     this.#checkGroup(challenge);
     refuseForeign(this.#local, peer);
     commonProtocol(this.#local, peer);
-    const previous = this.#parts.approach(peer, bondIdOf(hasher, this.#open, challenge));
+    const previous = this.#deps.approach(peer, bondIdOf(hasher, this.#open, challenge));
     const conversation = { open: this.#open, challenge, previous, binding };
     this.#previous = previous;
     const proofs = keysOf(credentials).map((key) => proofOf(hasher, 'opener', key, conversation));
@@ -128,9 +128,9 @@ export class Opener {
 
   #checkGroup({ group, identity }: Challenge): void {
     const own = this.#open.groups;
-    const born = this.#local.cluster !== null;
+    const isInitialized = this.#local.cluster !== null;
     // An uninitialized node provisionally accepts an initialized peer's group id. The peer's proof covers that id.
-    const fits = born ? group === own[0] : identity.cluster !== null || own.includes(group);
+    const fits = isInitialized ? group === own[0] : identity.cluster !== null || own.includes(group);
     if (fits) return;
     throw new BondRefused(
       'UNKNOWN_GROUP',
@@ -140,7 +140,7 @@ export class Opener {
   }
 
   #verify(proof: Uint8Array, challenge: Challenge, previous: Uint8Array): Proven {
-    const { hasher, credentials, binding } = this.#parts;
+    const { hasher, credentials, binding } = this.#deps;
     const conversation = { open: this.#open, challenge, previous, binding };
     const key = keysOf(credentials).find((each) =>
       hasher.equal(proof, proofOf(hasher, 'acceptor', each, conversation)),
