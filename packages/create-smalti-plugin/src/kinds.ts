@@ -76,13 +76,13 @@ export const kinds = Object.keys(KINDS) as readonly PluginKind[];
 
 /** Parses a kind leniently: `State sync`, `state_sync` or a unique prefix. @throws Error if no kind or several kinds match. */
 export function kindOf(answer: string): PluginKind {
-  const said = answer
+  const normalized = answer
     .trim()
     .toLowerCase()
     .replace(/[\s_]+/g, '-');
   // Two kinds start with `t`, but a released version already accepts `t` as the abbreviation of `transport`.
-  if (said === 't') return 'transport';
-  const meant = kinds.filter((kind) => said !== '' && kind.startsWith(said));
+  if (normalized === 't') return 'transport';
+  const meant = kinds.filter((kind) => normalized !== '' && kind.startsWith(normalized));
   if (meant[0] === undefined || meant.length > 1)
     throw new Error(`${answer || 'that'} is not one of ${kinds.join(', ')}`);
   return meant[0];
