@@ -70,10 +70,10 @@ export class LiveDatabase implements Database {
     return this.#turn.index;
   }
 
-  read<Result>(key: string, type: Type, look: (found: Content | null) => Result): Result | KvError {
+  read<Result>(key: string, type: Type, visit: (found: Content | null) => Result): Result | KvError {
     const found = this.#state.collection(key);
-    if (found === undefined) return this.#state.hasText(key) ? WRONG_TYPE : look(null);
-    return found.type === type ? look(this.#state.open(type, found)) : WRONG_TYPE;
+    if (found === undefined) return this.#state.hasText(key) ? WRONG_TYPE : visit(null);
+    return found.type === type ? visit(this.#state.open(type, found)) : WRONG_TYPE;
   }
 
   change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult {
@@ -89,9 +89,9 @@ export class LiveDatabase implements Database {
     return result;
   }
 
-  text(key: string, look: (found: KvItem | undefined) => KvResult): KvResult {
+  text(key: string, visit: (found: KvItem | undefined) => KvResult): KvResult {
     const item = this.#state.get(key);
-    return item === undefined && this.#state.collection(key) !== undefined ? WRONG_TYPE : look(item);
+    return item === undefined && this.#state.collection(key) !== undefined ? WRONG_TYPE : visit(item);
   }
 
   put(key: string, value: string, at: KvInteger | null): void {

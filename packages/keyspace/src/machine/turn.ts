@@ -6,7 +6,7 @@ export const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 /** The overhead that is charged for each value. */
 const VALUE_BYTES = 16;
 /** The total number of collection entries that one log entry may examine, not counting its first call of `mayLook`. */
-const MAX_LOOKS = 1_000_000;
+const MAX_EXAMINED_ENTRIES = 1_000_000;
 
 /** The log entry being applied, or the query being answered, and its remaining budget. */
 export class Turn {
@@ -16,8 +16,8 @@ export class Turn {
   #bytes = 0;
   /** A lower bound on `#bytes`, the remaining answer budget. Only the first item of the answer may take the budget below this bound. */
   #floor = 0;
-  #looks = 0;
-  #looked = false;
+  #examineBudget = 0;
+  #hasExamined = false;
 
   /** The index of the entry; for a query, that of the last applied entry. */
   get index(): number {
@@ -28,24 +28,24 @@ export class Turn {
     this.#index = index;
     this.#bytes = MAX_ANSWER_BYTES;
     this.#floor = 0;
-    this.#looks = MAX_LOOKS;
-    this.#looked = false;
+    this.#examineBudget = MAX_EXAMINED_ENTRIES;
+    this.#hasExamined = false;
   }
 
   /** Runs `work` with a fresh budget, and leaves the entry's budget as it was. */
   apart<Result>(work: () => Result): Result {
     const bytes = this.#bytes;
     const floor = this.#floor;
-    const looks = this.#looks;
-    const looked = this.#looked;
+    const examineBudget = this.#examineBudget;
+    const hasExamined = this.#hasExamined;
     this.begin(this.#index);
     try {
       return work();
     } finally {
       this.#bytes = bytes;
       this.#floor = floor;
-      this.#looks = looks;
-      this.#looked = looked;
+      this.#examineBudget = examineBudget;
+      this.#hasExamined = hasExamined;
     }
   }
 
@@ -67,9 +67,9 @@ export class Turn {
    * always be able to run.
    */
   mayLook(entries: number): boolean {
-    if (this.#looked && entries > this.#looks) return false;
-    if (this.#looked) this.#looks -= entries;
-    this.#looked = true;
+    if (this.#hasExamined && entries > this.#examineBudget) return false;
+    if (this.#hasExamined) this.#examineBudget -= entries;
+    this.#hasExamined = true;
     return true;
   }
 }

@@ -16,8 +16,12 @@ export interface Database {
   /** The index of the log entry being applied. A query must not use it, because it is not part of a checkpoint. */
   readonly index: number;
 
-  /** Calls `look` with the collection, or with null if the key is absent. Returns `WRONGTYPE` if the key holds another type. */
-  read<Result = KvResult>(key: string, type: Type, look: (found: Content | null) => Result): Result | KvError;
+  /** Calls `visit` with the collection, or with null if the key is absent. Returns `WRONGTYPE` if the key holds another type. */
+  read<Result = KvResult>(
+    key: string,
+    type: Type,
+    visit: (found: Content | null) => Result,
+  ): Result | KvError;
 
   /**
    * Calls `work` to modify a collection, which starts empty if the key is absent and is removed if it ends up empty. `work` must do all its
@@ -28,8 +32,8 @@ export interface Database {
    */
   change(key: string, type: Type, work: (draft: Draft) => KvResult): KvResult;
 
-  /** Calls `look` with the string at the key. Returns `WRONGTYPE` if the key holds a collection. */
-  text(key: string, look: (found: KvItem | undefined) => KvResult): KvResult;
+  /** Calls `visit` with the string at the key. Returns `WRONGTYPE` if the key holds a collection. */
+  text(key: string, visit: (found: KvItem | undefined) => KvResult): KvResult;
 
   /** Stores a string, replacing any value at the key. `at` is the group time at which it expires, or null for never. */
   put(key: string, value: string, at: KvInteger | null): void;

@@ -2,7 +2,7 @@ import { DecodeError, type SnapshotItem } from '@smalti/core';
 import { memberAt, scoreOf, scoreOrder } from './entries/number-text.ts';
 import { isStreamMember } from './entries/stream-format.ts';
 import type { Content, Entries, Entry, Type } from './entries/types.ts';
-import { bytesOf, decodeText, textItem } from './items/value.ts';
+import { concatLatin1, decodeText, textItem } from './items/value.ts';
 import { expiryOf, type KvItem, textOf } from './values/item.ts';
 import { latin1Of } from './values/latin1-bytes.ts';
 
@@ -106,7 +106,7 @@ export function redisEncodingOf(type: Type | 'string'): string {
 }
 
 function plainItem(prefix: string, member: string, item: KvItem): SnapshotItem {
-  return { key: bytesOf(prefix, member), value: bytesOf(textOf(item), '') };
+  return { key: concatLatin1(prefix, member), value: concatLatin1(textOf(item), '') };
 }
 
 /** Returns a `load` function that rejects an entry with the message `problem` unless the entry is valid. */

@@ -277,13 +277,13 @@ export class KvState {
   /** Examines `count` keys after `after`, or fewer if they are long. */
   page(after: string | null, count: number): KeyPage {
     const keys: string[] = [];
-    let looked = 0;
+    let examined = 0;
     let bytes = 0;
     let last: string | null = null;
     for (const key of this.#keysFrom(after)) {
       if (key === after) continue;
-      if (looked === count || bytes >= PAGE_BYTES) return { keys, next: last };
-      looked++;
+      if (examined === count || bytes >= PAGE_BYTES) return { keys, next: last };
+      examined++;
       bytes += key.length;
       last = key;
       if (this.has(key)) keys.push(key);

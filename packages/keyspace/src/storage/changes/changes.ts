@@ -119,7 +119,7 @@ export class Changes {
    * a later change is no longer retained.
    */
   placeAfter(index: number, ordinal = Number.POSITIVE_INFINITY): number | null {
-    this.#lookForNext();
+    this.#inferInstalledIndex();
     const isPassed = (each: Position): boolean => !isAfter(each, { index, ordinal });
     if (!isPassed(this.#lost)) return null;
     return this.#place - this.#order.size + this.#order.countWhile(isPassed);
@@ -187,7 +187,7 @@ export class Changes {
       if (this.#held.push([key, member, item, type]) >= this.maxPerWrite) this.replaced();
       return;
     }
-    this.#lookForNext();
+    this.#inferInstalledIndex();
     const place = ++this.#place;
     const index = this.#now();
     const ordinal = index === this.#last.index ? this.#last.ordinal + 1 : 0;
@@ -195,7 +195,7 @@ export class Changes {
     this.#last.index = index;
     this.#last.ordinal = ordinal;
     this.#order.add(change);
-    this.#bytes += bytesOf(change);
+    this.#bytes += recordBytes(change);
     while (this.#order.size > this.limits.records || this.#bytes > this.limits.bytes) this.#drop();
     if (this.#isFollowed(key)) this.#touch(key);
   }
@@ -233,7 +233,7 @@ export class Changes {
   }
 
   /** Infers the log index of a newly installed state. That index is one less than the index of the next entry that is applied. */
-  #lookForNext(): void {
+  #inferInstalledIndex(): void {
     if (this.#replacedAt === null) return;
     const now = this.#now();
     if (this.#replacedAt === now) return;
@@ -267,7 +267,7 @@ export class Changes {
   #drop(): void {
     const change = this.#order.shift() as KeyChange;
     const { key, index, ordinal } = change;
-    this.#bytes -= bytesOf(change);
+    this.#bytes -= recordBytes(change);
     // `#lost` never moves back: an entry that has replaced the state stays lost as a whole, because its ordinals differ between nodes.
     if (/* mark: lost-moves-forward */ isAfter(change, this.#lost)) this.#lost = { index, ordinal };
     const hasTrail = this.#trails.size > 0 && this.#trails.has(key);
@@ -343,6 +343,6 @@ function isAfter(a: Position, b: Position): boolean {
   return a.index > b.index || (a.index === b.index && a.ordinal > b.ordinal);
 }
 
-function bytesOf({ member, item }: Change): number {
+function recordBytes({ member, item }: Change): number {
   return RECORD_BYTES + (member?.length ?? 0) + (item === null ? 0 : textOf(item).length);
 }

@@ -32,7 +32,7 @@ export interface Collection {
 }
 
 /** Returns an entry's contribution to {@link Collection.bytes}. */
-export function bytesOf(member: string, item: KvItem): number {
+export function entryBytes(member: string, item: KvItem): number {
   return member.length + textOf(item).length + 2;
 }
 

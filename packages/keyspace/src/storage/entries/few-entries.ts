@@ -1,5 +1,5 @@
 import { expiryOf, type KvItem, textOf } from '../values/item.ts';
-import { bytesOf } from './collection.ts';
+import { entryBytes } from './collection.ts';
 import { expiryIn, expiryText } from './number-text.ts';
 import type { Entries, Entry, Pair } from './types.ts';
 
@@ -83,7 +83,7 @@ export class FewEntries implements Entries {
     return before;
   }
 
-  /** Does what calling `set` for each pair does, but copies the text only once. Returns the change in the sum of {@link bytesOf}. */
+  /** Does what calling `set` for each pair does, but copies the text only once. Returns the change in the sum of {@link entryBytes}. */
   setAll(pairs: readonly Pair[]): number {
     const sorted = sortByMember(pairs);
     const text = this.#text;
@@ -97,8 +97,8 @@ export class FewEntries implements Entries {
       if (at > copied) parts.push(text.slice(copied, at));
       parts.push(numberText(member.length), member, numberText(2 * value.length), value);
       copied = this.#isFound ? this.#endOf(at) : at;
-      bytes += bytesOf(member, value);
-      if (this.#isFound) bytes -= bytesOf(member, this.#itemAt(at));
+      bytes += entryBytes(member, value);
+      if (this.#isFound) bytes -= entryBytes(member, this.#itemAt(at));
       else this.#size++;
     }
     parts.push(text.slice(copied));

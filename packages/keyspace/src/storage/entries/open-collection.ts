@@ -1,7 +1,7 @@
 import { DATA_TYPES, type DataType } from '../data-types.ts';
 import type { KvInteger } from '../values/integer.ts';
 import { EXPIRY_BYTES, expiryOf, isLive, type KvItem } from '../values/item.ts';
-import { bytesOf, type Collection } from './collection.ts';
+import { type Collection, entryBytes } from './collection.ts';
 import { FewEntries } from './few-entries.ts';
 import { memberAt, scoreOrder } from './number-text.ts';
 import { Tree } from './tree.ts';
@@ -135,17 +135,17 @@ export class OpenCollection implements Draft {
   /** Returns true if the collection may stay packed after `member` is set to `item`. */
   #staysSmall(member: string, item: KvItem): boolean {
     const { size } = this.#entries;
-    const bytes = this.#bytes + bytesOf(member, item);
+    const bytes = this.#bytes + entryBytes(member, item);
     if (isSmall(size + 1, bytes)) return true;
     const before = this.#entries.get(member);
-    return before !== undefined && isSmall(size, bytes - bytesOf(member, before));
+    return before !== undefined && isSmall(size, bytes - entryBytes(member, before));
   }
 
   setAll(pairs: readonly Pair[]): number {
     const entries = this.#entries;
     const { size } = entries;
     let bytes = this.#bytes;
-    for (const pair of pairs) bytes += bytesOf(pair[0], pair[1]);
+    for (const pair of pairs) bytes += entryBytes(pair[0], pair[1]);
     const hasOrder = this.type === 'zset' || this.#expires;
     if (
       pairs.length > 1 &&
@@ -270,7 +270,7 @@ export class OpenCollection implements Draft {
   }
 
   #count(member: string, item: KvItem, sign: 1 | -1): void {
-    this.#bytes += sign * bytesOf(member, item);
+    this.#bytes += sign * entryBytes(member, item);
     if (expiryOf(item) !== null) this.#expiringBytes += sign * (member.length + EXPIRY_BYTES);
   }
 

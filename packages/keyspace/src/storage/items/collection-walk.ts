@@ -7,7 +7,7 @@ import type { Entry } from '../entries/types.ts';
 import { Latin1Writer } from '../values/latin1-bytes.ts';
 import { entryPrefix, headKey } from './collection-key.ts';
 import { itemsInLeaf } from './collection-spans.ts';
-import { bytesOf } from './value.ts';
+import { concatLatin1 } from './value.ts';
 
 /** The walk's position within the current collection. */
 interface Place {
@@ -104,5 +104,5 @@ function headItem({ head, collection: { type, revision, at } }: Place): Snapshot
   const writer = new Latin1Writer(at === null ? 10 : 18).u8(DATA_TYPES[type].tag).i64(BigInt(revision));
   writer.u8(at === null ? 0 : 1);
   if (at !== null) writer.i64(BigInt(at));
-  return { key: bytesOf(head, ''), value: writer.finish() };
+  return { key: concatLatin1(head, ''), value: writer.finish() };
 }

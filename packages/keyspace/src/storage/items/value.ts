@@ -13,7 +13,7 @@ export function textItem(prefix: string, key: string, item: KvItem): SnapshotIte
   const at = expiryOf(item);
   const writer = new Latin1Writer((at === null ? 1 : 9) + text.length).u8(at === null ? LASTS : EXPIRES);
   if (at !== null) writer.i64(BigInt(at));
-  return { key: bytesOf(prefix, key), value: writer.raw(text).finish() };
+  return { key: concatLatin1(prefix, key), value: writer.raw(text).finish() };
 }
 
 /** @throws DecodeError */
@@ -34,6 +34,6 @@ export function readExpiry(reader: Latin1Reader): KvInteger | null {
 }
 
 /** Concatenates two latin1 strings into bytes. */
-export function bytesOf(first: string, second: string): Uint8Array {
+export function concatLatin1(first: string, second: string): Uint8Array {
   return new Latin1Writer(first.length + second.length).raw(first).raw(second).finish();
 }

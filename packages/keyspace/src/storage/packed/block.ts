@@ -10,8 +10,8 @@ const MAX_BLOCK_ENTRIES = 64;
 /** A block with more than one entry is also full at this many bytes. */
 const FULL_BYTES = 8 * 1024;
 /** A block with fewer entries is merged with the next one, unless the result would be nearly full. */
-const FEW = MAX_BLOCK_ENTRIES / 4;
-const JOINED = (MAX_BLOCK_ENTRIES * 3) / 4;
+const MIN_BLOCK_ENTRIES = MAX_BLOCK_ENTRIES / 4;
+const MAX_MERGED_ENTRIES = (MAX_BLOCK_ENTRIES * 3) / 4;
 /** A block's capacity may be at most twice its used bytes plus this amount. */
 const SPARE_BYTES = 512;
 const HEADS = 2 * MAX_BLOCK_ENTRIES + 1;
@@ -300,12 +300,12 @@ export class Block {
   }
 
   get isSmall(): boolean {
-    return this.#size < FEW && this.bytes < FULL_BYTES / 4;
+    return this.#size < MIN_BLOCK_ENTRIES && this.bytes < FULL_BYTES / 4;
   }
 
   /** Returns true if the next block's entries fit into this one with room to spare. */
   takes(next: Block): boolean {
-    return this.#size + next.#size <= JOINED && next.bytes <= FULL_BYTES / 2;
+    return this.#size + next.#size <= MAX_MERGED_ENTRIES && next.bytes <= FULL_BYTES / 2;
   }
 
   /** Returns this block merged with the next one, writable in `generation`. */

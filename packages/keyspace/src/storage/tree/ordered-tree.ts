@@ -6,9 +6,9 @@ import { Walk } from './walk.ts';
 /** After a removal, a node with fewer than this many items is merged with a sibling. */
 const MIN_NODE_ITEMS = MAX_NODE_ITEMS / 4;
 /** A merged node larger than this is split again, so that nodes do not alternate between merging and splitting. */
-const JOINED = (MAX_NODE_ITEMS * 3) / 4;
+const MAX_MERGED_ITEMS = (MAX_NODE_ITEMS * 3) / 4;
 /** Every inner node, even a new rightmost one, has at least two children, so that each leaf has a sibling. */
-const CHILDREN = 2;
+const MIN_CHILDREN = 2;
 
 type Leaf<K, V> = TreeNode<K, V>;
 type Inner<K, V> = TreeNode<K, Inner<K, V> | Leaf<K, V>>;
@@ -288,7 +288,7 @@ export class OrderedTree<K, V> {
         this.#cut(
           node,
           place,
-          isNewest ? MAX_NODE_ITEMS - (level === 1 ? 1 : CHILDREN) : MAX_NODE_ITEMS / 2,
+          isNewest ? MAX_NODE_ITEMS - (level === 1 ? 1 : MIN_CHILDREN) : MAX_NODE_ITEMS / 2,
           level === 1,
         );
         place = this.#childAt(node, key);
@@ -317,7 +317,7 @@ export class OrderedTree<K, V> {
     const low = (level === 1 ? next : node).keys[level === 1 ? 0 : first + 1] as K;
     (one as Leaf<K, V>).join(next as Leaf<K, V>, low);
     node.remove(first + 1);
-    if (one.size > JOINED) this.#cut(node, first, one.size >> 1, level === 1);
+    if (one.size > MAX_MERGED_ITEMS) this.#cut(node, first, one.size >> 1, level === 1);
   }
 }
 

@@ -3,7 +3,7 @@ import type { Generation } from './generation.ts';
 /** The maximum number of keys or children in a node. */
 export const MAX_NODE_ITEMS = 64;
 /** Arrays grow by this many slots at a time. V8 would grow them by half their length plus 16. */
-const STEP = 8;
+const GROWTH_SLOTS = 8;
 
 /**
  * A node of the tree. In a leaf, the items are the keys' values. In an inner node, the items are children, and each key is the lower
@@ -26,8 +26,8 @@ export class TreeNode<K, T> {
     generation: Generation,
     count = 0,
     size = 0,
-    keys = new Array<K>(STEP),
-    items = new Array<T>(STEP),
+    keys = new Array<K>(GROWTH_SLOTS),
+    items = new Array<T>(GROWTH_SLOTS),
   ) {
     this.era = generation;
     this.count = count;
@@ -41,7 +41,7 @@ export class TreeNode<K, T> {
   }
 
   insert(at: number, key: K, item: T): void {
-    if (this.size === this.keys.length) this.#resize(Math.min(this.size + STEP, MAX_NODE_ITEMS));
+    if (this.size === this.keys.length) this.#resize(Math.min(this.size + GROWTH_SLOTS, MAX_NODE_ITEMS));
     const { keys, items } = this;
     for (let i = this.size; i > at; i--) {
       keys[i] = keys[i - 1] as K;
@@ -66,7 +66,7 @@ export class TreeNode<K, T> {
   cut(from: number): TreeNode<K, T> {
     const { size } = this;
     // If only the last items are split off, keys are arriving in order. They will fill the new node, so it gets full capacity.
-    const room = size - from <= 2 ? MAX_NODE_ITEMS : size - from + STEP;
+    const room = size - from <= 2 ? MAX_NODE_ITEMS : size - from + GROWTH_SLOTS;
     const keys = part(this.keys, from, size, room);
     const items = part(this.items, from, size, room);
     this.#drop(from);
@@ -95,7 +95,7 @@ export class TreeNode<K, T> {
       items[i] = undefined as T;
     }
     this.size = size;
-    if (keys.length > size + 2 * STEP) this.#resize(size + STEP);
+    if (keys.length > size + 2 * GROWTH_SLOTS) this.#resize(size + GROWTH_SLOTS);
   }
 
   #resize(room: number): void {

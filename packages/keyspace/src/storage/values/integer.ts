@@ -7,14 +7,14 @@ const MAX = 2n ** 63n - 1n;
 /** Any integer of up to this many characters, with or without a sign, is exact as a number. */
 const EXACT_LENGTH = 15;
 /** The length of `-9223372036854775808`. */
-const LONGEST = 20;
+const MAX_INTEGER_LENGTH = 20;
 
 /** The canonical form of an integer: no leading zeros, plus sign, spaces or negative zero. */
 const CANONICAL = /^(?:0|-?[1-9][0-9]*)$/;
 
 /** Parses an integer as Redis does. Returns null if the text is not an integer or is out of range. */
 export function parseInteger(text: string): KvInteger | null {
-  if (text.length > LONGEST || !CANONICAL.test(text)) return null;
+  if (text.length > MAX_INTEGER_LENGTH || !CANONICAL.test(text)) return null;
   if (text.length <= EXACT_LENGTH) return Number(text);
   const value = BigInt(text);
   return inRange(value) ? compact(value) : null;

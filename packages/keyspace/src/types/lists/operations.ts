@@ -23,7 +23,7 @@ import { movesKey, readsKey, writesKey, writesKeys } from '../../operation/touch
 import type { Content, Draft, Entry } from '../../storage/entries/types.ts';
 import type { KvInteger } from '../../storage/values/integer.ts';
 import { textOf } from '../../storage/values/item.ts';
-import { insertAt, MOVES, push as pushTo } from './places.ts';
+import { insertAt, MOVES_PER_INSERT, push as pushTo } from './places.ts';
 
 const side = oneOf(['left', 'right']);
 type Side = 'left' | 'right';
@@ -246,7 +246,7 @@ const splice = defineCommand({
       const from = Math.max(0, rankOf(index, found.size));
       const end = Math.min(found.size, from + remove);
       // An insertion in the middle of the list may reposition neighbouring elements to make room.
-      const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES) : 0;
+      const moved = from > 0 && end < found.size ? Math.min(found.size, values.length * MOVES_PER_INSERT) : 0;
       const moving = rebuildCost('list', moved);
       const removing = answerCost(walk(found, { from, end }, false), maxWork, WRITE_WORK.list);
       return { ...moving, ...plusWork(removing, moving.work) };

@@ -8,9 +8,9 @@ import type { Draft, Entry } from '../../storage/entries/types.ts';
 const MIDDLE = 2 ** 52;
 const MAX = 2 ** 53 - 1;
 /** The gap between elements that are pushed onto an end. */
-const APART = 1024;
+const PUSH_GAP = 1024;
 /** The approximate number of elements that move for each insertion in the middle of a list. */
-export const MOVES = 20;
+export const MOVES_PER_INSERT = 20;
 
 /**
  * The maximum number of elements in a block of 2^i positions, indexed by i. Larger blocks must be sparser than the blocks within them,
@@ -32,15 +32,15 @@ export function insertAt(list: Draft, rank: number, values: readonly string[]): 
 /** Pushes elements onto one end, in order: the tail if `side` is 1, and the head if it is -1. */
 export function push(list: Draft, values: readonly string[], side: 1 | -1): void {
   const end = list.at(side === 1 ? list.size - 1 : 0);
-  let place = end === undefined ? MIDDLE - side * APART : numberOf(end[0]);
-  const last = place + side * APART * values.length;
+  let place = end === undefined ? MIDDLE - side * PUSH_GAP : numberOf(end[0]);
+  const last = place + side * PUSH_GAP * values.length;
   if (last < 0 || last > MAX) {
     const all = [...list.walk()].map(([, value]) => value);
     spread(list, side === 1 ? [...all, ...values] : [...[...values].reverse(), ...all]);
     return;
   }
   for (const value of values) {
-    place += side * APART;
+    place += side * PUSH_GAP;
     list.set(memberOf(place), value);
   }
 }
@@ -52,7 +52,7 @@ function insertBetween(list: Draft, rank: number, values: readonly string[]): vo
     values.forEach((value, at) => {
       list.set(memberOf(before + (at + 1) * step), value);
     });
-  } else if (values.length * MOVES > list.size) {
+  } else if (values.length * MOVES_PER_INSERT > list.size) {
     const all = [...list.walk()].map(([, value]) => value);
     spread(list, [...all.slice(0, rank), ...values, ...all.slice(rank)]);
   } else {
@@ -97,8 +97,8 @@ function some(list: Draft, from: number, count: number): readonly Entry[] {
 
 /** Replaces the list's elements, spacing them evenly around the middle position. */
 function spread(list: Draft, values: readonly Entry[1][]): void {
-  const first = MIDDLE - Math.floor(values.length / 2) * APART;
-  list.refill(values.map((value, at) => [memberOf(first + at * APART), value] as const));
+  const first = MIDDLE - Math.floor(values.length / 2) * PUSH_GAP;
+  list.refill(values.map((value, at) => [memberOf(first + at * PUSH_GAP), value] as const));
 }
 
 function placeAt(list: Draft, rank: number): number {

@@ -35,7 +35,7 @@ import {
 const INVALID_ID = error(`ERR the id of a schedule has 1 to ${MAX_JOB_KEY_BYTES} bytes`);
 const VALUE_TOO_LONG = error(`ERR the value of a schedule has at most ${MAX_SCHEDULE_VALUE_BYTES} bytes`);
 const PRIORITY_TOO_HIGH = error(`ERR the priority of a schedule is at most ${MAX_PRIORITY}`);
-const TOO_MANY = error(`ERR a request can name at most ${MAX_SCHEDULES_PER_ENTRY} schedules`);
+const TOO_MANY_SCHEDULES = error(`ERR a request can name at most ${MAX_SCHEDULES_PER_ENTRY} schedules`);
 const INVALID_RANDOM = error(`ERR the job of a schedule needs ${RANDOM_ID_BYTES} random bytes`);
 
 /** The memory of a schedule's record and of its place in the index, apart from their texts. */
@@ -116,7 +116,7 @@ const setschedules = defineCommand({
   events: null,
   run({ system }, { name, schedules }) {
     if (name.length > MAX_QUEUE_NAME_BYTES) return NAME_TOO_LONG;
-    if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    if (schedules.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     const fault = schedules.map(faultOf).find((each) => each !== null);
     if (fault !== undefined) return fault;
     const queue = new StoredQueue(system, name);
@@ -135,7 +135,7 @@ const deleteschedules = defineCommand({
   fields: { name: text, ids: list(text) },
   events: null,
   run({ system }, { name, ids }) {
-    if (ids.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    if (ids.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     const queue = new StoredQueue(system, name);
     let count = 0;
     for (const id of ids) {
@@ -206,7 +206,7 @@ const fireschedules = defineCommand({
   },
   events: null,
   run({ system, time }, { leadMs, moves, firings, delays, bytes }) {
-    if (moves.length + firings.length + delays.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY;
+    if (moves.length + firings.length + delays.length > MAX_SCHEDULES_PER_ENTRY) return TOO_MANY_SCHEDULES;
     if (firings.some(({ random }) => random.length !== RANDOM_ID_BYTES)) return INVALID_RANDOM;
     if (isOutdated(system, leadMs)) return { kind: 'value', value: '[]' };
     const now = time - leadMs;

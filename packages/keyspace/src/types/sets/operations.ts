@@ -96,12 +96,12 @@ const smove = defineCommand({
     emitChange(at(to), 's', 'sadd');
   },
   run(database, { key, to, member }) {
-    const looked = database.read(key, 'set', (set) => (set?.get(member) === undefined ? NO : YES));
+    const membership = database.read(key, 'set', (set) => (set?.get(member) === undefined ? NO : YES));
     // As in Redis, the destination is not checked if the source is absent.
-    if (looked.kind === 'error' || database.typeOf(key) === null) return looked;
+    if (membership.kind === 'error' || database.typeOf(key) === null) return membership;
     const result = database.change(to, 'set', (set) => {
-      if (looked === YES && set.get(member) === undefined) set.set(member, '');
-      return looked;
+      if (membership === YES && set.get(member) === undefined) set.set(member, '');
+      return membership;
     });
     if (result === YES && key !== to) {
       database.change(key, 'set', (set) => {

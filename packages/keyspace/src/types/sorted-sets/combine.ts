@@ -56,8 +56,8 @@ export function openCombination(database: Database, combined: Combined): OpenCom
     });
     if (result.kind === 'error') return result;
   }
-  const looks = totalSize(inputs) * (combined.how === 'union' ? 1 : inputs.length);
-  return database.mayLook(looks) ? { ...combined, kind: 'open', inputs, unscored } : TOO_MUCH;
+  const toExamine = totalSize(inputs) * (combined.how === 'union' ? 1 : inputs.length);
+  return database.mayLook(toExamine) ? { ...combined, kind: 'open', inputs, unscored } : TOO_MUCH;
 }
 
 /** Yields the members of the combination in byte order. A member keeps the value from the first input that has one. */

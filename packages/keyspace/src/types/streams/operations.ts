@@ -38,7 +38,7 @@ export const MAX_TRIMMED_BY_ADD = 10_000;
  * Removing one entry uses as much of the `mayLook` budget as examining this many entries. That bounds the total trimming in a whole
  * batch of `xadd` commands.
  */
-const LOOKS_PER_REMOVAL = 8;
+const EXAMINE_COST_PER_REMOVAL = 8;
 
 const TOO_SMALL = error('ERR The ID specified in XADD is equal or smaller than the target stream top item');
 const EXHAUSTED = error('ERR The stream has exhausted the last possible ID, unable to add more items');
@@ -81,7 +81,7 @@ const xadd = defineCommand({
   run: (database, command) =>
     add(database, command, (ranks) => {
       const count = Math.min(lengthOf(ranks), MAX_TRIMMED_BY_ADD);
-      return count > 0 && database.mayLook(count * LOOKS_PER_REMOVAL) ? count : 0;
+      return count > 0 && database.mayLook(count * EXAMINE_COST_PER_REMOVAL) ? count : 0;
     }),
 });
 

@@ -271,13 +271,13 @@ export class StreamDraft extends Stream {
   }
 }
 
-/** Calls `look` with the stream, or with null if the key is absent. */
+/** Calls `visit` with the stream, or with null if the key is absent. */
 export function readStream<Result>(
   database: Database,
   key: string,
-  look: (stream: Stream | null) => Result,
+  visit: (stream: Stream | null) => Result,
 ): Result | KvError {
-  return database.read(key, 'stream', (found) => look(found === null ? null : new Stream(found)));
+  return database.read(key, 'stream', (found) => visit(found === null ? null : new Stream(found)));
 }
 
 export function changeStream(

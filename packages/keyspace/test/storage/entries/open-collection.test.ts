@@ -1,6 +1,6 @@
 import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { bytesOf, type Collection } from '../../../src/storage/entries/collection.ts';
+import { type Collection, entryBytes } from '../../../src/storage/entries/collection.ts';
 import { entriesOf, OpenCollection } from '../../../src/storage/entries/open-collection.ts';
 import type { Pair } from '../../../src/storage/entries/types.ts';
 import { isLive, type KvItem } from '../../../src/storage/values/item.ts';
@@ -55,7 +55,7 @@ it.each([1, 2, 3, 4, 5, 6])(
       stored = hash.close(round, null);
       if (stored === null) model.clear();
       const entries = [...model].sort(([a], [b]) => (a < b ? -1 : 1));
-      const bytes = entries.reduce((sum, each) => sum + bytesOf(...each), 0);
+      const bytes = entries.reduce((sum, each) => sum + entryBytes(...each), 0);
       expect(stored === null ? [] : [...entriesOf(stored).walk()]).toEqual(entries);
       expect([stored?.size ?? 0, stored?.bytes ?? 0]).toEqual([entries.length, bytes]);
       expect(typeof (stored?.entries ?? '') === 'string').toBe(entries.length <= 64 && bytes <= 1024);
