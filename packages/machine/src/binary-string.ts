@@ -14,7 +14,7 @@ export function stringOf(units: Uint8Array | Uint16Array): string {
 }
 
 /** Returns the bytes of a binary string in a new array. */
-export function bytesOf(binary: string): Uint8Array {
+export function binaryToBytes(binary: string): Uint8Array {
   const bytes = new Uint8Array(binary.length);
   for (let i = 0; i < binary.length; i++) bytes[i] = binary.charCodeAt(i);
   return bytes;

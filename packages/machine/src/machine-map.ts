@@ -1,4 +1,4 @@
-import { bytesOf, decodeText, encodeText, stringOf } from './binary-string.ts';
+import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
 import type { Store } from './store.ts';
 import { valueCodec } from './value-codec.ts';
 
@@ -147,7 +147,7 @@ export class MapReader implements ReadonlyMachineMap<unknown> {
 export class MapWriter extends MapReader implements MachineMap<unknown> {
   set(key: string, value: unknown): void {
     // The key is copied, because a concatenated or sliced string would keep its sources in memory.
-    this.scope.write(stringOf(bytesOf(this.storeKey(key))), stringOf(valueCodec.encode(value)));
+    this.scope.write(stringOf(binaryToBytes(this.storeKey(key))), stringOf(valueCodec.encode(value)));
   }
 
   update(key: string, change: (value: unknown) => unknown): unknown {
@@ -170,5 +170,5 @@ export class MapWriter extends MapReader implements MachineMap<unknown> {
  * cached values.
  */
 function decodeValue(stored: string): unknown {
-  return valueCodec.decode(bytesOf(stored));
+  return valueCodec.decode(binaryToBytes(stored));
 }

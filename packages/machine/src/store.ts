@@ -1,6 +1,6 @@
 import type { Snapshot, SnapshotItem, SnapshotSpan } from '@smalti/core';
 import { leafSpans, OrderedTree, textOrder } from '@smalti/keyspace/tree';
-import { bytesOf, stringOf } from './binary-string.ts';
+import { binaryToBytes, stringOf } from './binary-string.ts';
 
 /** The memory of an item besides its bytes: two string headers and a slot in the tree. */
 const ITEM_OVERHEAD_BYTES = 72;
@@ -55,7 +55,7 @@ export class Store implements Snapshot {
     if (first === undefined) return items;
     for (const [key, value] of this.#tree.entries(first[0])) {
       if (items.length >= to - from) break;
-      items.push({ key: bytesOf(key), value: bytesOf(value) });
+      items.push({ key: binaryToBytes(key), value: binaryToBytes(value) });
     }
     return items;
   }

@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter, type Codec, DecodeError } from '@smalti/core';
-import { bytesOf, decodeText, encodeText, stringOf } from './binary-string.ts';
+import { binaryToBytes, decodeText, encodeText, stringOf } from './binary-string.ts';
 
 // This encoding is stored in logs, checkpoints and backups, and replicas compare its bytes. It must never change.
 
@@ -82,7 +82,7 @@ function isInteger(value: number): boolean {
 function writeText(writer: ByteWriter, text: string): void {
   const binary = encodeText(text);
   if (binary === text) writer.text(text);
-  else writer.bytes(bytesOf(binary));
+  else writer.bytes(binaryToBytes(binary));
 }
 
 /** Types are recognized without `instanceof`, which fails for objects from another realm, as under Jest. */

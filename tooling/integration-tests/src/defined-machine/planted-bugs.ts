@@ -9,8 +9,8 @@ export const BUGS: readonly Bug[] = [
     'cached-values': {
       what: 'Reads share one decoded object, so a handler that changes it changes later reads',
       file: 'packages/machine/src/machine-map.ts',
-      find: '  return valueCodec.decode(bytesOf(stored));\n}',
-      replace: `  if (!cache.has(stored)) cache.set(stored, valueCodec.decode(bytesOf(stored)));
+      find: '  return valueCodec.decode(binaryToBytes(stored));\n}',
+      replace: `  if (!cache.has(stored)) cache.set(stored, valueCodec.decode(binaryToBytes(stored)));
   return cache.get(stored);
 }
 const cache = new Map();`,
