@@ -30,24 +30,24 @@ export class AuditLog {
   readonly #file: string;
   readonly #directory: string;
   readonly #node: string;
-  readonly #parts: AuditDeps;
+  readonly #deps: AuditDeps;
   #entries: readonly AuditEntry[];
   #isSaved = true;
   #saving: Promise<void> | null = null;
   #hasWarned = false;
   #isClosed = false;
 
-  private constructor(directory: string, node: string, parts: AuditDeps, entries: readonly AuditEntry[]) {
+  private constructor(directory: string, node: string, deps: AuditDeps, entries: readonly AuditEntry[]) {
     this.#directory = directory;
     this.#file = join(directory, AUDIT_FILE);
     this.#node = node;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#entries = entries;
   }
 
   /** Opens the audit log in a node's directory. Never rejects: if the file cannot be read, the log starts empty. */
-  static async open(directory: string, node: string, parts: AuditDeps): Promise<AuditLog> {
-    return new AuditLog(directory, node, parts, await readAudit(directory));
+  static async open(directory: string, node: string, deps: AuditDeps): Promise<AuditLog> {
+    return new AuditLog(directory, node, deps, await readAudit(directory));
   }
 
   /** The entries, oldest first. */
@@ -56,7 +56,7 @@ export class AuditLog {
   }
 
   record(order: AuditOrder): AuditEntry {
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#deps;
     const entry = bounded({ time: clock.wallNow(), node: this.#node, ...order });
     this.#entries = [...this.#entries, entry].slice(-MAX_AUDIT_ENTRIES);
     const { time: _, node: __, ...facts } = entry;
@@ -74,7 +74,7 @@ export class AuditLog {
     const saving = this.#saving;
     if (saving === null) return;
     await new Promise<void>((resolve) => {
-      const timer = this.#parts.clock.setTimer(CLOSE_MS, resolve);
+      const timer = this.#deps.clock.setTimer(CLOSE_MS, resolve);
       void saving.then(() => {
         timer.cancel();
         resolve();
@@ -116,7 +116,7 @@ export class AuditLog {
   }
 
   #failed(error: unknown): void {
-    const { clock, logger } = this.#parts;
+    const { clock, logger } = this.#deps;
     if (!this.#hasWarned) {
       const { code = String(error) } = error as NodeJS.ErrnoException;
       logger.warn(`cannot write ${this.#file} (${code}); the write will be retried`, { code });

@@ -62,7 +62,7 @@ class ReportedNode extends Recorder implements GroupMeter {
   constructor(meter: OpenTelemetryMeter) {
     super(keptDistributions);
     // The callback stays registered for the meter's lifetime, and reports nothing while there is no group.
-    reportMetrics(meter, allMetrics, () => this.#look());
+    reportMetrics(meter, allMetrics, () => this.#collectSources());
   }
 
   joined(group: MeasuredGroup): void {
@@ -78,7 +78,7 @@ class ReportedNode extends Recorder implements GroupMeter {
     void broadcastEvents(group.events(), [metrics]).finally(() => this.#groups.delete(group));
   }
 
-  #look(): readonly MetricsSource[] {
+  #collectSources(): readonly MetricsSource[] {
     const [first] = this.#groups.values();
     if (first === undefined) return [];
     const { node } = first;

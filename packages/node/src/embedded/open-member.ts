@@ -23,21 +23,21 @@ export type Member<Machine extends AnyStateMachine = KvMachine> = KvNode<Machine
  */
 export async function openMember<Machine extends AnyStateMachine = KvMachine>(
   options: Partial<MemberOptions>,
-  parts: NodeParts = {},
+  deps: NodeParts = {},
 ): Promise<Member<Machine>> {
   try {
-    return await startMember(options, parts);
+    return await startMember(options, deps);
   } catch (error) {
     // An ephemeral node that was removed while it was down starts again as a new member.
     if (error instanceof SmaltiError && error.code === 'REMOVED' && options.ephemeral)
-      return startMember(options, parts);
+      return startMember(options, deps);
     throw error;
   }
 }
 
 async function startMember<Machine extends AnyStateMachine>(
   options: Partial<MemberOptions>,
-  parts: NodeParts,
+  deps: NodeParts,
 ): Promise<Member<Machine>> {
   const data: unknown = Reflect.get(Object(options), 'data');
   const settings = memberSettings(options, typeof data === 'string' ? await storedId(data) : undefined);
@@ -56,7 +56,7 @@ async function startMember<Machine extends AnyStateMachine>(
     },
   };
   const member = (await KvNode.start({ ...settings, keyComments: comments }, keys, logger, events, abort, {
-    ...parts,
+    ...deps,
     withoutMetrics: !(settings.listen || settings.resp || settings.http || meter),
   })) as Member<Machine>;
   try {

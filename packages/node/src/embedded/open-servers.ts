@@ -38,14 +38,14 @@ export interface OpenServers {
 export async function openServers(
   held: HeldGroup,
   given: LoggedServers,
-  parts: NodeParts,
+  deps: NodeParts,
 ): Promise<OpenServers> {
   const source = SettingsSource.ofOptions(given, (setting) => setting.server ?? setting === SETTINGS.logger);
   const settings = optionSettings(source, given);
   const logger = toLogger(given.logger);
   const service = new HeldService(held);
   try {
-    const servers = await NodeServers.open(service, settings, logger, parts.loadProtocols);
+    const servers = await NodeServers.open(service, settings, logger, deps.loadProtocols);
     const { resp: redis, http } = servers;
     service.servers = servers;
     service.addresses = { resp: redis ?? '', http: http ?? '' };

@@ -88,15 +88,15 @@ export class TypedCalls<Command = KvCommand, Query = KvQuery, Result = KvResult>
     return this.#ordered.query(query, consistency, options);
   }
 
-  /** Calls `look` at the log position at which {@link query} would answer, before later writes of this process are applied. */
+  /** Calls `evaluate` at the log position at which {@link query} would answer, before later writes of this process are applied. */
   read<Value>(
     this: TypedCalls,
-    look: () => Value,
+    evaluate: () => Value,
     consistency: Consistency,
     options: CallOptions = {},
   ): Promise<Answer<Value>> {
     return new Promise((resolve, reject) => {
-      const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: look() });
+      const onAnswer = (answer: Answer<KvResult>): void => resolve({ ...answer, result: evaluate() });
       if (this.#ordered.takesRead || this.#isLocal(consistency)) {
         this.#group.ask(
           READ_BARRIER,

@@ -25,13 +25,13 @@ export function paceCollector(
 ): void {
   if (options.some((option) => OPTION.test(option))) return;
   let allowed = NONE;
-  const look = (): void => {
+  const adjust = (): void => {
     const percent = heap.lasting <= Math.min(SMALL_BYTES, heap.limit * SMALL_SHARE) ? GROWTH_PERCENT : NONE;
     if (percent !== allowed) allowGrowth(percent);
     allowed = percent;
   };
-  look();
-  heap.collected(look);
+  adjust();
+  heap.collected(adjust);
 }
 
 function configureV8(percent: number): void {

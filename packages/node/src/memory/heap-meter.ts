@@ -77,7 +77,7 @@ export class HeapMeter {
   }
 
   /** Call this periodically: it caps the estimate at the heap that is actually in use. */
-  look(): void {
+  capEstimate(): void {
     const { used } = this.#heap;
     if (used < this.needed) this.#is(used);
   }

@@ -17,10 +17,10 @@ export interface Heap {
   /** Bytes that the heap and the buffers and strings outside it occupy. This falls when garbage is collected. */
   readonly allocated: number;
   /**
-   * Calls `look` after each full collection.
+   * Calls `listener` after each full collection.
    * @returns a function that unsubscribes.
    */
-  collected(look: () => void): () => void;
+  collected(listener: () => void): () => void;
   /** Prompts V8 to run a full collection soon, in the background. An idle process may otherwise go minutes without one. */
   collect(): void;
 }
@@ -60,10 +60,10 @@ export const processHeap: Heap = {
     const { used_heap_size: heap, external_memory: outside } = getHeapStatistics();
     return heap + outside;
   },
-  collected: (look) => {
+  collected: (listener) => {
     const observer = new PerformanceObserver((list) => {
       const entries = list.getEntries() as { readonly detail?: { readonly kind?: number } }[];
-      if (entries.some(({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) look();
+      if (entries.some(({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) listener();
     });
     observer.observe({ entryTypes: ['gc'] });
     return () => observer.disconnect();

@@ -203,7 +203,7 @@ export class NodeMemory implements KvMemory {
       // A voter that has not reported for a whole interval had no change to report.
       this.#reportedState = Math.max(this.#reportedState, this.#stateAtLastTick);
       this.#stateAtLastTick = this.#deps.state.memory;
-      this.#heapMeter.look();
+      this.#heapMeter.capEstimate();
       this.#report();
       this.#noteGrowth();
       this.#collectIfFull();

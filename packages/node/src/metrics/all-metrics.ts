@@ -43,15 +43,24 @@ function ofStatus(
   return gaugeOfGroup(name, unit, help, ({ status }) => (status === null ? null : read(status)), labels);
 }
 
-/** Declares a histogram of the durations that the node's components report to their meter under the name `told`. */
+/** Declares a histogram of the durations that the node's components report to their meter under the name `recordedAs`. */
 function histogram(
   name: string,
   help: string,
-  told: string,
+  recordedAs: string,
   bounds: readonly number[],
-): HistogramMetric & { readonly told: string } {
-  const read: HistogramMetric['read'] = (from) => from.told.distribution(told);
-  return { kind: 'histogram', name: `smalti.${name}`, unit: 's', help, bounds, isOfGroup: false, read, told };
+): HistogramMetric & { readonly recordedAs: string } {
+  const read: HistogramMetric['read'] = (from) => from.told.distribution(recordedAs);
+  return {
+    kind: 'histogram',
+    name: `smalti.${name}`,
+    unit: 's',
+    help,
+    bounds,
+    isOfGroup: false,
+    read,
+    recordedAs,
+  };
 }
 
 const MEMBER = { member: 'the id of the member' };
@@ -92,7 +101,7 @@ const HISTOGRAMS = [
 
 /** The bucket bounds of each recorded distribution, by the name that the node's components report it under. */
 export const keptDistributions: ReadonlyMap<string, readonly number[]> = new Map(
-  HISTOGRAMS.map(({ told, bounds }) => [told, bounds]),
+  HISTOGRAMS.map(({ recordedAs, bounds }) => [recordedAs, bounds]),
 );
 
 const [commandDuration, readDuration, syncDuration, checkpointDuration] = HISTOGRAMS;

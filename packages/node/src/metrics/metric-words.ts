@@ -17,7 +17,7 @@ export function metricWords(): Readonly<Record<string, readonly MetricWords[]>> 
 }
 
 function wordsOf(metric: Metric): MetricWords {
-  const labels = Object.entries(metric.labels ?? {}).map(([label, says]) => `\`${label}\`: ${says}.`);
+  const labels = Object.entries(metric.labels ?? {}).map(([label, meaning]) => `\`${label}\`: ${meaning}.`);
   const buckets = metric.kind === 'histogram' ? [`Buckets: ${metric.bounds.join(', ')}.`] : [];
   return {
     name: prometheusName(metric),

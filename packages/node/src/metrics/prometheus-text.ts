@@ -19,7 +19,7 @@ export async function prometheusText(node: string, measured: readonly Measured[]
   registry.setDefaultLabels({ node });
   for (const each of measured) {
     const values = valuesOf(each);
-    if (values.length > 0) registry.registerMetric(told(each, values));
+    if (values.length > 0) registry.registerMetric(toPrometheusMetric(each, values));
   }
   ofProcess ??= processRegistry();
   return `${await registry.metrics()}\n${await (await ofProcess).metrics()}`;
@@ -33,7 +33,7 @@ async function processRegistry(): Promise<Registry> {
 }
 
 /** Wraps aggregated values in the minimal object that a registry needs. The library's own metrics take only single observations. */
-function told({ metric }: Measured, values: readonly Value[]): PrometheusMetric {
+function toPrometheusMetric({ metric }: Measured, values: readonly Value[]): PrometheusMetric {
   const { kind: type, help } = metric;
   const name = prometheusName(metric);
   return { name, get: async () => ({ name, help, type, values }) } as unknown as PrometheusMetric;

@@ -19,18 +19,18 @@ export class Recorder implements Meter {
   readonly #counts = new Map<string, Map<string, Counted>>();
   readonly #gauges = new Map<string, number>();
   readonly #distributions = new Map<string, Distribution>();
-  readonly #heard: ((name: string, value: number, times: number) => void) | null;
+  readonly #onObserve: ((name: string, value: number, times: number) => void) | null;
 
   /**
    * @param bounds the bucket bounds of each recorded distribution, in seconds, by its reported name.
-   * @param heard is also called with each observation.
+   * @param onObserve is also called with each observation.
    */
   constructor(
     bounds: ReadonlyMap<string, readonly number[]>,
-    heard: ((name: string, value: number, times: number) => void) | null = null,
+    onObserve: ((name: string, value: number, times: number) => void) | null = null,
   ) {
     for (const [name, each] of bounds) this.#distributions.set(name, new Distribution(each));
-    this.#heard = heard;
+    this.#onObserve = onObserve;
   }
 
   count(name: string, by = 1, labels: Labels = NONE): void {
@@ -52,7 +52,7 @@ export class Recorder implements Meter {
 
   observeMany(name: string, value: number, times: number): void {
     this.#distributions.get(name)?.add(value / 1_000, times);
-    this.#heard?.(name, value, times);
+    this.#onObserve?.(name, value, times);
   }
 
   /** Returns the counts under a name, one for each label set. */

@@ -127,7 +127,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   /** Resolves when the group has removed this node, which then serves nothing and can be closed. */
   removed: Promise<SmaltiError> = new Promise(() => {});
   readonly plugins: NodePlugins;
-  readonly #parts: NodeParts;
+  readonly #deps: NodeParts;
   #online: OnlineTracker | null = null;
   #servers: NodeServers | null = null;
   #transport: NodeTransport | null = null;
@@ -143,15 +143,15 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   /** The callers that wait for the log to open. */
   readonly #early = new Set<() => void>();
 
-  protected constructor(settings: MemberSettings, parts: NodeParts) {
+  protected constructor(settings: MemberSettings, deps: NodeParts) {
     const { id, listen, resp, http, timing, plugins } = settings;
     this.machine = createMachine(settings) as Machine;
     this.electionMinMs = timing.electionMinMs;
     this.notifyKeyspaceEvents = settings.notifyKeyspaceEvents;
     this.sentinelNames = settings.sentinelNames;
-    this.#parts = parts;
-    this.ports = parts.ports ?? { clock: nodeClock, random: nodeRandom };
-    this.plugins = new NodePlugins(parts.plugins, plugins);
+    this.#deps = deps;
+    this.ports = deps.ports ?? { clock: nodeClock, random: nodeRandom };
+    this.plugins = new NodePlugins(deps.plugins, plugins);
     this.node = { id, version: VERSION, listen, resp: resp ?? '', http: http ?? '' };
   }
 
@@ -201,10 +201,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    parts: NodeParts = {},
+    deps: NodeParts = {},
   ): Promise<KvNode<Machine>> {
-    const node = new KvNode<Machine>(settings, parts);
-    if (!parts.withoutMetrics)
+    const node = new KvNode<Machine>(settings, deps);
+    if (!deps.withoutMetrics)
       node.metrics = new (await import('../metrics/index.ts')).NodeMetrics(node as NodeService as KvService);
     events.starting?.(node);
     try {
@@ -340,7 +340,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     const { scheduler } = this;
     const { backgroundPercent } = settings.checkpoints;
     if (backgroundPercent !== undefined) scheduler.pacer.setMinShare(backgroundPercent / 100);
-    const { ports } = this.#parts;
+    const { ports } = this.#deps;
     const platform = {
       ...nodePlatform({ logger, meter: this.metrics.meter }),
       scheduler,
@@ -374,10 +374,10 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     this.#closers.push(async () => await saving?.saver.close());
     this.#closers.push(() => node.close());
     this.failed = node.failed;
-    const heap = this.#parts.ports === undefined ? processHeap : this.#parts.heap;
+    const heap = this.#deps.ports === undefined ? processHeap : this.#deps.heap;
     if (heap !== undefined) this.memory = this.#watchMemory(settings, platform, heap);
-    if (settings.data !== '' && !this.#parts.withoutMetrics) this.#watchDisk(settings.data, platform);
-    const loadEngine = () => loadScriptEngine(this.#parts.loadProtocols, logger);
+    if (settings.data !== '' && !this.#deps.withoutMetrics) this.#watchDisk(settings.data, platform);
+    const loadEngine = () => loadScriptEngine(this.#deps.loadProtocols, logger);
     const preparer = isKeyspace(this.machine)
       ? new ScriptPreparer({
           machine: this.machine,
@@ -396,7 +396,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     try {
       const claim = settings.data === '' ? {} : await room(() => this.#claimDirectory(settings, platform));
       const named = { ...settings, cluster, group: groupId };
-      const warning = await this.#lookForBackups(settings, platform);
+      const warning = await this.#bootstrapWarningOption(settings, platform);
       const group = await room(() =>
         node.join({
           ...joinOptions(named, keys, this.machine, saving, ordered, this.plugins, this.archive?.parts),
@@ -448,7 +448,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
     stores: DirectoryStores,
   ): Promise<OpenNode> {
     if (settings.data === '')
-      return openMemoryNode(settings, transport, platform, this.plugins, this.#parts.memoryStores);
+      return openMemoryNode(settings, transport, platform, this.plugins, this.#deps.memoryStores);
     await room(() => makeDirectory(settings.data, settingName(settings, 'data')));
     const progress = (done: number, all: number) => events.reading?.(done, all);
     return await openNode(settings, keys, transport, platform, room, progress, stores);
@@ -481,13 +481,13 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
   }
 
   /** Returns the join option with which this node warns of a new cluster beside an archive with data. */
-  async #lookForBackups(
+  async #bootstrapWarningOption(
     settings: AllSettings,
     platform: Platform,
   ): Promise<Pick<AnyJoinOptions, 'bootstrapWarning'>> {
     const source = settings.archive ?? this.plugins.given.archive;
     // `smalti restore` cannot fill stores that the program supplies.
-    if (source === undefined || this.#parts.memoryStores !== undefined) return {};
+    if (source === undefined || this.#deps.memoryStores !== undefined) return {};
     const { EarlierBackups } = await import('./earlier-backups.ts');
     const backups = await EarlierBackups.open(
       settings,
@@ -502,7 +502,7 @@ export class KvNode<Machine extends AnyStateMachine = KvMachine> implements Node
 
   /** The servers close after the node, so that waiting clients still receive the outcome of their commands. */
   async #serve(settings: MemberSettings, logger: Logger): Promise<NodeServers> {
-    const servers = await NodeServers.open(this, settings, logger, this.#parts.loadProtocols);
+    const servers = await NodeServers.open(this, settings, logger, this.#deps.loadProtocols);
     this.#closers.push(() => servers.close());
     this.#servers = servers;
     this.node = { ...this.node, resp: servers.resp ?? '', http: servers.http ?? '' };

@@ -3,7 +3,7 @@ import type { Logger } from '@smalti/core';
 import { UsageError } from '../settings/index.ts';
 
 /** How often the files are polled. */
-const LOOK_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 const MAX_BYTES = 1024 * 1024;
 
 /** A file, and the flag that names it. */
@@ -28,7 +28,7 @@ export class LiveFiles {
   readonly #logger: Logger;
   readonly #watched: Watched[] = [];
   #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
 
   constructor(logger: Logger) {
     this.#logger = logger;
@@ -46,7 +46,7 @@ export class LiveFiles {
     if (!(await areFiles(files))) return;
     this.#watched.push({ files, take, known, seen: known, isMissing: false });
     // Poll instead of watching: mounted files, as in Kubernetes, change behind a symbolic link.
-    this.#timer ??= setInterval(() => void this.look(false), LOOK_MS).unref();
+    this.#timer ??= setInterval(() => void this.poll(false), POLL_INTERVAL_MS).unref();
   }
 
   get isEmpty(): boolean {
@@ -57,20 +57,20 @@ export class LiveFiles {
    * Checks the files for changes. Never rejects.
    * @param isWhole true if the files are known to be completely written, so that changes are loaded at once.
    */
-  async look(isWhole: boolean): Promise<void> {
+  async poll(isWhole: boolean): Promise<void> {
     // Do not pile up reads on a disk that hangs.
-    if (this.#looking !== null && !isWhole) return;
-    await this.#looking;
-    this.#looking = this.#lookAtAll(isWhole);
-    await this.#looking;
-    this.#looking = null;
+    if (this.#polling !== null && !isWhole) return;
+    await this.#polling;
+    this.#polling = this.#pollAll(isWhole);
+    await this.#polling;
+    this.#polling = null;
   }
 
   close(): void {
     if (this.#timer !== null) clearInterval(this.#timer);
   }
 
-  async #lookAtAll(isWhole: boolean): Promise<void> {
+  async #pollAll(isWhole: boolean): Promise<void> {
     for (const each of this.#watched) {
       try {
         const found = await readAll(each.files);

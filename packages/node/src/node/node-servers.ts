@@ -82,7 +82,7 @@ export class NodeServers {
 
   /** Reloads the servers' reloadable files now. This also happens automatically, a few seconds after they change. Never rejects. */
   async readFilesAgain(): Promise<void> {
-    await this.#files.look(true);
+    await this.#files.poll(true);
   }
 
   /** Stops accepting clients, and serves the connected ones until they are disconnected, for at most `mostMs`. */

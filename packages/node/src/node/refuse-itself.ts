@@ -10,8 +10,11 @@ import { contentOf } from './locked-directory.ts';
  */
 export async function refuseItself(settings: MemberSettings, logger: Logger): Promise<void> {
   const { id, join, listen, advertise, peers, data } = settings;
-  const told = [advertise, peers[id]];
-  if (join.length === 0 || !join.every((place) => told.includes(place) || isOwnAddress(place, listen)))
+  const ownAddresses = [advertise, peers[id]];
+  if (
+    join.length === 0 ||
+    !join.every((place) => ownAddresses.includes(place) || isOwnAddress(place, listen))
+  )
     return;
   const rule = "is this node's own address: give the address of another member";
   const name = settingName(settings, 'join');

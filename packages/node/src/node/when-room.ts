@@ -1,7 +1,7 @@
 import { type Clock, type Logger, onAbort, SmaltiError } from '@smalti/core';
 
 /** How often work is retried on a full disk. */
-const AGAIN_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 
 /** Runs work that needs disk space, waiting until there is some. */
 export type InRoom = <T>(work: () => Promise<T>) => Promise<T>;
@@ -35,7 +35,7 @@ export async function whenRoom<T>(
 /** Waits for the next retry, or until the signal aborts. */
 function pause(clock: Pick<Clock, 'setTimer'>, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve) => {
-    const timer = clock.setTimer(AGAIN_MS, () => {
+    const timer = clock.setTimer(RETRY_DELAY_MS, () => {
       unsubscribe();
       resolve();
     });

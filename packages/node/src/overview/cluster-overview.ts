@@ -21,7 +21,7 @@ import { PING, RoundTrips } from './round-trips.ts';
 import { type ClusterView, type MemberView, type NodeReport, REPORT } from './view.ts';
 
 /** How long a view is cached. All viewers share it. */
-const EVERY_MS = 950;
+const VIEW_CACHE_MS = 950;
 /** How long peers may take to answer, so that a paused peer cannot delay the view. */
 const TIMEOUT_MS = 300;
 const QUESTION = Buffer.from(REPORT);
@@ -70,7 +70,7 @@ export class ClusterOverview implements KvOverview {
 
   /** Records a group event. */
   heard(event: GroupEvent): void {
-    this.#served?.events.heard(event);
+    this.#served?.events.onGroupEvent(event);
   }
 
   /** Records an admin operation that this node received. */
@@ -81,7 +81,7 @@ export class ClusterOverview implements KvOverview {
   look(): Promise<string> | null {
     if (this.#served === null) return null;
     const now = this.#now();
-    if (this.#view === null || now - this.#view.at >= EVERY_MS) {
+    if (this.#view === null || now - this.#view.at >= VIEW_CACHE_MS) {
       this.#view = { text: this.#make(this.#served).then((view) => JSON.stringify(view)), at: now };
     }
     return this.#view.text;
@@ -91,9 +91,9 @@ export class ClusterOverview implements KvOverview {
   #report(): NodeReport | null {
     const now = this.#now();
     if (this.#served === null) return null;
-    if (this.#own === null || now - this.#own.at >= EVERY_MS / 2) {
+    if (this.#own === null || now - this.#own.at >= VIEW_CACHE_MS / 2) {
       const { group, events, roundTrips } = this.#served;
-      const report = nodeReport(this.#service, group.status(), events, roundTrips.look());
+      const report = nodeReport(this.#service, group.status(), events, roundTrips.latest());
       this.#own = { report, at: now };
     }
     return this.#own.report;

@@ -39,7 +39,7 @@ export function nodeReport(
     catchUp: events.catchUp(sync?.session?.progress ?? null),
     checkpoints: status.checkpoints === null ? null : checkpointReport(status.checkpoints),
     archive: archiveReport(service),
-    events: events.told,
+    events: events.reports,
     plugins: service.plugins?.status ?? [],
   };
 }

@@ -27,7 +27,7 @@ export class RecentEvents {
   readonly #self: string;
   readonly #sources: () => Sources;
   readonly #now: () => number;
-  readonly #told: EventReport[] = [];
+  readonly #reports: EventReport[] = [];
   /** The peers that have disconnected and not reconnected. */
   readonly #lost = new Set<string>();
   #leader: { readonly id: string | null; readonly since: number } | null = null;
@@ -41,7 +41,7 @@ export class RecentEvents {
     this.#now = now;
   }
 
-  heard(event: GroupEvent): void {
+  onGroupEvent(event: GroupEvent): void {
     if (event.type === 'leader') this.#leader = { id: event.leader, since: this.#now() };
     if (event.type === 'disk') this.#isDiskFull = event.full;
     if (event.type === 'catch-up') this.#caughtUp(event);
@@ -49,19 +49,20 @@ export class RecentEvents {
     if (event.type === 'online' && event.online) this.#excuseTransfer(event.time);
     // The first connection to a peer at startup is not worth reporting.
     if (event.type === 'bonded' && !this.#lost.delete(event.peer)) return;
-    const told = inWords(event, this.#self);
-    if (told !== null) this.record(told);
+    const report = inWords(event, this.#self);
+    if (report !== null) this.record(report);
   }
 
-  record(told: EventReport): void {
-    const text = told.text.length > MAX_CHARACTERS ? `${told.text.slice(0, MAX_CHARACTERS)}…` : told.text;
-    this.#told.push({ ...told, text });
-    if (this.#told.length > MAX_EVENTS) this.#told.shift();
+  record(report: EventReport): void {
+    const text =
+      report.text.length > MAX_CHARACTERS ? `${report.text.slice(0, MAX_CHARACTERS)}…` : report.text;
+    this.#reports.push({ ...report, text });
+    if (this.#reports.length > MAX_EVENTS) this.#reports.shift();
   }
 
   /** The events, oldest first. */
-  get told(): readonly EventReport[] {
-    return this.#told;
+  get reports(): readonly EventReport[] {
+    return this.#reports;
   }
 
   /** Returns how long this node has known `leader` as the leader; null if `leader` is not the current leader. */
@@ -80,15 +81,15 @@ export class RecentEvents {
     if (session === null) return null;
     const { report, since, until } = session;
     if (until !== null && this.#now() - until > SHOWN_MS) return null;
-    const now = until === null && progress !== null ? said(progress) : {};
+    const now = until === null && progress !== null ? progressReport(progress) : {};
     return { ...report, ...now, tookMs: Math.round((until ?? this.#now()) - since) };
   }
 
   #excuseTransfer(onlineAt: number): void {
     const keys = [`lost ${this.#self}`, `offline ${this.#self}`];
-    for (const [at, told] of this.#told.entries()) {
-      if (keys.includes(told.key) && onlineAt - told.time <= MAX_TRANSFER_MS)
-        this.#told[at] = { ...told, tone: 'plain' };
+    for (const [at, report] of this.#reports.entries()) {
+      if (keys.includes(report.key) && onlineAt - report.time <= MAX_TRANSFER_MS)
+        this.#reports[at] = { ...report, tone: 'plain' };
     }
   }
 
@@ -102,7 +103,7 @@ export class RecentEvents {
     if (session === null) return;
     const { report, before } = session;
     if (event.stage === 'progress') {
-      this.#session = { ...session, report: { ...report, ...said(event.progress) } };
+      this.#session = { ...session, report: { ...report, ...progressReport(event.progress) } };
       return;
     }
     // Progress is reported once a second, so the final figures are only in the totals.
@@ -124,7 +125,7 @@ function begun(strategy: string): CatchUpReport {
   return { strategy, phase: 'beginning', ...nothing, tookMs: 0, outcome: null };
 }
 
-function said(progress: SyncProgress): Omit<CatchUpReport, 'strategy' | 'tookMs' | 'outcome'> {
+function progressReport(progress: SyncProgress): Omit<CatchUpReport, 'strategy' | 'tookMs' | 'outcome'> {
   const { phase, bytesDone, bytesTotal, partsReused, peers, sources, remainingMs: leftMs } = progress;
   return { phase, bytesDone, bytesTotal, partsReused, peers, sources: Object.fromEntries(sources), leftMs };
 }

@@ -4,7 +4,7 @@ import type { AnyGroup } from '../service/index.ts';
 /** The request with which a node measures its round-trip time to a peer. */
 export const PING = 'smalti ping';
 
-const EVERY_MS = 900;
+const MEASURE_INTERVAL_MS = 900;
 const TIMEOUT_MS = 1_000;
 const QUESTION = Buffer.from(PING);
 
@@ -21,8 +21,8 @@ export class RoundTrips {
   }
 
   /** Returns the last measurements in milliseconds by node, and starts a new round if one is due. */
-  look(): Readonly<Record<string, number>> {
-    if (this.#now() - this.#measuredAt >= EVERY_MS) void this.measure();
+  latest(): Readonly<Record<string, number>> {
+    if (this.#now() - this.#measuredAt >= MEASURE_INTERVAL_MS) void this.measure();
     return this.#found;
   }
 

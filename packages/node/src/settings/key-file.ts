@@ -61,8 +61,8 @@ export function readKeyFile(file: string): GroupKeys {
   if (new Set(texts).size < texts.length)
     throw new UsageError('--key-file', file, 'contains a duplicate key');
   const doubt = doubtOf(texts, encoding);
-  const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(bytesOf);
-  return { keys, comments: comments.map(bytesOf), exposed, doubt };
+  const keys = withUnescaped(texts).slice(0, MAX_KEYS).map(latin1Bytes);
+  return { keys, comments: comments.map(latin1Bytes), exposed, doubt };
 }
 
 /**
@@ -83,14 +83,14 @@ export function keysIn(key: string | Uint8Array): GroupKeys {
     /^[\t\r\n -~]*$/.test(comments.length === 0 ? text : secrets.join('')) &&
     secrets.length <= MAX_KEYS &&
     secrets.every((line) => line.length >= MIN_KEY_BYTES);
-  const lines = isKeyFile ? withUnescaped(secrets).map(bytesOf) : [];
+  const lines = isKeyFile ? withUnescaped(secrets).map(latin1Bytes) : [];
   // The unsplit value is also accepted as a key, because existing groups were bootstrapped with it.
   const keys = lines.some((line) => Buffer.compare(line, whole) === 0) ? lines : [...lines, whole];
   const doubt = isKeyFile ? commentAsKey(secrets) : null;
-  return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(bytesOf), exposed: false, doubt };
+  return { keys: keys.slice(0, MAX_KEYS), comments: comments.map(latin1Bytes), exposed: false, doubt };
 }
 
-function bytesOf(line: string): Uint8Array {
+function latin1Bytes(line: string): Uint8Array {
   return Buffer.from(line, 'latin1');
 }
 

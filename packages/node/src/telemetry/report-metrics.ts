@@ -11,13 +11,13 @@ export interface MetricsSource {
 }
 
 /**
- * Reports the measurements that `look` returns whenever the `Meter` is collected.
+ * Reports the measurements that `collectSources` returns whenever the `Meter` is collected.
  * @returns a function that stops reporting.
  */
 export function reportMetrics(
   meter: OpenTelemetryMeter,
   metrics: readonly Metric[],
-  look: () => readonly MetricsSource[],
+  collectSources: () => readonly MetricsSource[],
 ): () => void {
   const histograms = new Map<Metric, SampledHistogram>();
   const observables = new Map<Metric, object>();
@@ -31,10 +31,10 @@ export function reportMetrics(
       observables.set(metric, meter.createObservableCounter(name, options));
     else observables.set(metric, meter.createObservableGauge(name, options));
   }
-  const tell: Parameters<OpenTelemetryMeter['addBatchObservableCallback']>[0] = (result) => {
+  const observe: Parameters<OpenTelemetryMeter['addBatchObservableCallback']>[0] = (result) => {
     const report = (attributes: OpenTelemetryAttributes, measured: readonly Measured[]): void => {
       for (const { metric, samples, distribution } of measured) {
-        if (distribution !== null) histograms.get(metric)?.tell(distribution, attributes);
+        if (distribution !== null) histograms.get(metric)?.record(distribution, attributes);
         const instrument = observables.get(metric);
         if (instrument === undefined) continue;
         for (const { value, labels } of samples) {
@@ -42,7 +42,7 @@ export function reportMetrics(
         }
       }
     };
-    const sources = look();
+    const sources = collectSources();
     // A program's own `Meter` may not await the callback, so only the late measurements depend on that.
     for (const { attributes, measured } of sources) report(attributes, measured);
     return Promise.all(
@@ -50,6 +50,6 @@ export function reportMetrics(
     );
   };
   const asked = [...observables.values()];
-  meter.addBatchObservableCallback(tell, asked);
-  return () => meter.removeBatchObservableCallback(tell, asked);
+  meter.addBatchObservableCallback(observe, asked);
+  return () => meter.removeBatchObservableCallback(observe, asked);
 }

@@ -20,7 +20,7 @@ export class SampledHistogram {
     this.#histogram = histogram;
   }
 
-  tell({ counts, sums }: Distribution, attributes: OpenTelemetryAttributes): void {
+  record({ counts, sums }: Distribution, attributes: OpenTelemetryAttributes): void {
     const fresh = counts.map((count, at) => count - (this.#counts[at] ?? 0));
     const all = fresh.reduce((sum, count) => sum + count, 0);
     const share = Math.min(1, MAX_OBSERVATIONS / all);

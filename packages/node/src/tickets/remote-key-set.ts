@@ -57,7 +57,7 @@ export class RemoteKeySet {
       if (await verify((named.length > 0 ? named : unnamed).slice(0, MAX_KEYS))) return true;
       if (isConfirmed) return false;
       if (fetchedAt !== this.#fetchedAt) continue;
-      const lookup = this.#lookFor(id);
+      const lookup = this.#awaitKeys(id);
       // A provider may replace a key under the same id. That is rare, so a wrong signature is final if no newer keys can be fetched.
       isConfirmed = await (named.length > 0 ? lookup.catch(() => true) : lookup);
     }
@@ -73,7 +73,7 @@ export class RemoteKeySet {
    * Waits for newer keys. Returns false if they come from a request that was sent for another reason, which may precede the key `id`.
    * @throws KeysUnavailable
    */
-  async #lookFor(id: unknown): Promise<boolean> {
+  async #awaitKeys(id: unknown): Promise<boolean> {
     const now = this.#deps.clock.now();
     if (this.#demand !== null && now - this.#demand.at >= COOLDOWN_MS) this.#demand = null;
     if (this.#request === null) this.#demand ??= { id, at: now, done: this.#refresh() };

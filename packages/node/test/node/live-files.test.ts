@@ -37,14 +37,14 @@ function take([bytes]: readonly Buffer[]): void {
 describe('a file that changes', () => {
   it('is reloaded once, after it has been stable for a while', async () => {
     await files.add([{ flag: '--file', file }], take);
-    await files.look(false);
+    await files.poll(false);
     writeFileSync(file, 'sec');
-    await files.look(false);
+    await files.poll(false);
     writeFileSync(file, 'second');
-    await files.look(false);
+    await files.poll(false);
     expect(taken).toEqual(['first']);
-    await files.look(false);
-    await files.look(false);
+    await files.poll(false);
+    await files.poll(false);
     expect(taken).toEqual(['first', 'second']);
     expect(output).toEqual([`reloaded the changed files {"files":["${file}"]}`]);
   });
@@ -52,7 +52,7 @@ describe('a file that changes', () => {
   it('is reloaded immediately on request', async () => {
     await files.add([{ flag: '--file', file }], take);
     writeFileSync(file, 'second');
-    await files.look(true);
+    await files.poll(true);
     expect(taken).toEqual(['first', 'second']);
   });
 
@@ -68,21 +68,21 @@ describe('a file that changes', () => {
     await files.add([{ flag: '--file', file: link }], take);
     symlinkSync('2', join(directory, '..new'));
     renameSync(join(directory, '..new'), join(directory, '..data'));
-    await files.look(true);
+    await files.poll(true);
     writeFileSync(`${file}.new`, '3');
     renameSync(`${file}.new`, link);
-    await files.look(true);
+    await files.poll(true);
     expect(taken).toEqual(['1', '2', '3']);
   });
 
   it('changes nothing while it is invalid or missing, which is logged once', async () => {
     await files.add([{ flag: '--file', file }], take);
     writeFileSync(file, 'wrong');
-    for (let i = 0; i < 3; i++) await files.look(true);
+    for (let i = 0; i < 3; i++) await files.poll(true);
     rmSync(file);
-    for (let i = 0; i < 3; i++) await files.look(true);
+    for (let i = 0; i < 3; i++) await files.poll(true);
     writeFileSync(file, 'third');
-    await files.look(true);
+    await files.poll(true);
     expect(taken).toEqual(['first', 'third']);
     expect(output).toEqual([
       expect.stringMatching(/^the changed files are invalid; keeping the previous contents.*wrong is wrong/),

@@ -9,7 +9,7 @@ let now: number;
 let sources: Record<string, number>;
 let events: RecentEvents;
 
-const happens = (news: GroupNews) => events.heard({ ...news, time: now });
+const happens = (news: GroupNews) => events.onGroupEvent({ ...news, time: now });
 
 beforeEach(() => {
   now = 1_000;
@@ -28,7 +28,7 @@ describe('recent events', () => {
     happens({ type: 'online', online: false });
     happens({ type: 'disk', full: true });
     happens({ type: 'checkpoint', stage: 'agreed', marker: cursor(3, 12_345), root: 'ab' as never });
-    expect(events.told.map(({ tone, text }) => `${tone}: ${text}`)).toEqual([
+    expect(events.reports.map(({ tone, text }) => `${tone}: ${text}`)).toEqual([
       'good: n2 became leader in term 3',
       'bad: n1 is offline',
       'bad: the disk of n1 is full',
@@ -39,9 +39,9 @@ describe('recent events', () => {
   it('keep only the newest, and are truncated', () => {
     for (let at = 0; at < 100; at++)
       happens({ type: 'note', level: 'warn', text: `${at} ${'long '.repeat(100)}` });
-    expect(events.told).toHaveLength(40);
-    expect(events.told.at(-1)?.text).toMatch(/^n1: 99 long/);
-    expect(events.told.at(-1)?.text).toHaveLength(301);
+    expect(events.reports).toHaveLength(40);
+    expect(events.reports.at(-1)?.text).toMatch(/^n1: 99 long/);
+    expect(events.reports.at(-1)?.text).toHaveLength(301);
   });
 
   it('report that a node is back, but not its first connection', () => {
@@ -49,7 +49,7 @@ describe('recent events', () => {
     happens({ type: 'bonded', ...peer, address: '' });
     happens({ type: 'unbonded', ...peer, code: 'LINK_LOST', reason: 'gone' });
     happens({ type: 'bonded', ...peer, address: '' });
-    expect(events.told.map(({ text }) => text)).toEqual(['n2 is unreachable', 'n2 is reachable']);
+    expect(events.reports.map(({ text }) => text)).toEqual(['n2 is unreachable', 'n2 is reachable']);
   });
 
   it('show how long the leader has led', () => {
@@ -133,8 +133,8 @@ it('samples command latencies only while they are being read', () => {
 it('shows a clean shutdown and a leadership transfer as plain events, and an outage as a bad one', () => {
   const events = new RecentEvents('n1', () => ({}));
   const stopped = { type: 'unbonded', peer: 'n2', code: 'DEPARTED', time: 0 };
-  events.heard(stopped as GroupEvent);
+  events.onGroupEvent(stopped as GroupEvent);
   for (const [at, time] of [0, 20, 10_000, 12_000].entries())
-    events.heard({ type: 'online', online: at % 2 === 1, time });
-  expect(events.told.map(({ tone }) => tone)).toEqual(['plain', 'plain', 'good', 'bad', 'good']);
+    events.onGroupEvent({ type: 'online', online: at % 2 === 1, time });
+  expect(events.reports.map(({ tone }) => tone)).toEqual(['plain', 'plain', 'good', 'bad', 'good']);
 });
