@@ -25,7 +25,7 @@ export function adaptLogger(logger: FieldsFirstLogger): Logger {
 const INSPECTION = Object.freeze({ breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 4 });
 
 function onStderr(common: LogFields): Logger {
-  const say = (level: string, message: string, fields?: LogFields): void => {
+  const write = (level: string, message: string, fields?: LogFields): void => {
     const all = { ...common, ...fields };
     const more = Object.keys(all).length === 0 ? '' : ` ${inspect(all, INSPECTION)}`;
     process.stderr.write(`smalti ${level}: ${message}${more}\n`);
@@ -33,8 +33,8 @@ function onStderr(common: LogFields): Logger {
   return {
     debug: () => {},
     info: () => {},
-    warn: (message, fields) => say('warning', message, fields),
-    error: (message, fields) => say('error', message, fields),
+    warn: (message, fields) => write('warning', message, fields),
+    error: (message, fields) => write('error', message, fields),
     with: (fields) => onStderr({ ...common, ...fields }),
   };
 }

@@ -136,11 +136,11 @@ export class NodeFile implements DiskFile {
     };
   }
 
-  #write(offset: number, bytes: Uint8Array, told: (error: DiskError | null) => void): void {
+  #write(offset: number, bytes: Uint8Array, onWritten: (error: DiskError | null) => void): void {
     this.#changes += 1;
     const done = (error: DiskError | null): void => {
       this.#changes += 1;
-      told(error);
+      onWritten(error);
     };
     const write = (at: number): void => {
       untilGranted<number>(

@@ -149,7 +149,7 @@ class UntouchedFile implements DiskFile {
   readAt(offset: number, length: number, done: DiskCallback<Uint8Array>): void {
     const { shown, length: end, patches } = this.#content;
     const bytes = new Uint8Array(Math.max(0, Math.min(length, end - offset)));
-    const tell = (below: Uint8Array): void => {
+    const applyPatches = (below: Uint8Array): void => {
       bytes.set(below);
       for (const patch of patches) {
         const from = Math.max(offset, patch.at);
@@ -159,11 +159,11 @@ class UntouchedFile implements DiskFile {
       done(null, bytes);
     };
     const through = Math.min(bytes.length, shown - offset);
-    if (this.#file === null || through <= 0) later(() => tell(new Uint8Array(0)));
+    if (this.#file === null || through <= 0) later(() => applyPatches(new Uint8Array(0)));
     else
       this.#file.readAt(offset, through, (error, below) => {
         this.#wasRead(through);
-        if (error === null) tell(below);
+        if (error === null) applyPatches(below);
         else done(error, below);
       });
   }
