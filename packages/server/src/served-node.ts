@@ -26,9 +26,9 @@ export class KvNode extends BaseNode {
     logger: Logger,
     events: NodeEvents<Machine>,
     signal?: AbortSignal,
-    parts: NodeParts = {},
+    deps: NodeParts = {},
   ): Promise<BaseNode<Machine>> {
-    return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...parts });
+    return BaseNode.start(settings, keys, logger, events, signal, { ...SERVED, ...deps });
   }
 
   /** `start` and `openMember` return instances of the base class. */

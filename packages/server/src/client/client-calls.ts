@@ -374,13 +374,13 @@ export class ClientCalls {
     const tenant = this.#tenant;
     const { isLimited } = tenant;
     // The time of a ticket holder's query must be measured, so the query runs in the callback, at the same log position.
-    const isLook = usesKeyspace(service) && (read.conditions || read.paged || isLimited);
+    const runsInCallback = usesKeyspace(service) && (read.conditions || read.paged || isLimited);
     // Many reads are answered in one event loop turn, so their time is reserved before they start.
     const reservedMs = !isLimited ? 0 : read.paged ? PAGED_READ_MS : this.#gateway.estimateMs(query);
     tenant.charge(reservedMs);
     this.#count('reads', 1);
     this.#handle.ask(
-      isLook ? READ_BARRIER : query,
+      runsInCallback ? READ_BARRIER : query,
       (error, answer) => {
         this.#count('reads', -1);
         tenant.charge(-reservedMs);
@@ -389,7 +389,7 @@ export class ClientCalls {
         // The read may have overtaken a write that the client will resend.
         if (this.#isStopped) return;
         if (answer === null) this.#fail(id, error);
-        else if (isLook) tenant.timed(() => this.#views.look(id, query as KvQuery, read));
+        else if (runsInCallback) tenant.timed(() => this.#views.answerQuery(id, query as KvQuery, read));
         else this.#answer(id, answer.result, answer.at, 'none');
       },
       { consistency },

@@ -241,7 +241,7 @@ export class ClientConnection implements Outbox {
     if (request.subscribe != null) request.subscribe = new Uint8Array(request.subscribe);
     if (request.follow != null) request.follow.subject = new Uint8Array(request.follow.subject);
     this.#deferred.add({ request, applied: this.#applied });
-    this.#inputBytes += bytesOf(request);
+    this.#inputBytes += requestBytes(request);
     if (this.#deferred.size > MAX_DEFERRED)
       throw overloaded(`more than ${MAX_DEFERRED} requests are waiting`);
   }
@@ -249,7 +249,7 @@ export class ClientConnection implements Outbox {
   /** @param applied the node's log position when the request arrived. */
   #serveDeferred(request: Request, applied: number): void {
     const { follow } = request;
-    this.#inputBytes -= bytesOf(request);
+    this.#inputBytes -= requestBytes(request);
     // A feed that starts "now" must include the client's later writes, which have not waited.
     if (follow != null && follow.index == null && applied < this.#applied)
       Object.assign(follow, { index: applied, ordinal: END_OF_ENTRY });
@@ -383,6 +383,6 @@ export class ClientConnection implements Outbox {
   }
 }
 
-function bytesOf({ holds, observe, subscribe, follow }: Request): number {
+function requestBytes({ holds, observe, subscribe, follow }: Request): number {
   return REQUEST_BYTES + ((holds ?? observe ?? subscribe ?? follow?.subject)?.length ?? 0);
 }

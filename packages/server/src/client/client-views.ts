@@ -119,7 +119,7 @@ export class ClientViews {
   }
 
   /** Answers a query together with its conditions, or with its first pages. */
-  look(id: number, query: KvQuery, { conditions, paged }: Read): void {
+  answerQuery(id: number, query: KvQuery, { conditions, paged }: Read): void {
     this.#guard(id, () => {
       const machine = this.#machine;
       const { index, term } = this.#context.group.status().applied;
@@ -333,7 +333,7 @@ export class ClientViews {
         const bytes = changeBytes(member, value);
         credit -= bytes;
         outbox.send(
-          { id, change: { index, ordinal, member: bytesOf(member), value: bytesOf(value) } },
+          { id, change: { index, ordinal, member: latin1Bytes(member), value: latin1Bytes(value) } },
           bytes,
         );
       }
@@ -404,7 +404,7 @@ function startOf({ index, ordinal }: Follow): FeedStart | null {
   return { index, ordinal: ordinal >= END_OF_ENTRY ? Number.POSITIVE_INFINITY : ordinal };
 }
 
-function bytesOf(text: string | null): Uint8Array | null {
+function latin1Bytes(text: string | null): Uint8Array | null {
   return text === null ? null : Buffer.from(text, 'latin1');
 }
 

@@ -10,7 +10,7 @@ import type { EntryView, KeyContent, KeyType } from '@smalti/node/view';
 import { MAX_NAME_BYTES, summaryOf } from './key-pages.ts';
 
 /** The number of entries per page. */
-const ENTRIES = 50;
+const ENTRIES_PER_PAGE = 50;
 /** The number of bytes shown of a string value. The next constant is the number shown of each value in a collection. */
 const STRING_BYTES = 64 * 1024;
 const VALUE_BYTES = 1_024;
@@ -54,8 +54,8 @@ function entriesOf(
 }
 
 function namedEntries(machine: KvMachine, key: string, type: 'hash' | 'set', after: string | null): Entries {
-  const names = valuesOf(machine, { op: 'members', key, type, after, count: ENTRIES + 1 });
-  const shown = withinBytes(names.slice(0, ENTRIES).map((name) => entry(name ?? '', null))).map(
+  const names = valuesOf(machine, { op: 'members', key, type, after, count: ENTRIES_PER_PAGE + 1 });
+  const shown = withinBytes(names.slice(0, ENTRIES_PER_PAGE).map((name) => entry(name ?? '', null))).map(
     ({ name }) => name,
   );
   const next = names.length > shown.length ? (shown.at(-1) ?? null) : null;
@@ -74,23 +74,30 @@ function streamEntries(machine: KvMachine, key: string, before: string | null): 
     from: 0n,
     to,
     backwards: true,
-    count: ENTRIES + 1,
+    count: ENTRIES_PER_PAGE + 1,
   });
-  const entries = tokens.slice(0, ENTRIES).map((token) => {
+  const entries = tokens.slice(0, ENTRIES_PER_PAGE).map((token) => {
     const { id, fields } = entryIn(token ?? '');
     return entry(id, fields.map((each, at) => (at === 0 ? '' : at % 2 === 1 ? '=' : ' ') + each).join(''));
   });
-  return { entries, next: tokens.length > ENTRIES ? (entries.at(-1)?.name ?? null) : null };
+  return { entries, next: tokens.length > ENTRIES_PER_PAGE ? (entries.at(-1)?.name ?? null) : null };
 }
 
 function elements(machine: KvMachine, key: string, from: number): EntryView[] {
-  const values = valuesOf(machine, { op: 'lrange', key, from, to: from + ENTRIES - 1 });
+  const values = valuesOf(machine, { op: 'lrange', key, from, to: from + ENTRIES_PER_PAGE - 1 });
   return values.map((value, at) => entry(String(from + at), value ?? ''));
 }
 
 function scores(machine: KvMachine, key: string, offset: number): EntryView[] {
   const range = { by: 'rank', from: 0, to: -1 } as const;
-  const pages = pagesOf(machine, { op: 'zrange', key, range, direction: 'up', offset, count: ENTRIES });
+  const pages = pagesOf(machine, {
+    op: 'zrange',
+    key,
+    range,
+    direction: 'up',
+    offset,
+    count: ENTRIES_PER_PAGE,
+  });
   const members = pages.flatMap((page) => (page.kind === 'scored' ? page.members : []));
   return withinBytes(
     members.flatMap((each) =>

@@ -2,9 +2,9 @@ import { isKeyType, type KvMachine, type KvQuery, type KvResult } from '@smalti/
 import type { KeyPage, KeySummary, KeyType } from '@smalti/node/view';
 
 /** The number of keys per page. */
-const KEYS = 50;
+const KEYS_PER_PAGE = 50;
 /** The maximum number of keys examined for one page, because examining them blocks the event loop. */
-const LOOKED = 2_000;
+const MAX_EXAMINED_KEYS = 2_000;
 /** The number of keys per scan query. */
 const AT_ONCE = 100;
 
@@ -23,28 +23,28 @@ export interface KeyQuestion {
 export function keyPage(machine: KvMachine, now: number, { prefix, after, type }: KeyQuestion): KeyPage {
   const keys: KeySummary[] = [];
   let last = after;
-  let looked = 0;
+  let examined = 0;
   let bytes = 0;
   const page = (next: string | null): KeyPage => ({
     keys,
     next,
     total: machine.keyCounts.find(({ db }) => db === 0)?.size ?? 0,
   });
-  const look = (key: string): void => {
+  const examine = (key: string): void => {
     const found = summaryOf(machine, now, key);
     if (found !== null && (type === null || found.type === type)) keys.push(found);
     last = key;
-    looked++;
+    examined++;
     bytes += key.length;
   };
-  if (after === null && prefix !== '') look(prefix);
-  while (looked < LOOKED) {
+  if (after === null && prefix !== '') examine(prefix);
+  while (examined < MAX_EXAMINED_KEYS) {
     const found = machine.query({ op: 'scan', after: last, count: AT_ONCE });
     if (found.kind !== 'page') return page(null);
     for (const key of found.keys) {
       if (!key.startsWith(prefix)) return page(null);
-      look(key);
-      if (keys.length === KEYS || bytes >= MAX_NAME_BYTES) return page(key);
+      examine(key);
+      if (keys.length === KEYS_PER_PAGE || bytes >= MAX_NAME_BYTES) return page(key);
     }
     if (found.next === null) return page(null);
     last = found.next;

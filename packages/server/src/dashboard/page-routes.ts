@@ -13,7 +13,7 @@ import { checkToken } from '../http/admin-token.ts';
 import { HttpError, noSuchPath, pageForBrowsers } from '../http/http-error.ts';
 import { checkWeakRead } from '../http/kv-routes.ts';
 import { etagOf, isNotModified } from '../http/preconditions.ts';
-import { bytesOf } from '../http/query.ts';
+import { binaryParameter } from '../http/query.ts';
 import { type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { keyContent } from './key-content.ts';
 import { keyPage } from './key-pages.ts';
@@ -87,8 +87,8 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
     await checkWeakRead(context, service);
     const type = context.req.query('type') ?? '';
     const question = {
-      prefix: bytesOf(context, 'prefix') ?? '',
-      after: bytesOf(context, 'after'),
+      prefix: binaryParameter(context, 'prefix') ?? '',
+      after: binaryParameter(context, 'after'),
       type: isKeyType(type) ? type : null,
     };
     return json(context, JSON.stringify(keyPage(service.machine, timeOf(service), question)));
@@ -97,8 +97,8 @@ function addKeyRoutes(app: Hono<HttpEnv>, service: KvService, access: Access, to
   app.get('/page/key', async (context) => {
     await checkWeakRead(context, service);
     // The key is a query parameter, because browsers resolve `..` in a path.
-    const key = bytesOf(context, 'key') ?? '';
-    const content = keyContent(service.machine, timeOf(service), key, bytesOf(context, 'from'));
+    const key = binaryParameter(context, 'key') ?? '';
+    const content = keyContent(service.machine, timeOf(service), key, binaryParameter(context, 'from'));
     if (content === null) throw new HttpError(404, 'KEY_NOT_FOUND', 'key not found');
     const { value, size } = content;
     const etag = value?.length === size ? await etagOf(value) : undefined;

@@ -17,10 +17,10 @@ interface Sought {
 }
 
 /** The maximum numbers of cached digests and of pending indices. */
-const REMEMBERED = 256;
+const MAX_CACHED_DIGESTS = 256;
 const MAX_SOUGHT = 256;
-/** Digests that are requested without an index use at most 1/`SHARE` of the time. */
-const SHARE = 10;
+/** Digests that are requested without an index use at most 1/`TIME_SHARE_DIVISOR` of the time. */
+const TIME_SHARE_DIVISOR = 10;
 
 /** A custom state machine's snapshot is hashed in batches of this many items, and in time slices of this length. */
 const BATCH_ITEMS = 64;
@@ -137,7 +137,7 @@ export class Digests {
         return await work();
       } finally {
         const ended = performance.now();
-        this.#restUntil = ended + (SHARE - 1) * (ended - began);
+        this.#restUntil = ended + (TIME_SHARE_DIVISOR - 1) * (ended - began);
       }
     });
     this.#work = result.catch(() => {});
@@ -148,7 +148,7 @@ export class Digests {
     this.#known.set(digest.index, digest);
     if (this.#newest === null || digest.index > this.#newest.index) this.#newest = digest;
     for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= REMEMBERED) break;
+      if (this.#known.size <= MAX_CACHED_DIGESTS) break;
       this.#known.delete(oldest);
     }
     return digest;

@@ -18,7 +18,7 @@ export function eventRoutes(service: NodeService): Hono<HttpEnv> {
     const asStream = (context.req.header('accept') ?? '').includes(SSE);
     context.header('content-type', asStream ? SSE : 'application/x-ndjson');
     context.header('cache-control', 'no-store');
-    return told(context, group, asStream);
+    return streamEvents(context, group, asStream);
   });
 
   app.all('/events', (context) => {
@@ -28,7 +28,7 @@ export function eventRoutes(service: NodeService): Hono<HttpEnv> {
   return app;
 }
 
-function told(context: Context<HttpEnv>, group: AnyGroup, asStream: boolean): Response {
+function streamEvents(context: Context<HttpEnv>, group: AnyGroup, asStream: boolean): Response {
   return stream(context, async (out) => {
     const gone = new AbortController();
     out.onAbort(() => gone.abort());

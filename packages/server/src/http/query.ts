@@ -29,7 +29,7 @@ export function timeoutOf(
 }
 
 /** Returns a binary query parameter as a latin1 string; null if it is absent. */
-export function bytesOf(context: Context<HttpEnv>, name: string): string | null {
+export function binaryParameter(context: Context<HttpEnv>, name: string): string | null {
   const query = context.env.incoming.url?.split('?')[1] ?? '';
   const found = query.split('&').find((each) => each.startsWith(`${name}=`));
   return found === undefined ? null : decodeKey(found.slice(name.length + 1));

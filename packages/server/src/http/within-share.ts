@@ -45,7 +45,7 @@ export function withinShare(
   };
 
   /** Returns the size of the value that the request sends or receives, as far as it is known. */
-  const bytesOf = (context: Context<HttpEnv>): number => {
+  const valueBytes = (context: Context<HttpEnv>): number => {
     if (context.req.method === 'PUT')
       return Math.min(Number(context.req.header('content-length') ?? maxValueBytes), maxValueBytes);
     const result =
@@ -71,7 +71,7 @@ export function withinShare(
     }
     if (context.req.method === 'PUT' && gateway.isShortOfMemory)
       throw gateway.errorOf({ refused: 'memory', isLimited: true });
-    const bytes = bytesOf(context);
+    const bytes = valueBytes(context);
     tenant.charge(HTTP_REQUEST_MS + transferMs(bytes));
     tenant.add('bodyBytes', bytes);
     outgoing.once('close', () => tenant.add('bodyBytes', -bytes));

@@ -26,7 +26,7 @@ export class ActiveClients {
     this.#stretch = stretch;
   }
 
-  heard(client: LastSent): void {
+  markActive(client: LastSent): void {
     if (client.stretch === this.#stretch) return;
     if (client.stretch === this.#stretch - 1) this.#before--;
     this.#now++;

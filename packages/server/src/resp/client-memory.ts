@@ -10,7 +10,7 @@ export interface MemoryHolder {
 }
 
 /** The minimum interval between warnings about closed connections, in milliseconds. */
-const SAY_EVERY_MS = 60_000;
+const WARNING_INTERVAL_MS = 60_000;
 
 /**
  * Limits the total memory of all connections: incomplete and unanswered requests, transactions, and unread replies. Each
@@ -24,7 +24,7 @@ export class ClientMemory {
   readonly #now: () => number;
   #sum = 0;
   #ended = 0;
-  #saidAt = Number.NEGATIVE_INFINITY;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   /** @param limit in bytes. */
   constructor(
@@ -53,13 +53,13 @@ export class ClientMemory {
     const { client, held } = largest;
     largest.destroy();
     this.#ended++;
-    this.#say(client, held);
+    this.#warn(client, held);
     return true;
   }
 
-  #say(client: string, held: number): void {
-    if (this.#now() - this.#saidAt < SAY_EVERY_MS) return;
-    this.#saidAt = this.#now();
+  #warn(client: string, held: number): void {
+    if (this.#now() - this.#warnedAt < WARNING_INTERVAL_MS) return;
+    this.#warnedAt = this.#now();
     this.#logger.warn(
       'closing client connections: their pending requests, transactions and unread replies together exceed maxClientBytes',
       { limit: this.#limit, client, held, ended: this.#ended },

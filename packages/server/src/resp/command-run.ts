@@ -6,14 +6,14 @@ import { type Answered, Steps } from './steps.ts';
 /** The maximum size of a batch. A larger command is sent alone, because an extra copy of it costs more than a separate log entry. */
 const MAX_BATCH_BYTES = 64 * 1024;
 /** The state machine version that added transactions. */
-const SINCE = 2;
+const TRANSACTIONS_SINCE = 2;
 /** The maximum encoding overhead of an argument and of a transaction step in the log. */
 const WORD_BYTES = 8;
 const STEP_BYTES = 16;
 const LIMITS_BYTES = 32;
 
 /** A client counts as non-pipelining once it has waited for its replies this many times in a row. */
-const WAITS = 16;
+const MIN_UNPIPELINED_WAITS = 16;
 
 /**
  * Batches the commands that one connection sent together into one log entry, so that every node pays most of the per-command overhead only
@@ -30,7 +30,7 @@ export class CommandRun {
   #isShared = false;
   readonly #lastShared: LastSent = { stretch: null };
   /** How many more times the client must wait for its replies before its batches are merged with those of other clients. */
-  #toWait = WAITS;
+  #toWait = MIN_UNPIPELINED_WAITS;
 
   constructor(
     server: Pick<ServerFacts, 'machineVersion' | 'maxCommandBytes' | 'connections' | 'writeBatcher'>,
@@ -60,15 +60,15 @@ export class CommandRun {
   end(isAll: boolean): void {
     this.#gathers = false;
     if (this.size === 0) return;
-    if (!isAll) this.#toWait = WAITS;
+    if (!isAll) this.#toWait = MIN_UNPIPELINED_WAITS;
     else if (this.#toWait > 0) this.#toWait--;
     else if (this.#share()) return;
     this.flush();
   }
 
   /** Records that data has arrived. If a batch shared with other clients is still in flight, the client is pipelining. */
-  heard(): void {
-    if (this.#isShared) this.#toWait = WAITS;
+  onData(): void {
+    if (this.#isShared) this.#toWait = MIN_UNPIPELINED_WAITS;
   }
 
   /** Adds a command to the batch, or returns false if it must be sent alone. `words` holds the command's name and arguments. */
@@ -94,7 +94,7 @@ export class CommandRun {
   }
 
   #sendAlone(steps: Steps): void {
-    const isOne = steps.size === 1 || this.#server.machineVersion >= SINCE;
+    const isOne = steps.size === 1 || this.#server.machineVersion >= TRANSACTIONS_SINCE;
     for (const each of isOne ? [steps] : steps.each) {
       this.#send(each.command, (error, result) => each.settle(error, result));
     }
@@ -104,7 +104,8 @@ export class CommandRun {
   #share(): boolean {
     const { machineVersion, connections, writeBatcher } = this.#server;
     // With only one client, a shared batch would wait for the end of the event loop turn without any benefit.
-    if (machineVersion < SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes)) return false;
+    if (machineVersion < TRANSACTIONS_SINCE || connections < 2 || !writeBatcher.canTake(this.#steps.bytes))
+      return false;
     this.#isShared = true;
     writeBatcher.add(this.#taken(), this.#lastShared, (refused) => {
       this.#isShared = false;

@@ -44,7 +44,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   readonly #logger: Logger;
   #stallTimer: NodeJS.Timeout | undefined;
   /** The memory use last reported to `ClientMemory`. */
-  #told = 0;
+  #reportedBytes = 0;
   readonly #parser: RespParser;
   readonly #replies = new ReplyQueue(this);
   /** True while the socket's write buffer is full. */
@@ -88,7 +88,7 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
     socket.on('data', (chunk: Buffer) => {
       if (this.#closing) return;
       this.bytesRead += chunk.length;
-      this.state.run.heard();
+      this.state.run.onData();
       this.#parser.push(chunk, this.#readsAhead);
       this.#read();
     });
@@ -314,9 +314,9 @@ export class RespConnection implements Flushable, ReplyQueueOwner, MemoryHolder,
   }
 
   #weigh(held: number): void {
-    const by = held - this.#told;
+    const by = held - this.#reportedBytes;
     if (by === 0) return;
-    this.#told = held;
+    this.#reportedBytes = held;
     this.#memory.changed(by);
   }
 

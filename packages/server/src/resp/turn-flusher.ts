@@ -4,7 +4,7 @@ export interface Flushable {
 }
 
 /** Up to this many connections are flushed without waiting for the end of the event loop turn. */
-const FEW = 4;
+const MAX_EAGER_CONNECTIONS = 4;
 
 /**
  * Flushes the connections passed to `mark` at the end of the event loop's turn, so that each sends that turn's replies in one write.
@@ -14,7 +14,7 @@ const FEW = 4;
 export class TurnFlusher {
   #marked: Flushable[] = [];
   readonly #flushFew = (): void => {
-    if (this.#marked.length <= FEW) this.#flush();
+    if (this.#marked.length <= MAX_EAGER_CONNECTIONS) this.#flush();
   };
 
   /** Schedules a flush. A connection calls this at most once between flushes. */

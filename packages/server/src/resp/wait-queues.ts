@@ -30,7 +30,7 @@ export interface Position {
   readonly number: number;
   /** The queues, in the order of the command's keys, each with the number of items that the client wants from it. */
   readonly counts: ReadonlyMap<Queue, number>;
-  readonly look: () => void;
+  readonly wake: () => void;
   /** True while the client waits to be called. */
   isIdle: boolean;
   /** The queue from which the command in flight is expected to take. The client then wants nothing from its other queues. */
@@ -96,15 +96,23 @@ export class WaitQueues {
     });
   }
 
-  /** Puts a client at the end of its keys' queues. `look` is called after {@link wait}, whenever the client should examine its keys. */
-  join(wants: readonly Want[], look: () => void): Position {
+  /** Puts a client at the end of its keys' queues. `wake` is called after {@link wait}, whenever the client should examine its keys. */
+  join(wants: readonly Want[], wake: () => void): Position {
     const counts = new Map<Queue, number>();
     for (const want of wants) {
       const queue = this.#queueOf(want);
       counts.set(queue, want.count + (counts.get(queue) ?? 0));
     }
     const number = ++this.#arrivals;
-    const position = { number, counts, look, isIdle: false, source: null, since: null, timer: undefined };
+    const position = {
+      number,
+      counts,
+      wake,
+      isIdle: false,
+      source: null,
+      since: null,
+      timer: undefined,
+    };
     for (const queue of counts.keys()) queue.positions.add(position);
     return position;
   }
@@ -236,7 +244,7 @@ export class WaitQueues {
       const due = new Set([...this.#changed].flatMap((queue) => this.#dueIn(queue)));
       this.#changed.clear();
       for (const position of [...due].sort((a, b) => a.number - b.number))
-        if (position.isIdle) position.look();
+        if (position.isIdle) position.wake();
     }
   }
 

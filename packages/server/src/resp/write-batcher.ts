@@ -24,7 +24,7 @@ const MAX_BATCH_BYTES = 64 * 1024;
  * because on every node the fixed cost of a log entry exceeds the cost of its contents. With fewer clients, batching would make each
  * client wait for another client's fsync while the CPU is idle.
  */
-const MANY = 8;
+const MIN_WAITING_CLIENTS = 8;
 /**
  * The maximum wait for the results of the commands in flight, in milliseconds. It is small compared with the latency of a slow disk or
  * network.
@@ -60,7 +60,7 @@ export class WriteBatcher {
   #gathering: Timer | null = null;
   #gathersUntil = 0;
   /** True if a check is scheduled for the end of this event loop turn, to decide whether to send the batch. */
-  #looks = false;
+  #isCheckScheduled = false;
   /** The time when the end-of-turn check was scheduled, and the time of the last send or result. */
   #now = 0;
   #lastAt = 0;
@@ -92,8 +92,8 @@ export class WriteBatcher {
   /** Adds a client's commands. Call it right after {@link canTake} has returned true. */
   add(steps: Steps, client: LastSent, over: Over): void {
     if (this.#bytes + steps.bytes > Math.min(MAX_BATCH_BYTES, this.#limits.maxBulkBytes)) this.#flush();
-    this.#lookLater();
-    this.#clients.heard(client);
+    this.#scheduleCheck();
+    this.#clients.markActive(client);
     this.#runs.push({ steps, over });
     this.#bytes += steps.bytes;
   }
@@ -104,13 +104,13 @@ export class WriteBatcher {
     this.#handle?.close().catch(() => {});
   }
 
-  #lookLater(): void {
-    if (this.#looks) return;
-    this.#looks = true;
+  #scheduleCheck(): void {
+    if (this.#isCheckScheduled) return;
+    this.#isCheckScheduled = true;
     this.#now = this.#clock.now();
     this.#clients.timeIs(this.#now);
     this.#scheduler.endOfTurn(() => {
-      this.#looks = false;
+      this.#isCheckScheduled = false;
       this.#goOrGather();
     });
   }
@@ -130,7 +130,8 @@ export class WriteBatcher {
 
   /** Returns the time until which the batch waits, which is in the past if it should be sent now. */
   #gatherUntil(): number {
-    if (this.#underWay >= MANY) return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
+    if (this.#underWay >= MIN_WAITING_CLIENTS)
+      return this.#gathering === null ? this.#now + GATHER_MS : this.#gathersUntil;
     const others = this.#clients.count - this.#underWay - this.#runs.length;
     return others >= (this.#gathering === null ? OTHERS : 1) ? this.#lastAt + APART_MS : 0;
   }
@@ -153,7 +154,7 @@ export class WriteBatcher {
       this.#callBytes -= bytes;
       this.#underWay -= runs.length;
       this.#lastAt = this.#clock.now();
-      if (this.#gathering !== null) this.#lookLater();
+      if (this.#gathering !== null) this.#scheduleCheck();
       const isRefused = runs.length > 1 && isUnreadable(error);
       for (const { steps, over } of runs) over(isRefused ? steps : null);
       if (!isRefused) all.settle(error, executed === null ? null : executed.result);

@@ -1,11 +1,11 @@
 import type { Socket } from 'node:net';
 import type { Logger } from '@smalti/core';
 
-/** The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `SHARE` of the process's limit. */
+/** The size of the reserve: at most `MAX_RESERVED_DESCRIPTORS` descriptors, and at most `RESERVED_SHARE` of the process's limit. */
 const MAX_RESERVED_DESCRIPTORS = 128;
-const SHARE = 1 / 4;
+const RESERVED_SHARE = 1 / 4;
 /** The minimum interval between warnings about refused clients, in milliseconds. */
-const SAY_EVERY_MS = 60_000;
+const WARNING_INTERVAL_MS = 60_000;
 
 /**
  * Determines how much of the descriptor reserve a connection may use. Redis clients, whose connections are long-lived, get none of it.
@@ -25,7 +25,7 @@ export class DescriptorReserve {
   readonly #logger: Logger;
   readonly #limit: number;
   readonly #now: () => number;
-  #saidAt = Number.NEGATIVE_INFINITY;
+  #warnedAt = Number.NEGATIVE_INFINITY;
 
   /** @param limit the process's limit on open descriptors. */
   constructor(logger: Logger, limit: number = descriptorLimit(), now = () => performance.now()) {
@@ -36,15 +36,15 @@ export class DescriptorReserve {
 
   /** Returns true if the socket's descriptor is in the part of the reserve that this kind of client may not use. */
   isTouchedBy(socket: Socket, kind: ClientKind): boolean {
-    const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * SHARE) * KEPT_FROM[kind];
+    const kept = Math.min(MAX_RESERVED_DESCRIPTORS, this.#limit * RESERVED_SHARE) * KEPT_FROM[kind];
     if (descriptorOf(socket) < this.#limit - kept) return false;
-    this.#say();
+    this.#warn();
     return true;
   }
 
-  #say(): void {
-    if (this.#now() - this.#saidAt < SAY_EVERY_MS) return;
-    this.#saidAt = this.#now();
+  #warn(): void {
+    if (this.#now() - this.#warnedAt < WARNING_INTERVAL_MS) return;
+    this.#warnedAt = this.#now();
     this.#logger.warn(
       'refusing clients: this process is out of file descriptors; raise its limit (ulimit -n), or reduce the number of clients',
       { limit: this.#limit },

@@ -15,25 +15,25 @@ export interface TlsAcceptorDeps {
   /** The reply, in the port's protocol, to a plaintext client when TLS is required. */
   readonly refusal: string;
   /** How long to wait for the first byte, in milliseconds. A silent client counts as plaintext, because a TLS client sends first. */
-  readonly patienceMs?: number;
+  readonly firstByteTimeoutMs?: number;
 }
 
 /** Accepts the connections of one port, and detects which of them use TLS. */
 export class TlsAcceptor {
   readonly #tls: NodeTls;
-  readonly #parts: TlsAcceptorDeps;
+  readonly #deps: TlsAcceptorDeps;
   readonly #secured: Server;
   readonly #sockets = new Set<Socket>();
   readonly #silent = new Map<Socket, () => void>();
 
-  constructor(tls: NodeTls, parts: TlsAcceptorDeps) {
+  constructor(tls: NodeTls, deps: TlsAcceptorDeps) {
     this.#tls = tls;
-    this.#parts = parts;
+    this.#deps = deps;
     const { cert, key } = tls.certificate;
     // This server never listens; `accept` passes connections to it.
     this.#secured = createServer(
       { cert, key, handshakeTimeout: HANDSHAKE_TIMEOUT_MS, noDelay: true },
-      parts.serve,
+      deps.serve,
     );
     // A failed handshake is not logged, because the client gets the more useful error.
     this.#secured.on('tlsClientError', (_, socket) => socket.destroy());
@@ -48,7 +48,7 @@ export class TlsAcceptor {
   accept(socket: Socket): void {
     this.#sockets.add(socket);
     socket.on('error', () => socket.destroy());
-    const look = (): void => {
+    const peek = (): void => {
       const first: Buffer | null = socket.read(1);
       if (first !== null) {
         socket.unshift(first);
@@ -60,14 +60,14 @@ export class TlsAcceptor {
     const timer = setTimeout(() => {
       settle();
       this.#plain(socket);
-    }, this.#parts.patienceMs ?? HANDSHAKE_TIMEOUT_MS);
+    }, this.#deps.firstByteTimeoutMs ?? HANDSHAKE_TIMEOUT_MS);
     const settle = (): void => {
       clearTimeout(timer);
-      socket.off('readable', look);
+      socket.off('readable', peek);
       this.#silent.delete(socket);
     };
     this.#silent.set(socket, settle);
-    socket.on('readable', look);
+    socket.on('readable', peek);
     socket.once('close', () => {
       settle();
       this.#sockets.delete(socket);
@@ -85,7 +85,7 @@ export class TlsAcceptor {
   }
 
   #plain(socket: Socket): void {
-    if (this.#tls.optional) this.#parts.serve(socket);
-    else turnAway(socket, this.#parts.refusal, false);
+    if (this.#tls.optional) this.#deps.serve(socket);
+    else turnAway(socket, this.#deps.refusal, false);
   }
 }

@@ -4,7 +4,7 @@ import type { Listing } from '@smalti/node/view';
 import { type Context, Hono } from 'hono';
 import { knownReaderOnly, ownPageOnly } from '../dashboard/page-guard.ts';
 import { checkWeakRead } from '../http/kv-routes.ts';
-import { bytesOf } from '../http/query.ts';
+import { binaryParameter } from '../http/query.ts';
 import { type HttpEnv, rawPath } from '../http/raw-path.ts';
 import { wholeNumber } from '../http/whole-number.ts';
 import {
@@ -56,7 +56,7 @@ export function listingRoutes(service: KvService, access: Access, token: string 
           `The group runs at machine version ${version} until all members are upgraded: ${limitation}.`,
         );
       // An empty listing would hide a mistyped name.
-      const queue = bytesOf(context, 'queue');
+      const queue = binaryParameter(context, 'queue');
       if (queue !== null && queueView(machine, queue).bytes === 0)
         notices.push(notFoundText('queue', queue, 'smalti queues'));
       const workers: PageSource['workers'] = async (queues) => {
@@ -76,13 +76,16 @@ export function listingRoutes(service: KvService, access: Access, token: string 
     });
   };
 
-  list('/queues', OF_QUEUES, (context, from) => queuePage(from, bytesOf(context, 'after')));
-  list('/queues/attention', [], (context, from) => attentionPage(from, bytesOf(context, 'after')));
+  list('/queues', OF_QUEUES, (context, from) => queuePage(from, binaryParameter(context, 'after')));
+  list('/queues/attention', [], (context, from) => attentionPage(from, binaryParameter(context, 'after')));
   list('/jobs', OF_QUEUES, (context, from) => {
     const name = nameOf(context, 'queue');
     const [id] = idsOf(context, 1) ?? [];
     if (id !== undefined) return singleJobPage(from, name, id);
-    const [state, after] = [stateOf(context, JOB_STATES) ?? 'waiting', bytesOf(context, 'after') ?? ''];
+    const [state, after] = [
+      stateOf(context, JOB_STATES) ?? 'waiting',
+      binaryParameter(context, 'after') ?? '',
+    ];
     return jobPage(from, name, state, after, limitOf(context, 'jobs'));
   });
   list(
@@ -91,17 +94,18 @@ export function listingRoutes(service: KvService, access: Access, token: string 
       [3, 'schedules do not run yet'],
       [4, 'recent runs are not recorded'],
     ],
-    (context, from) => schedulePage(from, bytesOf(context, 'after'), bytesOf(context, 'schedule')),
+    (context, from) =>
+      schedulePage(from, binaryParameter(context, 'after'), binaryParameter(context, 'schedule')),
   );
   list('/stored-schedules', [[4, 'stored schedules need version 5']], (context, from) =>
     storedSchedulePage(from, nameOf(context, 'queue'), {
-      after: bytesOf(context, 'after'),
+      after: binaryParameter(context, 'after'),
       count: limitOf(context, 'schedules'),
-      only: bytesOf(context, 'schedule'),
+      only: binaryParameter(context, 'schedule'),
     }),
   );
   list('/locks', [[3, 'waiters are not recorded']], (context, from) =>
-    lockPage(from, bytesOf(context, 'after')),
+    lockPage(from, binaryParameter(context, 'after')),
   );
   return app;
 }

@@ -2,7 +2,7 @@ import { idOf } from '@smalti/keyspace/wire';
 import { checks, percentEncoded, storedText } from '@smalti/node/internal';
 import type { Context } from 'hono';
 import { HttpError } from '../http/http-error.ts';
-import { bytesOf } from '../http/query.ts';
+import { binaryParameter } from '../http/query.ts';
 import type { HttpEnv } from '../http/raw-path.ts';
 
 const MAX_JOB_IDS = 100;
@@ -13,7 +13,7 @@ export function badRequest(message: string): HttpError {
 
 /** Returns the name of a queue or a schedule. It is a query parameter, because browsers resolve `..` in a path. */
 export function nameOf(context: Context<HttpEnv>, parameter: 'queue' | 'schedule'): string {
-  const name = bytesOf(context, parameter);
+  const name = binaryParameter(context, parameter);
   if (name === null) throw badRequest(`the parameter ${parameter} is missing: add ?${parameter}=NAME`);
   return name;
 }

@@ -160,7 +160,7 @@ describe('the commands that clients send in one turn', () => {
     const [first, second] = clients(2) as [CommandRun, CommandRun];
     say(first, 'x', false);
     say(second, 'y');
-    second.heard();
+    second.onData();
     turn();
     for (let i = 0; i < WAITS; i++) for (const run of [first, second]) say(run, '');
     expect(alone).toBe(1 + 2 * WAITS);

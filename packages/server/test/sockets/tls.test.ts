@@ -169,7 +169,11 @@ describe('a client that sends nothing', () => {
 
   async function patient(optional: boolean): Promise<{ client: RawClient; served: Socket[] }> {
     const served: Socket[] = [];
-    const parts = { serve: (socket: Socket) => void served.push(socket), refusal: 'no\r\n', patienceMs: 1 };
+    const parts = {
+      serve: (socket: Socket) => void served.push(socket),
+      refusal: 'no\r\n',
+      firstByteTimeoutMs: 1,
+    };
     const acceptor = new TlsAcceptor(new NodeTls(FIRST, optional), parts);
     server = createServer((socket) => acceptor.accept(socket));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -2,7 +2,7 @@ import type { EntryView, KeyContent, KeyPage, KeySummary } from '@smalti/node/vi
 import type { Action } from './actions.ts';
 import { ask, knownToken } from './ask.ts';
 import { draftOf, dumpOf, jsonOf, latin1Of, nameOf, percentOf, textOf } from './bytes.ts';
-import { button, byId, make, say } from './dom.ts';
+import { button, byId, make, setText } from './dom.ts';
 import { bytes, count, duration } from './figures.ts';
 import { showActions } from './node-row.ts';
 import { question } from './question.ts';
@@ -40,7 +40,10 @@ async function addKeys(after: string | null): Promise<void> {
   moreKeys.hidden = found.next === null;
   const none =
     keys.children.length === 0 ? (found.next === null ? ' No key matches.' : ' No key matches so far.') : '';
-  say(byId('data-state'), `${count(found.total)} ${found.total === 1 ? 'key' : 'keys'} on this node.${none}`);
+  setText(
+    byId('data-state'),
+    `${count(found.total)} ${found.total === 1 ? 'key' : 'keys'} on this node.${none}`,
+  );
 }
 
 function lineOf(summary: KeySummary): HTMLElement {
@@ -58,7 +61,7 @@ async function showContent(key: string): Promise<void> {
   byId('content-value').replaceChildren();
   showActions(byId('content-actions'), [], '');
   byId('content').hidden = false;
-  say(byId('content-title'), nameOf(key));
+  setText(byId('content-title'), nameOf(key));
   const content = await addEntries(key, null);
   if (shown !== key) return;
   byId('content-title').focus();
@@ -72,7 +75,7 @@ async function addEntries(key: string, from: string | null): Promise<KeyContent>
   if (shown !== key) return content;
   const { type, value, entries, expiresMs } = content;
   const expiry = expiresMs === null ? 'never expires' : `expires in ${duration(expiresMs)}`;
-  say(byId('content-facts'), `${named(type)}, ${sizeOf(content)}, ${expiry}`);
+  setText(byId('content-facts'), `${named(type)}, ${sizeOf(content)}, ${expiry}`);
   next = { ...next, entries: content.next };
   moreEntries.hidden = content.next === null;
   const place = byId('content-value');
@@ -96,7 +99,7 @@ function shownValue(value: string, size: number): HTMLElement {
   const shownAs = make('pre', { tabindex: '0', 'aria-label': 'Value' }, content);
   const choices = [...forms.keys()].map((form) => {
     const choice = button(form, () => {
-      say(shownAs, forms.get(form) ?? '');
+      setText(shownAs, forms.get(form) ?? '');
       for (const each of choices) each.setAttribute('aria-pressed', String(each === choice));
     });
     choice.setAttribute('aria-pressed', String(form === first));

@@ -27,7 +27,7 @@ export function byId<Found extends HTMLElement = HTMLElement>(id: string): Found
 }
 
 /** Sets the text only if it has changed, so that a selection or a screen reader is not disturbed. */
-export function say(element: Element, text: string): void {
+export function setText(element: Element, text: string): void {
   if (element.textContent !== text) element.textContent = text;
 }
 

@@ -8,12 +8,12 @@ const MAX_EVENTS = 30;
 export function eventsOf({ members }: ClusterView): EventReport[] {
   const all = members.flatMap(({ report }) => report?.events ?? []).sort((a, b) => a.time - b.time);
   const last = new Map<string, number>();
-  const told = all.filter(({ key, time }) => {
+  const distinct = all.filter(({ key, time }) => {
     const before = last.get(key);
     last.set(key, time);
     return before === undefined || time - before > TOGETHER_MS;
   });
-  return told.reverse().slice(0, MAX_EVENTS);
+  return distinct.reverse().slice(0, MAX_EVENTS);
 }
 
 /** The number of entries committed per second, for each sample of the cluster view. */

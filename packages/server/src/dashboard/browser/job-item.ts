@@ -1,7 +1,7 @@
 import type { Excerpt, JobSummary } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { jsonOf } from './bytes.ts';
-import { make, say } from './dom.ts';
+import { make, setText } from './dom.ts';
 import { bytes, counted, dateTime, relative } from './figures.ts';
 import { showActions } from './node-row.ts';
 
@@ -30,11 +30,11 @@ export class JobItem {
   }
 
   show(job: JobSummary, now: number, actions: readonly Action[]): void {
-    say(this.#id, job.id);
-    say(this.#time, timeOf(job, now));
-    say(this.#gist, job.reason ?? (job.data ?? job.result)?.text ?? '');
+    setText(this.#id, job.id);
+    setText(this.#time, timeOf(job, now));
+    setText(this.#gist, job.reason ?? (job.data ?? job.result)?.text ?? '');
     this.#gist.classList.toggle('problem', job.reason !== null);
-    say(this.#facts, factsOf(job).join(' · '));
+    setText(this.#facts, factsOf(job).join(' · '));
     showActions(this.#actions, actions, `job ${job.id}`);
     const texts = JSON.stringify([job.reason, job.stack, job.errors, job.data, job.progress, job.result]);
     if (texts === this.#shownTexts) return;

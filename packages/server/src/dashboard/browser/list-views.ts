@@ -8,7 +8,7 @@ import type {
   ScheduleSummary,
 } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
-import { byId, say } from './dom.ts';
+import { byId, setText } from './dom.ts';
 import { bytes, count, counted, dateTime, duration, perSecond, relative } from './figures.ts';
 import { type Cell, type Column, LiveTable } from './live-table.ts';
 import { Pager } from './pager.ts';
@@ -139,7 +139,7 @@ export const queuePager: Pager<QueueListing> = new Pager('queues-view', (page) =
   queues.show(page.queues);
   const sum = (state: 'waiting' | 'running' | 'dead'): string =>
     `${count(page.queues.reduce((total, queue) => total + queue[state], 0))} ${state}`;
-  say(
+  setText(
     byId('queues-state'),
     page.queues.length === 0
       ? 'There are no queues. A queue appears here when a program puts a job into it.'
@@ -151,20 +151,20 @@ export const attentionPager: Pager<QueueListing> = new Pager('attention', (page)
   now = page.time;
   attention.show(page.queues);
   byId('attention').hidden = page.queues.length === 0 && !attentionPager.isPaged;
-  say(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
+  setText(byId('attention-state'), page.queues.length > 0 ? '' : 'This page has no such queue.');
 });
 
 /** Shows why the queues on the first page are unknown, because an absent list would mean that there are none. */
 export function showAttentionFailure(error: Error): void {
   attention.show([]);
   byId('attention').hidden = false;
-  say(byId('attention-state'), `The queues are unknown. ${error.message}`);
+  setText(byId('attention-state'), `The queues are unknown. ${error.message}`);
 }
 
 export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page) => {
   now = page.time;
   schedules.show(page.schedules);
-  say(
+  setText(
     byId('schedules-state'),
     page.schedules.length === 0
       ? "There are no declared schedules. One appears here when a program calls schedule(). Stored schedules are on their queue's page."
@@ -175,7 +175,7 @@ export const schedulePager = new Pager<ScheduleListing>('schedules-view', (page)
 export const lockPager = new Pager<LockListing>('locks-view', (page) => {
   now = page.time;
   locks.show(page.locks);
-  say(
+  setText(
     byId('locks-state'),
     page.locks.length === 0
       ? 'No locks are held, and no process is waiting for one.'

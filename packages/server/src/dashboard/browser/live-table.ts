@@ -1,4 +1,4 @@
-import { arrange, make, say } from './dom.ts';
+import { arrange, make, setText } from './dom.ts';
 
 /** The content of a table cell. */
 export interface Cell {
@@ -68,7 +68,7 @@ function showCell(place: HTMLElement, { text, href, detail = '', tone }: Cell): 
   if (place.firstElementChild?.localName !== tag) place.replaceChildren(make(tag), make('small'));
   const [main, second] = [...place.children] as [Element, Element];
   if (href !== undefined) main.setAttribute('href', href);
-  say(main, text);
-  say(second, detail);
+  setText(main, text);
+  setText(second, detail);
   place.dataset.tone = tone ?? '';
 }

@@ -2,7 +2,7 @@ import type { ClusterView } from '@smalti/node/view';
 import { clusterActions } from './actions.ts';
 import { ask, keepToken, knownToken, takeTokenFromAddress } from './ask.ts';
 import { summaryOf } from './condition.ts';
-import { arrange, byId, make, say } from './dom.ts';
+import { arrange, byId, make, setText } from './dom.ts';
 import { elsewhere, type Place } from './elsewhere.ts';
 import { attentionPager, showAttentionFailure } from './list-views.ts';
 import { NodeRow, showActions } from './node-row.ts';
@@ -11,7 +11,7 @@ import { question } from './question.ts';
 import { type Route, route } from './router.ts';
 import { showTraffic } from './traffic.ts';
 
-const EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** The number of consecutive failed polls after which the page shows a notice. */
 const MAX_FAILED_POLLS = 2;
 
@@ -29,8 +29,8 @@ function show(seen: ClusterView): void {
   const isFirst = view === null;
   view = seen;
   const { title, more, isWell } = summaryOf(seen);
-  say(byId('state'), title);
-  say(byId('state-more'), more);
+  setText(byId('state'), title);
+  setText(byId('state-more'), more);
   byId('state').dataset.tone = isWell ? 'good' : 'bad';
   document.title = `${title} – Smalti`;
   showBackups(seen);
@@ -62,7 +62,7 @@ function showNodes(seen: ClusterView): void {
   const isKnown = knownToken() !== null;
   byId('actions').hidden = !isKnown;
   showActions(byId('actions'), isKnown ? clusterActions(seen) : [], '');
-  say(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
+  setText(byId('lock'), isKnown ? 'Lock changes' : 'Unlock changes');
 }
 
 /** Shows which node serves this view, with links to the other dashboards. */
@@ -99,12 +99,12 @@ function leave(seen: ClusterView): void {
 /** Waits until the tab is visible and shows a page that polls, so that a hidden tab does not poll. */
 async function untilVisible(): Promise<void> {
   while (document.hidden || (page.name !== 'cluster' && page.poll === undefined)) {
-    const heard = new AbortController();
+    const listening = new AbortController();
     await new Promise((resolve) => {
-      document.addEventListener('visibilitychange', resolve, { signal: heard.signal });
-      addEventListener('hashchange', resolve, { signal: heard.signal });
+      document.addEventListener('visibilitychange', resolve, { signal: listening.signal });
+      addEventListener('hashchange', resolve, { signal: listening.signal });
     });
-    heard.abort();
+    listening.abort();
   }
 }
 
@@ -125,7 +125,7 @@ async function pollAttention(): Promise<void> {
 async function watch(): Promise<never> {
   for (let failures = 0; ; ) {
     if (view !== null) await untilVisible();
-    const next = new Promise((resolve) => setTimeout(resolve, EVERY_MS));
+    const next = new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     try {
       await (page.poll ?? pollCluster)();
       if (failures >= MAX_FAILED_POLLS) notice();

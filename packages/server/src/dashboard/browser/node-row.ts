@@ -2,15 +2,15 @@ import type { CatchUpReport, ClusterView, MemberView } from '@smalti/node/view';
 import { type Action, actionsOf } from './actions.ts';
 import { knownToken } from './ask.ts';
 import { type Condition, conditionOf } from './condition.ts';
-import { arrange, button, make, say } from './dom.ts';
+import { arrange, button, make, setText } from './dom.ts';
 import { bytes, count, duration, list, milliseconds } from './figures.ts';
 
 /** A lag of up to this many entries is not shown, because the nodes are not sampled at the same moment. */
-const EVEN = 50;
+const MAX_HIDDEN_LAG_ENTRIES = 50;
 /** A gauge turns red when its usage reaches this fraction. */
 const ALARM_SHARE = 0.9;
 /** The maximum speed of the animated strip that depicts a node's log, in pixels per second. */
-const FASTEST = 90;
+const MAX_PIXELS_PER_SECOND = 90;
 
 /** A line of text with a resource's usage, and a bar that shows the share in use. */
 class Gauge {
@@ -28,7 +28,7 @@ class Gauge {
     const [share, text] = use ?? [0, ''];
     this.element.classList.toggle('problem', share >= ALARM_SHARE);
     this.#filled.style.width = `${Math.min(100, Math.ceil(share * 100))}%`;
-    say(this.#text, text);
+    setText(this.#text, text);
   }
 }
 
@@ -85,14 +85,14 @@ export class NodeRow {
     const condition = conditionOf(view, member);
     const { id, role, report } = member;
     this.element.dataset.condition = condition;
-    say(this.#name, id);
-    say(this.#does, role === 'learner' ? `${condition}, does not vote` : condition);
+    setText(this.#name, id);
+    setText(this.#does, role === 'learner' ? `${condition}, does not vote` : condition);
     const end = endOf(view, member);
     const newest = Math.max(...view.members.map(({ report }) => report?.committed ?? 0));
-    const lacks = end === null || newest - end <= Math.max(EVEN, rate) ? 0 : newest - end;
+    const lacks = end === null || newest - end <= Math.max(MAX_HIDDEN_LAG_ENTRIES, rate) ? 0 : newest - end;
     this.#showLog(end, lacks);
     const behind = lacks === 0 ? [] : [`${count(lacks)} entries behind`];
-    say(this.#facts, [...behind, ...factsOf(view, member, condition)].join(' · '));
+    setText(this.#facts, [...behind, ...factsOf(view, member, condition)].join(' · '));
     this.#showCatchUp(id, condition === 'killed' ? null : (report?.catchUp ?? null));
     const { memory, disk } = report ?? {};
     this.#memory.show(
@@ -100,7 +100,7 @@ export class NodeRow {
     );
     this.#disk.show(disk && [1 - disk.free / disk.total, `${bytes(disk.used)}, ${bytes(disk.free)} free`]);
     this.#trouble.hidden = report?.trouble == null;
-    say(this.#trouble, report?.trouble ?? '');
+    setText(this.#trouble, report?.trouble ?? '');
     showActions(this.#actions, knownToken() === null ? [] : actionsOf(view, member, condition, left), id);
   }
 
@@ -110,9 +110,9 @@ export class NodeRow {
     this.#laid.style.width = `${Math.round((1 - gap) * 1_000) / 10}%`;
     const grown = this.#end === null || end === null ? 0 : Math.max(0, end - this.#end);
     this.#end = end;
-    this.#moved += Math.min(FASTEST, Math.round(12 * Math.log2(1 + grown)));
+    this.#moved += Math.min(MAX_PIXELS_PER_SECOND, Math.round(12 * Math.log2(1 + grown)));
     this.#laid.style.backgroundPositionX = `${-this.#moved}px`;
-    say(this.#position, end === null ? '' : `entry ${count(end)}`);
+    setText(this.#position, end === null ? '' : `entry ${count(end)}`);
   }
 
   #showCatchUp(id: string, session: CatchUpReport | null): void {
@@ -123,7 +123,7 @@ export class NodeRow {
     if (outcome === 'done') this.#bar.value = 1;
     else if (bytesTotal === null || bytesTotal === 0) this.#bar.removeAttribute('value');
     else this.#bar.value = Math.min(1, bytesDone / bytesTotal);
-    say(this.#progress, progressOf(session));
+    setText(this.#progress, progressOf(session));
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Listing } from '@smalti/node/view';
 import { ask } from './ask.ts';
-import { button, byId, make, say } from './dom.ts';
+import { button, byId, make, setText } from './dom.ts';
 
 /** Loads the current page of a listing, and provides the buttons for the previous and the next page. */
 export class Pager<Page extends Listing> {
@@ -50,8 +50,8 @@ export class Pager<Page extends Listing> {
     this.#previous.disabled = after === undefined;
     this.#next.disabled = page.next === null;
     this.#element.hidden = !this.isPaged;
-    say(this.#number, `Page ${this.#cursors.length + 1}`);
-    say(this.#view.querySelector('.notices') as Element, page.notices.join(' '));
+    setText(this.#number, `Page ${this.#cursors.length + 1}`);
+    setText(this.#view.querySelector('.notices') as Element, page.notices.join(' '));
     this.#show(page);
   }
 

@@ -1,5 +1,5 @@
 import type { BackupReport, CheckpointReport, ClusterView } from '@smalti/node/view';
-import { arrange, byId, make, say } from './dom.ts';
+import { arrange, byId, make, setText } from './dom.ts';
 import { bytes, count, duration, milliseconds } from './figures.ts';
 import { eventsOf } from './history.ts';
 
@@ -23,7 +23,7 @@ export function showDistances({ members, leader }: ClusterView): void {
 
 export function showCheckpoints({ members, by }: ClusterView): void {
   const known = members.find(({ id }) => id === by)?.report?.checkpoints ?? null;
-  say(byId('checkpoints'), known === null ? `${by} does not keep checkpoints.` : checkpointsIn(known));
+  setText(byId('checkpoints'), known === null ? `${by} does not keep checkpoints.` : checkpointsIn(known));
 }
 
 function checkpointsIn({ newest, kept, cutting }: CheckpointReport): string {
@@ -40,9 +40,9 @@ export function showBackups({ backups = null }: ClusterView): void {
   byId('backups').hidden = backups === null;
   if (backups === null) return;
   const { state, reason, warnings } = backups;
-  say(byId('backup-age'), backupAgeIn(backups));
+  setText(byId('backup-age'), backupAgeIn(backups));
   const failure = reason === null ? [] : [`${state === 'failing' ? 'Error' : 'Reason'}: ${reason}`];
-  say(byId('backup-problems'), [...failure, ...warnings.map((text) => `Warning: ${text}`)].join('\n'));
+  setText(byId('backup-problems'), [...failure, ...warnings.map((text) => `Warning: ${text}`)].join('\n'));
 }
 
 function backupAgeIn({ state, location, ageMs }: BackupReport): string {
@@ -65,7 +65,7 @@ export function showPlugins({ members }: ClusterView): void {
   const items = [...users].map(([plugin, ids]) =>
     ids.length === reports.length ? plugin : `${plugin} (on ${ids.join(', ')})`,
   );
-  say(byId('plugins'), items.join('\n'));
+  setText(byId('plugins'), items.join('\n'));
 }
 
 const lines = new Map<string, HTMLElement>();

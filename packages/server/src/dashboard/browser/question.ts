@@ -1,4 +1,4 @@
-import { byId, make, say } from './dom.ts';
+import { byId, make, setText } from './dom.ts';
 
 /** A confirmation dialog for an action. */
 export interface Question {
@@ -32,23 +32,23 @@ dialog.addEventListener('submit', (event) => {
 
 export function question(asked: Question): void {
   open = asked;
-  say(byId('question-title'), asked.title);
-  say(byId('question-text'), asked.text);
-  say(problem, '');
-  say(main, asked.confirmLabel);
+  setText(byId('question-title'), asked.title);
+  setText(byId('question-text'), asked.text);
+  setText(problem, '');
+  setText(main, asked.confirmLabel);
   byId('question-fields').replaceChildren(...(asked.fields ?? []).map(fieldOf));
   dialog.showModal();
 }
 
 async function answer(): Promise<void> {
   const inputs = [...dialog.querySelectorAll<HTMLInputElement | HTMLTextAreaElement>('input, textarea')];
-  say(problem, '');
+  setText(problem, '');
   main.disabled = true;
   try {
     await open?.act(inputs.map(({ value }) => value));
     dialog.close();
   } catch (error) {
-    say(problem, (error as Error).message);
+    setText(problem, (error as Error).message);
   } finally {
     main.disabled = false;
   }

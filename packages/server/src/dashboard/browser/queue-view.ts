@@ -1,7 +1,7 @@
 /** The page of one queue, at `#queues/NAME/STATE`, and of one job, at `#queues/NAME/ID`. */
 import type { JobListing, JobState, QueueSummary } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
-import { arrange, byId, make, say } from './dom.ts';
+import { arrange, byId, make, setText } from './dom.ts';
 import { count, counted, perSecond } from './figures.ts';
 import { JobItem } from './job-item.ts';
 import { showActions } from './node-row.ts';
@@ -56,20 +56,20 @@ export async function loadQueue(name: string, given: string): Promise<void> {
 function show({ queue, jobs, schedule, time, next }: JobListing): void {
   const state = STATES.find((each) => each === place.selection);
   const actions = new QueueActions(queue, () => pager.load());
-  say(byId('queue-title'), shownName(queue));
+  setText(byId('queue-title'), shownName(queue));
   byId('queue-paused').hidden = !queue.paused;
-  say(byId('queue-facts'), factsOf(queue, time).join(' · '));
+  setText(byId('queue-facts'), factsOf(queue, time).join(' · '));
   showActions(byId('queue-actions'), actions.ofQueue(), 'queue');
   const stored = byId<HTMLAnchorElement>('queue-schedules');
   stored.hidden = !queue.schedules;
   stored.href = `#schedules/${queue.encodedName}`;
-  say(stored, counted(queue.schedules ?? 0, 'stored schedule'));
+  setText(stored, counted(queue.schedules ?? 0, 'stored schedule'));
   byId('queue-schedule').hidden = schedule == null;
   if (schedule != null) declared.show(schedule, queue, time, actions.ofDeclaredSchedule(schedule));
   showThroughput(queue, time);
   for (const [each, tab] of tabs) {
     const size = sizeOf(queue, each);
-    say(tab, `${each.charAt(0).toUpperCase()}${each.slice(1)}${size === null ? '' : ` ${count(size)}`}`);
+    setText(tab, `${each.charAt(0).toUpperCase()}${each.slice(1)}${size === null ? '' : ` ${count(size)}`}`);
     tab.href = queueLink(queue, each);
     tab.ariaCurrent = each === state ? 'page' : null;
     tab.classList.toggle('problem', each === 'dead' && queue.dead > 0);
@@ -90,7 +90,7 @@ function show({ queue, jobs, schedule, time, next }: JobListing): void {
     byId('jobs'),
     [...items.values()].map(({ element }) => element),
   );
-  say(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(state, next));
+  setText(byId('no-jobs'), jobs.length > 0 ? '' : whyEmpty(state, next));
 }
 
 /** Returns null for the states whose jobs are not counted. */
@@ -102,9 +102,9 @@ function showThroughput(queue: QueueSummary, time: number): void {
   sampleThroughput([queue], time);
   const rates = ratesOf(queue).map(({ completed }) => completed);
   drawBars(byId('queue-bars'), rates, MAX_SAMPLES, 'Completed jobs');
-  say(byId('queue-rate'), `${perSecond(currentRate(queue, 'completed'))} per second`);
+  setText(byId('queue-rate'), `${perSecond(currentRate(queue, 'completed'))} per second`);
   const { completed, failed } = queue.totals;
-  say(
+  setText(
     byId('queue-totals'),
     `Failed attempts: ${perSecond(currentRate(queue, 'failed'))} per second. In all, ${count(completed)} completed and ${count(failed)} failed.`,
   );

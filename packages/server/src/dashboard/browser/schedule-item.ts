@@ -1,7 +1,7 @@
 import type { Excerpt, QueueSummary, RunSummary, ScheduleFacts } from '@smalti/node/view';
 import type { Action } from './actions.ts';
 import { shownName } from './bytes.ts';
-import { make, say } from './dom.ts';
+import { make, setText } from './dom.ts';
 import { count, dateTime, relative } from './figures.ts';
 import { excerptBlock } from './job-item.ts';
 import { type Cell, LiveTable } from './live-table.ts';
@@ -62,17 +62,17 @@ export class ScheduleItem {
   ): void {
     const { expression, timeZone, overlap, nextAt, overdue, runs = [], data = null } = schedule;
     const outcome = runs[0]?.outcome;
-    say(this.#name, shownName(schedule));
-    say(
+    setText(this.#name, shownName(schedule));
+    setText(
       this.#next,
       nextAt === null ? 'no further run' : `${overdue ? 'overdue:' : 'next'} ${relative(nextAt, now)}`,
     );
-    say(this.#gist, `${expression}${outcome === undefined ? '' : ` · last run ${outcome}`}`);
+    setText(this.#gist, `${expression}${outcome === undefined ? '' : ` · last run ${outcome}`}`);
     this.#gist.classList.toggle('problem', overdue || outcome === 'dead');
     const next = nextAt === null ? [] : [`next ${dateTime(nextAt)}`];
-    say(this.#facts, [expression, timeZone, `overlap: ${overlap}`, ...next].join(' · '));
+    setText(this.#facts, [expression, timeZone, `overlap: ${overlap}`, ...next].join(' · '));
     showActions(this.#actions, actions, `schedule ${shownName(schedule)}`);
-    say(this.#runsTitle, runs.length === 0 ? 'No run has ended yet' : 'Recent runs');
+    setText(this.#runsTitle, runs.length === 0 ? 'No run has ended yet' : 'Recent runs');
     this.#runs.show(runs.map((run, at) => ({ ...run, encodedName: String(at), queue })));
     if (JSON.stringify(data) === this.#shownData) return;
     this.#shownData = JSON.stringify(data);

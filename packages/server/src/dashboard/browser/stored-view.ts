@@ -1,7 +1,7 @@
 /** The stored schedules of a queue, at `#schedules/QUEUE`, and one of them, at `#schedules/QUEUE/ID`. */
 import type { StoredScheduleListing } from '@smalti/node/view';
 import { shownName } from './bytes.ts';
-import { arrange, byId, say } from './dom.ts';
+import { arrange, byId, setText } from './dom.ts';
 import { counted } from './figures.ts';
 import { Pager } from './pager.ts';
 import { QueueActions } from './queue-actions.ts';
@@ -34,9 +34,9 @@ export async function loadStoredSchedules(name: string, id: string): Promise<voi
 function show({ queue, schedules, time }: StoredScheduleListing): void {
   const actions = new QueueActions(queue, () => pager.load());
   const title = byId<HTMLAnchorElement>('stored-queue');
-  say(title, shownName(queue));
+  setText(title, shownName(queue));
   title.href = queueLink(queue);
-  say(
+  setText(
     byId('stored-state'),
     `The queue has ${counted(queue.schedules ?? 0, 'stored schedule')}. Times are in this browser's time zone.`,
   );
@@ -54,5 +54,5 @@ function show({ queue, schedules, time }: StoredScheduleListing): void {
   );
   const none =
     place.id === '' ? 'There are no stored schedules on this page.' : 'No stored schedule has this id.';
-  say(byId('no-schedules'), schedules.length > 0 ? '' : none);
+  setText(byId('no-schedules'), schedules.length > 0 ? '' : none);
 }

@@ -1,5 +1,5 @@
 import type { ClusterView } from '@smalti/node/view';
-import { byId, make, say } from './dom.ts';
+import { byId, make, setText } from './dom.ts';
 import { count, milliseconds } from './figures.ts';
 import { Rates } from './history.ts';
 
@@ -15,8 +15,8 @@ export function showTraffic(view: ClusterView): number {
   rates.see(view);
   const { all, newest } = rates;
   drawBars(byId('bars'), all, SECONDS, 'Writes');
-  say(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
-  say(byId('latency'), latencyOf(view));
+  setText(byId('rate'), newest === null ? '…' : `${count(newest)} per second`);
+  setText(byId('latency'), latencyOf(view));
   return newest ?? 0;
 }
 

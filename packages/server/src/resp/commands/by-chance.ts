@@ -50,10 +50,10 @@ function parse(
   { words }: Call,
   option: string,
 ): { readonly count: ReturnType<typeof parseInteger>; readonly more: boolean } | string {
-  const [, , number, said, ...others] = words;
+  const [, , number, modifier, ...others] = words;
   if (number === undefined) return { count: null, more: false };
   const count = parseInteger(number);
   if (count === null) return NOT_AN_INTEGER;
-  if (others.length > 0 || (said !== undefined && said.toLowerCase() !== option)) return SYNTAX;
-  return { count, more: said !== undefined };
+  if (others.length > 0 || (modifier !== undefined && modifier.toLowerCase() !== option)) return SYNTAX;
+  return { count, more: modifier !== undefined };
 }

@@ -8,7 +8,7 @@ import { refuseVersion } from './refuse-command.ts';
 import { SYNTAX } from './set-options.ts';
 
 /** The state machine version that added databases 1 to 15. */
-const SINCE = 4;
+const DATABASES_SINCE = 4;
 
 export const SAME_KEY = failure('ERR source and destination objects are the same');
 const NO_SUCH_DATABASE = failure('ERR DB index is out of range');
@@ -37,7 +37,7 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [1, 1, 1],
     group: 'generic',
     summary: 'Moves a key to another database.',
-    since: SINCE,
+    since: DATABASES_SINCE,
     run(call) {
       const target = parseDatabase(word(call, 2));
       if (typeof target === 'string') return target;
@@ -53,7 +53,7 @@ export const databaseCommands: readonly RespCommand[] = [
     keys: [0, 0, 0],
     group: 'server',
     summary: 'Exchanges the keys of two databases.',
-    since: SINCE,
+    since: DATABASES_SINCE,
     run(call) {
       const [first, second] = [parseDatabase(word(call, 1)), parseDatabase(word(call, 2))];
       if (typeof first === 'string' && first !== NO_SUCH_DATABASE)
@@ -91,7 +91,7 @@ function select(call: Call): string | null {
   const db = parseDatabase(word(call, 1));
   if (typeof db === 'string') return db;
   const choose = (): string => {
-    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, SINCE);
+    const refusal = db === 0 ? null : refuseVersion(call, `SELECT ${db}`, DATABASES_SINCE);
     // Between MULTI and EXEC, the command is only checked.
     if (refusal === null && !connection.transaction.open) connection.db = db;
     return refusal ?? OK;
@@ -103,7 +103,7 @@ function flushAll(call: Call): string | null {
   if (!isFlushMode(call)) return SYNTAX;
   const { server } = call.connection;
   return withCurrentVersion(call, () =>
-    submit(call, { op: server.machineVersion >= SINCE ? 'flushdbs' : 'flushall' }),
+    submit(call, { op: server.machineVersion >= DATABASES_SINCE ? 'flushdbs' : 'flushall' }),
   );
 }
 
@@ -112,7 +112,7 @@ function flushAll(call: Call): string | null {
  * machine version, so the check needs a read barrier.
  */
 function withCurrentVersion(call: Call, run: () => string | null): string | null {
-  if (call.connection.server.machineVersion >= SINCE || call.collect !== undefined) return run();
+  if (call.connection.server.machineVersion >= DATABASES_SINCE || call.collect !== undefined) return run();
   call.weigh(ALL_BYTES);
   return readMachine(call, run);
 }

@@ -23,7 +23,7 @@ const KEY_BYTES = 1024;
 const MAX_DIRECT_PAGE_KEYS = 1_024;
 
 /** The number of random values from which `RANDOMKEY` draws. `randomInt` allows fewer than 2^48. */
-const CHANCES = 2 ** 47;
+const RANDOM_RANGE = 2 ** 47;
 
 /** Commands that work on keys of any type. */
 export const keyspaceCommands: readonly RespCommand[] = [
@@ -265,7 +265,7 @@ function scan(call: Call): string | null {
 function randomKey(call: Call): string | null {
   const { protocol } = call.connection;
   return readMachine(call, (machine, db) => {
-    const key = machine.scansAt(db).randomKey(randomInt(CHANCES) / CHANCES);
+    const key = machine.scansAt(db).randomKey(randomInt(RANDOM_RANGE) / RANDOM_RANGE);
     return key === null ? nil(protocol) : bulk(key);
   });
 }

@@ -96,7 +96,7 @@ function takeInTurn(request: Request, resume: () => void): void {
     else finish(render(result, plain));
     return null;
   };
-  const look = (): void => {
+  const attempt = (): void => {
     const { free, reserved, invalid } = waitQueues.examine(position);
     const keys = new Set([...free, ...invalid]);
     const isWhole = command.op === 'transaction' || call.number !== undefined;
@@ -110,7 +110,7 @@ function takeInTurn(request: Request, resume: () => void): void {
       if (refusal !== null) finish(refusal);
     } else finish(render(emptyResultOf(command), plain));
   };
-  const position = waitQueues.join(wantsOf(command), look);
+  const position = waitQueues.join(wantsOf(command), attempt);
   if (connection.hasEnded) finish('');
   else
     afterBarrier(connection, (error) => (error === null ? waitQueues.wait(position, true) : finish(error)));

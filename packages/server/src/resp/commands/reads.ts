@@ -62,15 +62,15 @@ export function listReply(
 }
 
 /**
- * Calls `look` while the state machine is at the log position of the read, with the database that was selected when the request started.
- * `look` returns the reply, or null if it gives the reply later.
+ * Calls `read` while the state machine is at the log position of the read, with the database that was selected when the request started.
+ * `read` returns the reply, or null if it gives the reply later.
  */
 export function readMachine(
   call: Call,
-  look: (machine: KvMachine, db: number) => Reply | null,
+  read: (machine: KvMachine, db: number) => Reply | null,
 ): null | string {
   const { db } = call.connection;
-  return runQuery(call, READ_BARRIER, () => look(call.connection.service.machine, db));
+  return runQuery(call, READ_BARRIER, () => read(call.connection.service.machine, db));
 }
 
 /**

@@ -12,7 +12,7 @@ import { itemsOf } from './shapes.ts';
 type Type = 'hash' | 'set' | 'zset';
 
 /** A collection with at most this many members is returned in one page, as in Redis. */
-const SMALL = 128;
+const MAX_SINGLE_PAGE_MEMBERS = 128;
 /** The approximate maximum size of a page of members, and the assumed size of one member. */
 const PAGE_BYTES = 1024 * 1024;
 const MEMBER_BYTES = 1024;
@@ -62,9 +62,9 @@ function scan(call: Call, type: Type): string | null {
     if (options.type !== null) return SYNTAX;
     const pageOf = (next: number | null, members: readonly string[]): Reply => {
       const asked = members.filter((member) => matchesKey(options.pattern, member));
-      return pageReply(machine.read({ ...lookAt(key, type, asked), db }), type, asked, next);
+      return pageReply(machine.read({ ...membersQuery(key, type, asked), db }), type, asked, next);
     };
-    const all = size.value <= SMALL ? allMembers(machine, key, type, db) : null;
+    const all = size.value <= MAX_SINGLE_PAGE_MEMBERS ? allMembers(machine, key, type, db) : null;
     if (all !== null) return pageOf(null, all);
     const scans = new MemberScans(machine, db);
     const order = scans.open(key, type);
@@ -93,13 +93,13 @@ function allMembers(machine: KvMachine, key: string, type: Type, db: number): re
           count: null,
           db,
         }
-      : { op: 'members', key, type, after: null, count: SMALL, db },
+      : { op: 'members', key, type, after: null, count: MAX_SINGLE_PAGE_MEMBERS, db },
   );
   if (found.kind === 'scored') return found.members.map((each) => each?.member ?? '');
   return found.kind === 'values' ? found.values.map((each) => each ?? '') : null;
 }
 
-function lookAt(key: string, type: Type, members: readonly string[]): KvQuery {
+function membersQuery(key: string, type: Type, members: readonly string[]): KvQuery {
   if (type === 'hash') return { op: 'hget', key, fields: members };
   return { op: type === 'set' ? 'shas' : 'zget', key, members };
 }
@@ -108,7 +108,7 @@ function page(next: number | null, items: readonly string[]): string {
   return pageHead(next, items.length) + items.join('');
 }
 
-/** @param found is the result of {@link lookAt} for `members`. */
+/** @param found is the result of {@link membersQuery} for `members`. */
 function pageReply(
   found: KvResult | KvStream,
   type: Type,

@@ -145,7 +145,7 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
     const isError = typeof first === 'string' && first.startsWith('-');
     if (isError || isOver || ready().length > 0) return first;
     if (typeof first === 'object') first.release();
-    const look = (): void => {
+    const attempt = (): void => {
       const found = ready();
       if (found.length > 0)
         finish(
@@ -153,7 +153,7 @@ function blockingRead(call: Call, { streams, count }: Read, timeoutMs: number): 
         );
     };
     unsubscribes = [...new Set(streams.map(([key]) => key))].map((key) =>
-      machine.changesAt(db).follow(key, look),
+      machine.changesAt(db).follow(key, attempt),
     );
     if (timeoutMs > 0) timer = setTimeout(stop, Math.min(timeoutMs, MAX_TIMER_MS));
     return null;

@@ -58,7 +58,7 @@ class Waiter {
     this.#queues = call.connection.server.waitQueues;
     const wants = wantsOf(this.#command);
     this.#isContended = this.#queues.isContended(wants);
-    this.#position = this.#queues.join(wants, () => this.#look());
+    this.#position = this.#queues.join(wants, () => this.#attempt());
   }
 
   start(timeoutMs: number): null {
@@ -75,7 +75,7 @@ class Waiter {
   }
 
   /** A key of another type is an error only at first. While the client is blocked, a key may temporarily hold another type. */
-  #look(): void {
+  #attempt(): void {
     const { free, invalid } = this.#queues.examine(this.#position);
     const keys = this.#isBlocked ? free : new Set([...free, ...invalid]);
     if (keys.size > 0 && !this.#call.connection.hasEnded) this.#send(restrict(this.#command, keys));
@@ -108,7 +108,7 @@ class Waiter {
     else this.#finish(this.#taking.explain?.(text) ?? text);
   }
 
-  /** Ends the wait after a timeout or a disconnect. The client still gets its first look, and the result of a pop in flight. */
+  /** Ends the wait after a timeout or a disconnect. The client still gets its first attempt, and the result of a pop in flight. */
   #stop(isGone: boolean): void {
     this.#isOver = true;
     this.#isGone ||= isGone;
