@@ -49,12 +49,12 @@ export function checkLinearizability<State extends NonNullable<unknown>, Input, 
 ): LinearizabilityVerdict<Input, Output> {
   for (const operation of history) checkOperation(operation);
   // Drop open read-only operations, because nothing can reveal whether they took effect.
-  const telling = history.filter(
+  const observable = history.filter(
     (operation) => !isOpen(operation) || model.readOnly?.(operation.input, undefined) !== true,
   );
   let steps = 0;
   let unfinished: HistoryPart<Input, Output> | undefined;
-  for (const part of partitionHistory(model, telling)) {
+  for (const part of partitionHistory(model, observable)) {
     const result = new OrderSearch(model, part.operations, options.budget ?? DEFAULT_BUDGET).run();
     steps += result.steps;
     if (result.found === 'no order') {
