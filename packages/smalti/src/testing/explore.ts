@@ -4,7 +4,7 @@ import type { NodeMachine } from '@smalti/node';
 import type { SimRandom } from '@smalti/simulator';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
-import { CLUSTER_PARTS, type ClusterParts } from './cluster-parts.ts';
+import { CLUSTER_INTERNALS, type ClusterInternals } from './cluster-internals.ts';
 import { RandomFaults } from './random-faults.ts';
 import { invalid, TestCluster, type TestClusterOptions } from './test-cluster.ts';
 import type { TestNode } from './test-node.ts';
@@ -144,7 +144,7 @@ class SeedRun {
   #fail: (error: unknown) => void = () => {};
 
   constructor(seed: number, cluster: TestCluster<unknown>) {
-    const { time, nodes } = CLUSTER_PARTS.get(cluster) as ClusterParts;
+    const { time, nodes } = CLUSTER_INTERNALS.get(cluster) as ClusterInternals;
     this.#seed = seed;
     this.#cluster = cluster;
     this.#time = time;

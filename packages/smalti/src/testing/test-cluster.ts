@@ -4,7 +4,7 @@ import type { MachineDefinition } from '@smalti/machine';
 import type { MemberOptions, NodeMachine } from '@smalti/node';
 import type { DefinedMember, MachineMember } from '../machine-member.ts';
 import type { Smalti } from '../smalti.ts';
-import { CLUSTER_PARTS } from './cluster-parts.ts';
+import { CLUSTER_INTERNALS } from './cluster-internals.ts';
 import { IdleSkipper } from './idle-skipper.ts';
 import { TestClient } from './test-client.ts';
 import { TestHosts } from './test-hosts.ts';
@@ -108,7 +108,7 @@ export class TestCluster<Node = Smalti> implements AsyncDisposable {
     this.#options = options;
     this.#time = hosts.time;
     this.#nodes = ids.map((id) => new TestNode(id, hosts, { peers: ids, options }));
-    CLUSTER_PARTS.set(this, { time: hosts.time, nodes: this.#nodes });
+    CLUSTER_INTERNALS.set(this, { time: hosts.time, nodes: this.#nodes });
     if (skipIdleTime) hosts.time.skipper = new IdleSkipper(hosts.time, this.#nodes);
   }
 
