@@ -69,8 +69,8 @@ export class MissingParts {
   /** The needed chunks that have not been requested from a peer. */
   readonly #wanted = new WantedParts();
   /** The needed chunks that may be in the local store. */
-  #looks: PartName[] = [];
-  #looking = 0;
+  #localCandidates: PartName[] = [];
+  #localReads = 0;
   /** The chunks that an install reported missing. They are verified only by their hash. */
   readonly #missed = new Set<PartName>();
   #batch = new Map<PartName, Uint8Array>();
@@ -128,7 +128,7 @@ export class MissingParts {
 
   /** True when all chunks are in the store. */
   get done(): boolean {
-    const idle = this.#looking === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
+    const idle = this.#localReads === 0 && this.#puttingBytes === 0 && this.#batch.size === 0;
     return idle && this.#whole.done && this.#plan.done && this.#missed.size === 0;
   }
 
@@ -168,10 +168,10 @@ export class MissingParts {
       const cost = this.#costOf(name);
       this.#needed.set(name, cost);
       this.#neededBytes += cost;
-      if (this.#view.has(name)) this.#looks.push(name);
+      if (this.#view.has(name)) this.#localCandidates.push(name);
       else this.#wanted.add(name);
     }
-    while (this.#looking < MAX_LOCAL_READS && this.#look());
+    while (this.#localReads < MAX_LOCAL_READS && this.#readNextLocal());
   }
 
   /** True if the memory window has space for any one chunk. An empty window always admits one, whatever its size. */
@@ -263,8 +263,8 @@ export class MissingParts {
     this.#needed.clear();
     this.#neededBytes = 0;
     this.#wanted.clear();
-    this.#looks = [];
-    this.#looking = 0;
+    this.#localCandidates = [];
+    this.#localReads = 0;
     this.#missed.clear();
   }
 
@@ -278,14 +278,14 @@ export class MissingParts {
   }
 
   /** Starts reading the next chunk that should be in the store. Returns false if there is none. */
-  #look(): boolean {
-    const name = this.#looks.shift();
+  #readNextLocal(): boolean {
+    const name = this.#localCandidates.shift();
     if (name === undefined) return false;
     const plan = this.#plan;
-    this.#looking += 1;
+    this.#localReads += 1;
     this.#view.get(name, (_, bytes) => {
       if (this.#plan !== plan) return;
-      this.#looking -= 1;
+      this.#localReads -= 1;
       if (bytes !== null && this.#add(name, bytes)) this.reused += 1;
       else this.back(name);
     });

@@ -106,14 +106,14 @@ export class PartFetcher {
     this.#unservedSince = null;
     for (const peer of this.#peers.bonded) {
       this.#requests.giveUp(peer);
-      if (this.#offers.has(peer)) this.#says(peer, missingParts, now);
+      if (this.#offers.has(peer)) this.#recordOffer(peer, missingParts, now);
     }
   }
 
   takeOffer(message: Offer, sender: PeerId, missingParts: MissingParts, cx: SessionContext): void {
     if (message.nonce !== this.#nonce) return;
     this.#offers.set(sender, message.checkpoints);
-    this.#says(sender, missingParts, cx.clock.now());
+    this.#recordOffer(sender, missingParts, cx.clock.now());
   }
 
   /** Handles a `parts` response. Responses to other sessions or to unknown requests are ignored. */
@@ -296,7 +296,7 @@ export class PartFetcher {
     cx.wakeAfter(Math.max(1, Math.min(...times) - now));
   }
 
-  #says(peer: PeerId, missingParts: MissingParts, now: number): void {
+  #recordOffer(peer: PeerId, missingParts: MissingParts, now: number): void {
     const has = this.#offers.get(peer)?.some(({ root }) => root === missingParts.anchor.root) ?? false;
     this.#peers.says(peer, has ? HERE : null, now);
   }
