@@ -59,9 +59,9 @@ export class ChunkStore implements SnapshotStore {
   #unsettled: Manifest | null = null;
   #closed = false;
 
-  constructor(parts: ChunkStoreDeps) {
-    const { env, index, files, manifests, unreadable } = parts;
-    this.#deps = parts;
+  constructor(deps: ChunkStoreDeps) {
+    const { env, index, files, manifests, unreadable } = deps;
+    this.#deps = deps;
     this.#unreadable = unreadable;
     this.#manifests = [...manifests].sort((a, b) => a.anchor.index - b.anchor.index);
     this.#journal = new Journal(env, index, files);

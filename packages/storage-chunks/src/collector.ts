@@ -11,9 +11,9 @@ import type { PartIndex, Row } from './part-index.ts';
 import { markTree, type Pause } from './tree-marker.ts';
 
 /** The maximum number of index rows examined in one turn of the event loop. */
-const SLICE = 5000;
+const MAX_ROWS_PER_TURN = 5000;
 /** The number of index rows removed in one journal job. */
-const FORGOTTEN = 512;
+const ROWS_PER_REMOVAL = 512;
 const DAY_MS = 86_400_000;
 /** The delay before retrying a collection round that ran out of disk space. */
 const FULL_MS = 10_000;
@@ -66,9 +66,9 @@ export class Collector {
   #stopped = false;
   #timer: { readonly due: number; cancel(): void } | null = null;
 
-  constructor(parts: CollectorDeps) {
-    this.#deps = parts;
-    const { clock, options } = parts.env;
+  constructor(deps: CollectorDeps) {
+    this.#deps = deps;
+    const { clock, options } = deps.env;
     this.#notBefore = clock.now() + options.graceMs;
   }
 
@@ -187,7 +187,7 @@ export class Collector {
     const { env, index, files } = this.#deps;
     const contents = new Map<Pack, Content>();
     for (const pack of files.packs) contents.set(pack, { unneeded: [], needed: [], neededBytes: 0 });
-    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
+    const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_ROWS_PER_TURN });
     for (const row of index.rows()) {
       const pack = index.packOf(row);
       const content = pack === null ? undefined : contents.get(pack);
@@ -244,8 +244,8 @@ export class Collector {
 
   /** Removes dead chunks from the index. Their bytes stay in the pack, but the store treats them as missing. */
   *#forget(pack: Pack, rows: readonly Row[], round: Round): Steps<void> {
-    for (let at = 0; at < rows.length; at += FORGOTTEN) {
-      const some = rows.slice(at, at + FORGOTTEN);
+    for (let at = 0; at < rows.length; at += ROWS_PER_REMOVAL) {
+      const some = rows.slice(at, at + ROWS_PER_REMOVAL);
       if (!(yield* this.#inJournal(() => this.#forgetNow(pack, some, round)))) return;
     }
   }

@@ -99,14 +99,14 @@ export class Journal {
       return;
     }
     run(this.#work(jobs), (error) => {
-      const told = this.#toStoreError(error);
-      if (told?.code === 'STORAGE_FAILED') {
-        this.#fault = told;
+      const storeError = this.#toStoreError(error);
+      if (storeError?.code === 'STORAGE_FAILED') {
+        this.#fault = storeError;
         jobs.push(...this.#queue.splice(0));
       }
       // The jobs may have finished synchronously. Defer the callbacks so that they never run inside the submitter's call.
       this.#env.scheduler.endOfTurn(() => {
-        for (const job of jobs) job.done(told ?? ('parts' in job ? job.refusal : null));
+        for (const job of jobs) job.done(storeError ?? ('parts' in job ? job.refusal : null));
         this.#reportFault();
         this.#next();
       });
@@ -132,9 +132,9 @@ export class Journal {
     const jobs = this.#queue.splice(0, 1);
     const [first] = jobs;
     if (first === undefined || 'work' in first) return jobs;
-    let bytes = bytesOf(first);
+    let bytes = putBytes(first);
     for (let next = this.#queue[0]; next !== undefined && 'parts' in next; next = this.#queue[0]) {
-      bytes += bytesOf(next);
+      bytes += putBytes(next);
       if (bytes > this.#env.options.batchBytes) break;
       jobs.push(...this.#queue.splice(0, 1));
     }
@@ -173,7 +173,7 @@ export class Journal {
   }
 }
 
-function bytesOf({ parts }: Put): number {
+function putBytes({ parts }: Put): number {
   let bytes = 0;
   for (const part of parts.values()) bytes += part.length;
   return bytes;

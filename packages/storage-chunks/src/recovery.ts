@@ -15,7 +15,7 @@ import {
 import type { PartIndex } from './part-index.ts';
 
 /** The number of bytes read at a time when scanning for a batch header. */
-const WINDOW = 64 * 1024;
+const SCAN_WINDOW_BYTES = 64 * 1024;
 
 /** The batch with the highest number. Only this batch can be readable from the page cache without being durable. */
 interface Newest {
@@ -90,8 +90,8 @@ function* findHead(
   from: number,
   length: number,
 ): Steps<{ readonly head: BatchHead; readonly at: number } | null> {
-  for (let window = from; window < length; window += WINDOW) {
-    const bytes = yield* read(file, window, Math.min(WINDOW, length - window));
+  for (let window = from; window < length; window += SCAN_WINDOW_BYTES) {
+    const bytes = yield* read(file, window, Math.min(SCAN_WINDOW_BYTES, length - window));
     for (let at = 0; at < bytes.length; at += SECTOR_BYTES) {
       const head = decodeHead(bytes.subarray(at, at + HEAD_BYTES), number, env.hasher);
       if (head !== null) return { head, at: window + at };

@@ -5,7 +5,7 @@ import type { PackFiles } from './files/pack-files.ts';
 import type { PartIndex, Row } from './part-index.ts';
 
 /** The maximum number of chunks checked in one turn of the event loop. */
-const SLICE = 5000;
+const MAX_CHUNKS_PER_TURN = 5000;
 
 /** The first chunk that makes a tree incomplete, and the index rows of the stored chunks that were visited. */
 export interface IncompleteTree {
@@ -27,7 +27,7 @@ export function* markTree(
   pause?: Pause,
 ): Steps<IncompleteTree | null> {
   const { generation } = index;
-  const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: SLICE });
+  const timeSlice = new Stint(env.clock, env.scheduler, { ms: TURN_MS, most: MAX_CHUNKS_PER_TURN });
   function* rest(workedMs: number, readBytes = 0): Steps<void> {
     yield* pause?.(workedMs, readBytes) ?? timeSlice.rest();
     timeSlice.begin();

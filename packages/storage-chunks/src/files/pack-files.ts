@@ -19,7 +19,7 @@ import { type Pack, packPath } from './pack.ts';
 import { PartReads } from './part-reads.ts';
 
 /** For batches smaller than this, disk space is preallocated in steps of this many bytes. */
-const ALLOCATION = 256 * 1024;
+const PREALLOCATION_BYTES = 256 * 1024;
 
 /** A chunk and its name. */
 export type NamedPart = readonly [PartName, Uint8Array];
@@ -133,7 +133,7 @@ export class PackFiles {
     const { bytes, placed } = encodeBatch(parts, head, hasher, writer);
     scheduler.pacer?.worked(clock.now() - began);
     // Large batches skip preallocation, because zero-filling would write their bytes twice.
-    if (bytes.length < ALLOCATION) yield* this.#allocate(pack, pack.end + bytes.length);
+    if (bytes.length < PREALLOCATION_BYTES) yield* this.#allocate(pack, pack.end + bytes.length);
     yield* this.#orCut(pack, writeAndSync(pack.file, pack.end, bytes));
     pack.allocated = Math.max(pack.allocated, pack.end + bytes.length);
     for (const { name, bytes: part, at } of placed) this.#index.set(name, pack, pack.end + at, part.length);
@@ -168,7 +168,7 @@ export class PackFiles {
   /** Preallocates space, so that a full disk is detected before anything is written. */
   *#allocate(pack: Pack, bytes: number): Steps<void> {
     if (bytes <= pack.allocated) return;
-    const wanted = Math.ceil(bytes / ALLOCATION) * ALLOCATION;
+    const wanted = Math.ceil(bytes / PREALLOCATION_BYTES) * PREALLOCATION_BYTES;
     yield* this.#orCut(pack, allocate(pack.file, wanted));
     pack.allocated = wanted;
   }

@@ -64,7 +64,7 @@ export class PartReads {
     this.#missing = [];
     this.#due = false;
     for (const run of runsOf(wanted)) this.#read(run);
-    for (const tell of missing) tell();
+    for (const notify of missing) notify();
   }
 
   #read(run: readonly PartRequest[]): void {

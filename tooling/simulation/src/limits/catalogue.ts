@@ -164,19 +164,19 @@ export const LIMITS: Limits = {
   'snapshot-sync/whole-parts': [{ name: 'MAX_BATCH_PARTS', values: [1, 4] }],
 
   'storage-chunks/collector': [
-    { name: 'SLICE', values: [1, 32] },
-    { name: 'FORGOTTEN', values: [1, 16] },
+    { name: 'MAX_ROWS_PER_TURN', values: [1, 32] },
+    { name: 'ROWS_PER_REMOVAL', values: [1, 16] },
     { name: 'FULL_MS', values: [200, 1_000] },
     { name: 'COPY_BYTES', values: [1_000, 16_000] },
   ],
   'storage-chunks/environment': [{ name: 'TURN_MS', values: [AT_ONCE] }],
-  'storage-chunks/tree-marker': [{ name: 'SLICE', values: [1, 32] }],
+  'storage-chunks/tree-marker': [{ name: 'MAX_CHUNKS_PER_TURN', values: [1, 32] }],
   'storage-chunks/journal': [{ name: 'TURN_BYTES', values: [1_000, 16_000] }],
   'storage-chunks/part-reads': [
     { name: 'MAX_GAP', values: [0, 1_024] },
     { name: 'MAX_RUN', values: [4_096, 32_768] },
   ],
-  'storage-chunks/pack-files': [{ name: 'ALLOCATION', values: [4_096, 32_768] }],
+  'storage-chunks/pack-files': [{ name: 'PREALLOCATION_BYTES', values: [4_096, 32_768] }],
 
   'storage-wal/housekeeper': [
     { name: 'SLICE_BYTES', values: [500, 16_000] },
