@@ -28,14 +28,14 @@ async function answerTo(question: WorkerRequest): Promise<unknown> {
 }
 
 async function answer(question: WorkerRequest): Promise<void> {
-  let told: WorkerReply;
+  let reply: WorkerReply;
   try {
-    told = { refusal: null, value: await answerTo(question) };
+    reply = { refusal: null, value: await answerTo(question) };
   } catch (error) {
     const { code, message, retryable, outcome, details } = storageErrorOf(error, medium.location);
-    told = { refusal: { code, message, facts: { retryable, outcome, details } }, value: null };
+    reply = { refusal: { code, message, facts: { retryable, outcome, details } }, value: null };
   }
-  parentPort?.postMessage(told);
+  parentPort?.postMessage(reply);
   if (question.kind === 'close') parentPort?.close();
 }
 
