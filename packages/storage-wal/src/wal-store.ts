@@ -75,7 +75,7 @@ export class WalStore implements LogStore {
     const tooMany = isNew && this.#recovered.groups.size + this.#making >= room;
     const making = isNew && !tooMany ? 1 : 0;
     this.#making += making;
-    const told = (error: SmaltiError | null): void => {
+    const onOpened = (error: SmaltiError | null): void => {
       this.#making -= making;
       if (error !== null) this.#open.delete(group);
       // On an error there is no log, but the callback's type cannot express that.
@@ -83,7 +83,7 @@ export class WalStore implements LogStore {
     };
     if (tooMany) {
       const message = `a store holds at most ${room} groups: give this node's other groups another directory`;
-      this.#recovered.env.scheduler.endOfTurn(() => told(new SmaltiError('STORAGE_RANGE', message)));
+      this.#recovered.env.scheduler.endOfTurn(() => onOpened(new SmaltiError('STORAGE_RANGE', message)));
       return;
     }
     this.#journal.submit({
@@ -93,7 +93,7 @@ export class WalStore implements LogStore {
       frameBytes: 0,
       apply: () => this.#recovered.groups.set(group, state),
       revert: () => {},
-      done: told,
+      done: onOpened,
     });
   }
 
@@ -118,7 +118,7 @@ export class WalStore implements LogStore {
       if (error !== null) this.#recovered.env.logger.warn('the log was not closed cleanly', { error });
       this.#closed = true;
       scheduler.endOfTurn(() => {
-        for (const told of waiting) told(null);
+        for (const notify of waiting) notify(null);
       });
     });
   }

@@ -85,7 +85,7 @@ export class RecordFile implements NodeRecord {
       const waiting = this.#waiting ?? [];
       this.#waiting = null;
       done(error === null ? null : this.#errorOf(error), undefined);
-      for (const told of waiting) told();
+      for (const notify of waiting) notify();
     });
   }
 

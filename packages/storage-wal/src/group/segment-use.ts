@@ -17,7 +17,7 @@ export class SegmentUse {
     return (this.#entries.get(segment) ?? 0) > 0;
   }
 
-  bytesOf(segment: number): number {
+  bytesIn(segment: number): number {
     return this.#bytes.get(segment) ?? 0;
   }
 
@@ -28,7 +28,7 @@ export class SegmentUse {
 
   #change(segment: number, entries: number, bytes: number): void {
     this.#entries.set(segment, (this.#entries.get(segment) ?? 0) + entries);
-    this.#bytes.set(segment, this.bytesOf(segment) + bytes);
+    this.#bytes.set(segment, this.bytesIn(segment) + bytes);
     this.total += bytes;
   }
 }

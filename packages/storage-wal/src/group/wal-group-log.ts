@@ -94,7 +94,7 @@ export class WalGroupLog implements GroupLog {
         truncateFrom !== undefined && truncateFrom <= this.last.index ? truncateFrom : (0 as Index),
       first: entries[0]?.index ?? (0 as Index),
       count: entries.length,
-      frameBytes: bytesOf(entries),
+      frameBytes: frameBytes(entries),
       hardState: hardState ?? null,
     };
     const empty = record.truncateFrom === 0 && entries.length === 0 && hardState === undefined;
@@ -148,8 +148,8 @@ export class WalGroupLog implements GroupLog {
       this.#log.prune(through);
     }
     const ticket = this.#pending.add([], null);
-    const told: StoreCallback = (error) => done(error ?? beyond);
-    this.#submit(empty ? null : record, NOTHING, 0, told, () => {
+    const onWritten: StoreCallback = (error) => done(error ?? beyond);
+    this.#submit(empty ? null : record, NOTHING, 0, onWritten, () => {
       if (!empty) this.#state.prune(record);
       this.#pending.settle(ticket);
     });
@@ -174,8 +174,8 @@ export class WalGroupLog implements GroupLog {
     if (this.#refused(done)) return;
     const { journal } = this.#deps;
     run(journal.probe(bytes), (error) => {
-      const told = error instanceof DiskError ? journal.fail(error) : error;
-      journal.env.scheduler.endOfTurn(() => done(told));
+      const failure = error instanceof DiskError ? journal.fail(error) : error;
+      journal.env.scheduler.endOfTurn(() => done(failure));
     });
   }
 
@@ -224,7 +224,7 @@ export class WalGroupLog implements GroupLog {
   }
 }
 
-function bytesOf(entries: readonly Entry[]): number {
+function frameBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const { frame } of entries) bytes += frame.length;
   return bytes;
