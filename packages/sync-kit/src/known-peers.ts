@@ -25,7 +25,7 @@ interface PeerRecord {
   boot: string;
   bonded: boolean;
   available: Span | null;
-  saidAt: number | null;
+  reportedAt: number | null;
   askedAt: number | null;
   firstAskedAt: number | null;
   askAgain: boolean;
@@ -67,7 +67,7 @@ export class KnownPeers {
       Object.assign(record, {
         bonded: false,
         available: null,
-        saidAt: null,
+        reportedAt: null,
         askedAt: null,
         firstAskedAt: null,
       });
@@ -89,7 +89,7 @@ export class KnownPeers {
 
   /** Records the range that the peer reported. Null means that it has nothing. */
   says(id: PeerId, available: Span | null, now: number): void {
-    this.#update(id, { available, saidAt: now });
+    this.#update(id, { available, reportedAt: now });
   }
 
   /** Records the range that the peer reported instead of serving a request, and schedules it to be asked again. */
@@ -141,14 +141,14 @@ export class KnownPeers {
 
   /** Returns when the peer last reported its range, or null. */
   saidAt(id: PeerId): number | null {
-    return this.#records.get(id)?.saidAt ?? null;
+    return this.#records.get(id)?.reportedAt ?? null;
   }
 
   /** Returns true if some peer was first asked less than `withinMs` ago and has not responded. */
   awaits(now: number, withinMs: number): boolean {
     return [...this.#records.values()].some(
-      ({ bonded, saidAt, firstAskedAt }) =>
-        bonded && saidAt === null && firstAskedAt !== null && now - firstAskedAt < withinMs,
+      ({ bonded, reportedAt, firstAskedAt }) =>
+        bonded && reportedAt === null && firstAskedAt !== null && now - firstAskedAt < withinMs,
     );
   }
 
@@ -164,7 +164,8 @@ export class KnownPeers {
     const good = standing('good');
     if (good.length > 0) return good.map(([id]) => id);
     const back = standing('resting').filter(
-      ([, { wrongRest, saidAt, restsFrom }]) => !wrongRest && saidAt !== null && saidAt > restsFrom,
+      ([, { wrongRest, reportedAt, restsFrom }]) =>
+        !wrongRest && reportedAt !== null && reportedAt > restsFrom,
     );
     if (back.length > 0) return back.map(([id]) => id);
     return standing('barred')
@@ -216,7 +217,7 @@ function newRecord(share = 1): PeerRecord {
     boot: '',
     bonded: false,
     available: null,
-    saidAt: null,
+    reportedAt: null,
     askedAt: null,
     firstAskedAt: null,
     askAgain: false,

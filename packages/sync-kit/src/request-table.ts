@@ -39,7 +39,7 @@ export class RequestTable {
   readonly #live = new Map<number, Request>();
   readonly #late = new Map<number, Request>();
   readonly #hedged = new Set<number>();
-  readonly #heard = new Map<PeerId, number>();
+  readonly #lastResponseAt = new Map<PeerId, number>();
   #lastId = 0;
 
   constructor(timeouts: RequestPatience) {
@@ -98,7 +98,7 @@ export class RequestTable {
   answered(request: Request, now: number): boolean {
     const inTime = this.#live.has(request.id);
     this.#forget(request.id);
-    this.#heard.set(request.peer, now);
+    this.#lastResponseAt.set(request.peer, now);
     this.#latencies.record(now - request.sentAt);
     return inTime;
   }
@@ -126,7 +126,7 @@ export class RequestTable {
     for (const request of [...dropped, ...this.#late.values()]) {
       if (request.peer === peer) this.#forget(request.id);
     }
-    this.#heard.delete(peer);
+    this.#lastResponseAt.delete(peer);
     return dropped;
   }
 
@@ -155,8 +155,8 @@ export class RequestTable {
 
   #deadline({ peer, sentAt }: Request): number {
     const { silenceMs, capMs } = this.#timeouts;
-    const heardAt = Math.max(sentAt, this.#heard.get(peer) ?? sentAt);
-    return Math.min(heardAt + silenceMs, sentAt + capMs);
+    const lastResponseAt = Math.max(sentAt, this.#lastResponseAt.get(peer) ?? sentAt);
+    return Math.min(lastResponseAt + silenceMs, sentAt + capMs);
   }
 
   #makeLate(request: Request): void {

@@ -52,7 +52,7 @@ export class Appender {
 
   #hasRoom({ items }: Run<Entry>): boolean {
     if (this.pending === 0) return true;
-    return this.pending < MAX_PENDING && this.#pendingBytes + bytesOf(items) <= MAX_PENDING_BYTES;
+    return this.pending < MAX_PENDING && this.#pendingBytes + frameBytes(items) <= MAX_PENDING_BYTES;
   }
 
   #append({ items, source }: Run<Entry>, cx: SessionContext): Cursor | undefined {
@@ -60,7 +60,7 @@ export class Appender {
     const last = items.at(-1);
     if (last === undefined) return undefined;
     const at: Cursor = { index: last.index, term: last.term };
-    const frames = bytesOf(items);
+    const frames = frameBytes(items);
     this.pending++;
     this.#pendingBytes += frames;
     cx.append(items, (error) => {
@@ -98,7 +98,7 @@ export class Appender {
   }
 }
 
-function bytesOf(entries: readonly Entry[]): number {
+function frameBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, { frame }) => sum + frame.length, 0);
 }
 

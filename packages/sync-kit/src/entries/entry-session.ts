@@ -19,7 +19,7 @@ import { Fetcher } from './fetcher.ts';
 import { takeAnswer } from './intake.ts';
 
 /** The number of entries sampled to estimate their size, and the size assumed without a sample. */
-const SAMPLE = 64;
+const SAMPLE_ENTRIES = 64;
 const TYPICAL_BYTES = 256;
 
 /**
@@ -134,8 +134,8 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     const { available } = log;
     if (this.#weighed || available === null) return;
     this.#weighed = true;
-    const first = Math.max(available.first, available.last - SAMPLE + 1) as Index;
-    log.read(first, available.last, SAMPLE * 4096, (error, entries) => {
+    const first = Math.max(available.first, available.last - SAMPLE_ENTRIES + 1) as Index;
+    log.read(first, available.last, SAMPLE_ENTRIES * 4096, (error, entries) => {
       if (error !== null) return;
       this.#sample.count += entries.length;
       for (const { frame } of entries) this.#sample.bytes += frame.length;
@@ -170,25 +170,25 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
   }
 
   #end(cx: SessionContext, now: number): SessionPoll {
-    const { requests, settings, untold } = this.#episode;
+    const { requests, settings, unverifiable } = this.#episode;
     const { electionMs } = cx.timing;
     if (this.#appender.failure !== null) return { failed: this.#appender.failure };
     const { fetchTimeoutMs } = settings;
     const timeoutMs = Math.min(fetchTimeoutMs, 4 * electionMs);
     // If a checkpoint must be installed anyway, there is no point in waiting for a leader to announce the terms of the entries.
-    const isUntold = untold !== null && (cx.mustInstall || now - untold.since >= timeoutMs);
+    const isUnverifiable = unverifiable !== null && (cx.mustInstall || now - unverifiable.since >= timeoutMs);
     const isThere = this.#appender.pending === 0 && cx.verified.index >= cx.position.index;
     if (isThere && !cx.mustInstall) {
       const landing = requests.live.some((request) => missingIn(this.#episode, request).length > 0);
       const missing = cx.ceiling - cx.verified.index;
-      const idle = untold !== null || (this.#idleSince !== null && now - this.#idleSince >= electionMs);
+      const idle = unverifiable !== null || (this.#idleSince !== null && now - this.#idleSince >= electionMs);
       if (missing <= 0 || idle || (missing < settings.batchEntries && !landing && this.#holdsNothing())) {
         // Return `verified`, not the end of the log: the log may have grown during a state repair, and its end may not be durable.
         return { done: cx.verified };
       }
       return 'pending';
     }
-    if (isUntold) return { failed: this.#untold(cx) };
+    if (isUnverifiable) return { failed: this.#unverifiableError(cx) };
     if (isThere) return { failed: needsCheckpoint() };
     if (
       this.#prunedSince === null ||
@@ -202,7 +202,7 @@ export class EntrySession implements SyncSession<AnyStateMachine, EntryMessage> 
     return this.#episode.runs.spans.length === 0;
   }
 
-  #untold({ position }: SessionContext): SmaltiError {
+  #unverifiableError({ position }: SessionContext): SmaltiError {
     const { next } = this.#episode.runs;
     const message =
       `entries ${next} to ${position.index} are missing, and the leader has compacted some of them: a strategy ` +

@@ -34,7 +34,7 @@ export interface Episode {
    * Set while responses cannot be verified, because no leader has announced the terms of their entries. It holds the times of the first
    * and the latest such response.
    */
-  untold: { readonly since: number; readonly at: number } | null;
+  unverifiable: { readonly since: number; readonly at: number } | null;
 }
 
 export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode {
@@ -57,7 +57,7 @@ export function newEpisode(settings: EntrySettings, cx: SessionContext): Episode
       ({ frame }) => frame.length + ENTRY_OVERHEAD_BYTES,
     ),
     claims: new Map(),
-    untold: null,
+    unverifiable: null,
   };
 }
 

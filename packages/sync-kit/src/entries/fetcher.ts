@@ -39,11 +39,11 @@ export class Fetcher {
 
   /** Divides the missing entries among the peers. */
   plan(): void {
-    const { throttle, requests, runs, settings, untold } = this.#episode;
+    const { throttle, requests, runs, settings, unverifiable } = this.#episode;
     if (throttle.waitMs(this.#now) > 0) return;
     const { ceiling, position, timing } = this.#cx;
     // The leader has not announced the terms of these entries yet. They can only arrive with a heartbeat, so wait for the next one.
-    if (untold !== null && this.#now < untold.at + timing.heartbeatMs) return;
+    if (unverifiable !== null && this.#now < unverifiable.at + timing.heartbeatMs) return;
     const whole = { first: runs.next, last: ceiling };
     const asked = requests.live.map(({ span }) => span);
     const holes = holesOf(whole, [...runs.spans, ...asked]);

@@ -60,7 +60,7 @@ function takeRun(
   if (entries === null) {
     // The peer is not at fault: the leader's log starts after these entries, and any peer would send the same ones.
     const now = cx.clock.now();
-    episode.untold = { since: episode.untold?.since ?? now, at: now };
+    episode.unverifiable = { since: episode.unverifiable?.since ?? now, at: now };
     peers.slow(peer, now);
     return;
   }
@@ -78,7 +78,7 @@ function takeRun(
   episode.throttle.received(entries.length, message.frames.length, cx.clock.now());
   const begins = runs.at(message.first) === undefined;
   const added = runs.offer({ first: message.first, items: entries, source: peer });
-  if (added > 0) episode.untold = null;
+  if (added > 0) episode.unverifiable = null;
   if (begins && added > 0) {
     if (known === undefined) claims.set(message.first, { peer, prevTerm });
     else claims.delete(message.first);
@@ -119,8 +119,8 @@ function verified(frames: Uint8Array, cx: SessionContext): readonly Entry[] | st
     if (!(error instanceof SmaltiError) || error.code !== 'SYNC_REFUSED') throw error;
     const { untold, index } = error.details;
     if (untold !== true) return error.message;
-    const told = readFrames(frames).filter((entry) => entry.index < Number(index));
-    return told.length === 0 ? null : verified(joinFrames(told), cx);
+    const verifiable = readFrames(frames).filter((entry) => entry.index < Number(index));
+    return verifiable.length === 0 ? null : verified(joinFrames(verifiable), cx);
   }
 }
 
