@@ -55,11 +55,11 @@ export class BulkDial {
 
   #failed(code: string, detail: string): void {
     const { clock, random, logger, limits } = this.#deps;
-    const told = { code, detail, address: this.#address };
+    const fields = { code, detail, address: this.#address };
     // Warn only once, because retries continue for the lifetime of the link.
     if (this.#failures === 0)
-      logger.warn('the bulk connection failed; continuing on the control connection', told);
-    else logger.debug('still no bulk connection', told);
+      logger.warn('the bulk connection failed; continuing on the control connection', fields);
+    else logger.debug('still no bulk connection', fields);
     const longest = Math.min(limits.redialMaxMs, limits.redialMinMs * 2 ** Math.min(this.#failures, 20));
     this.#failures += 1;
     this.#timer?.cancel();

@@ -83,7 +83,7 @@ export class LaneWriter {
   }
 
   /** Queues a link-level message after all pushed frames. It does not count towards the lane's limit. */
-  say(message: Uint8Array): void {
+  sendControl(message: Uint8Array): void {
     if (this.#over) return;
     this.#endBatch();
     this.#ready.push({ message, bytes: 0 });

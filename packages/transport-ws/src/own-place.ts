@@ -10,7 +10,7 @@ function hostsOfThisMachine(): readonly string[] {
 /** How a node learned its own address, from most to least reliable. */
 type Source =
   /** The address was configured with `advertise`. */
-  | 'told'
+  | 'advertised'
   /** The address comes from a member list, which may be out of date if the node has moved. */
   | 'named'
   /** The node listens on this address only. */
@@ -47,8 +47,8 @@ export class OwnPlace {
   }
 
   /** Sets the advertised address, regardless of where the node listens. */
-  tell(place: HostPort): void {
-    this.#know(place, 'told');
+  advertise(place: HostPort): void {
+    this.#know(place, 'advertised');
   }
 
   /** Sets the address from a member list, unless one is already known. */
@@ -92,7 +92,7 @@ export class OwnPlace {
     const other = parseAddress(listed);
     if (other === null || isWildcard(other.host)) return true;
     if (isLoopback(own.host) && !isLoopback(other.host)) return false;
-    if (this.#source === 'told') return true;
+    if (this.#source === 'advertised') return true;
     if (!this.#isHere(own)) return false;
     if (isLoopback(other.host)) return !isLoopback(own.host) || !this.#isHere(other);
     return isIP(other.host) !== 0 && !this.#isHere(other);

@@ -109,7 +109,7 @@ export class WsLink implements Link {
     if (this.#phase !== 'open') return;
     this.#phase = 'closing';
     const { control, bulk } = this.#lanes;
-    control.say(encodeBye(code, detail));
+    control.sendControl(encodeBye(code, detail));
     control.flush();
     bulk.flush();
     for (const ws of this.#sockets) ws.close(code === 'FRAME_TOO_LARGE' ? 1009 : 1000, code);
@@ -146,7 +146,7 @@ export class WsLink implements Link {
   #askForBulk(): void {
     this.#bulkAsked = true;
     if (this.dialled) this.#owner.openBulk(this);
-    else this.#lanes.control.say(Uint8Array.of(MessageKind.wantBulk));
+    else this.#lanes.control.sendControl(Uint8Array.of(MessageKind.wantBulk));
   }
 
   #gone(lane: Lane): void {

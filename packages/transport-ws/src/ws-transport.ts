@@ -114,14 +114,14 @@ class WebSocketTransport implements WsTransport, LinkOwner {
   }
 
   async listen({ listen, advertise, namedAt }: WsTransportOptions): Promise<void> {
-    const told = advertise === undefined ? null : addressOption('advertise', advertise);
+    const advertised = advertise === undefined ? null : addressOption('advertise', advertise);
     const named = namedAt === undefined ? null : addressOption('namedAt', namedAt);
-    if (told !== null && !isWildcard(told.host)) this.#place.tell(told);
+    if (advertised !== null && !isWildcard(advertised.host)) this.#place.advertise(advertised);
     if (named !== null && !isWildcard(named.host)) this.#place.name(named);
     if (listen === null) return;
     const at = addressOption('listen', listen);
     const port = await this.#listener.listen(at);
-    this.#place.listen({ host: at.host, port: told?.port ?? port });
+    this.#place.listen({ host: at.host, port: advertised?.port ?? port });
   }
 
   attach(credentials: BondCredentials, events: BondEvents): TransportGroup {

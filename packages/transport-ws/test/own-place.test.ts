@@ -66,7 +66,7 @@ describe('the address of a node that listens on one address', () => {
 describe('the address of a node that has one configured', () => {
   it('is always the advertised address', () => {
     const own = place();
-    own.tell({ host: 'n1.example', port: 443 });
+    own.advertise({ host: 'n1.example', port: 443 });
     own.name({ host: 'n1', port: 9001 });
     own.listen(ALL);
     own.connected('10.0.0.1', true);
