@@ -174,7 +174,7 @@ class Node implements SmaltiNode {
     try {
       // An earlier start may have created this empty log, and then stopped because of another log in the store. So check the other logs
       // again.
-      if (!isNew && log.last.index === 0) await this.#clusters.look((id) => this.#groups.has(id));
+      if (!isNew && log.last.index === 0) await this.#clusters.scan((id) => this.#groups.has(id));
       if (join.namedBy !== undefined && log.base.index > 0) requireInstalling(join.sync);
       restored = await this.#restore(log, checkpoints, join.machine);
       await this.#marked;
@@ -248,7 +248,7 @@ class Node implements SmaltiNode {
 
   /** Reads the store's other logs before a new one is created. @throws SmaltiError `STORAGE_FOREIGN`. */
   async #checkOtherLogs(join: GroupNames, slot: GroupId): Promise<void> {
-    await this.#clusters.look((id) => this.#groups.has(id));
+    await this.#clusters.scan((id) => this.#groups.has(id));
     const other = refuseHiddenLog(join, slot, {
       closed: this.#clusters.initialized.filter((id) => !this.#groups.has(id)),
       recipes: this.#marks.recipes,
@@ -271,8 +271,8 @@ class Node implements SmaltiNode {
     if (checkpoints === null || !isSnapshotStateMachine(machine)) return { type: 'log' };
     const { platform } = this.#options;
     const note = (text: string): void => platform.logger.warn(text);
-    const { births } = this.#marks;
-    const parts = { ...platform, store: checkpoints.store, log, machine, births, note };
+    const { genesisFrames } = this.#marks;
+    const parts = { ...platform, store: checkpoints.store, log, machine, genesisFrames, note };
     return settled<Restored>((done) => restore(parts, done));
   }
 

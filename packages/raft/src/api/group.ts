@@ -450,13 +450,13 @@ export interface Group<Command, Query, Result> extends GroupHandle<Command, Quer
   /** Streams operational events from the first `next` call until the group ends or the signal is aborted. Throws `BAD_OPTION`. */
   events(options?: EventOptions): AsyncIterable<GroupEvent>;
   /**
-   * Calls `look` with the state machine when exactly `index` has been applied, before any later entry is applied. If `index` is the
-   * current position, the call is immediate. Rejects with `INDEX_PASSED` if a later entry has been applied. `look` must not modify the
+   * Calls `read` with the state machine when exactly `index` has been applied, before any later entry is applied. If `index` is the
+   * current position, the call is immediate. Rejects with `INDEX_PASSED` if a later entry has been applied. `read` must not modify the
    * state machine.
    */
   at<T>(
     index: number,
-    look: (machine: StateMachine<Command, Query, Result>, at: Cursor) => T,
+    read: (machine: StateMachine<Command, Query, Result>, at: Cursor) => T,
     options?: CallOptions,
   ): Promise<T>;
   /**

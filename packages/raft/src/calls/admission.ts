@@ -92,7 +92,7 @@ class Waiting implements Amount {
     this.#drained.bytes += bytes;
   }
 
-  look(): void {
+  updateRates(): void {
     const { calls, bytes } = this.#drained;
     if (calls > 0) this.#rates.calls.drained(calls);
     if (bytes > 0) this.#rates.bytes.drained(bytes);
@@ -102,7 +102,7 @@ class Waiting implements Amount {
 
   /** Estimates the milliseconds until `amount` has drained. */
   wait(unit: Unit, amount: number): number {
-    this.look();
+    this.updateRates();
     return this.#rates[unit].wait(amount);
   }
 }
@@ -133,7 +133,7 @@ export class Admission {
   readonly #commands: Waiting;
   readonly #reads: Waiting;
   readonly #waiters = new Set<Waiter>();
-  #lookDue = false;
+  #isWakeScheduled = false;
   #over: SmaltiError | null = null;
   readonly #backlog: Pick<Backlog, 'isFull' | 'refusal' | 'late'>;
   /** Whether the backlog of uncommitted entries was full at the end of the last event loop turn. */
@@ -235,8 +235,8 @@ export class Admission {
 
   /** Called at the end of each event loop turn. */
   turn(): void {
-    this.#commands.look();
-    this.#reads.look();
+    this.#commands.updateRates();
+    this.#reads.updateRates();
     this.#isFull = this.#backlog.isFull;
     this.changed();
   }
@@ -320,16 +320,16 @@ export class Admission {
 
   /** Schedules a check of the waiters. Calls that settle together share one check. */
   changed(): void {
-    if (this.#lookDue || this.#waiters.size === 0) return;
-    this.#lookDue = true;
+    if (this.#isWakeScheduled || this.#waiters.size === 0) return;
+    this.#isWakeScheduled = true;
     void Promise.resolve().then(() => {
-      this.#lookDue = false;
-      this.#look();
+      this.#isWakeScheduled = false;
+      this.#wakeWaiters();
     });
   }
 
   /** Wakes only as many waiters as there is capacity for, since the calls of the other waiters would be rejected. */
-  #look(): void {
+  #wakeWaiters(): void {
     const promised = new Map<Amount, Amount>();
     const promisedTo = (waiting: Amount): Amount => promised.get(waiting) ?? NONE;
     const promise = (waiting: Amount, bytes: number): void => {

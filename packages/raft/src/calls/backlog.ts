@@ -1,7 +1,7 @@
 import type { Clock, Entry, Index } from '@smalti/core';
 import { DEFAULT_TIMEOUT_MS, type GroupLimits } from '../api/defaults.ts';
 import { Overloaded, retryAfter } from '../api/errors.ts';
-import { bytesOf } from '../engine/entry-window.ts';
+import { entryMemoryBytes } from '../engine/entry-window.ts';
 import { DrainRate } from './drain-rate.ts';
 
 /** A proposal should commit within this many milliseconds, because after that its callers may have timed out. */
@@ -54,7 +54,7 @@ export class Backlog {
   }
 
   /** Called once per event loop turn while this node leads. */
-  look(last: Index, commit: Index): void {
+  update(last: Index, commit: Index): void {
     if (this.#entries === 0) this.#commits.began();
     else if (this.#commit !== null && commit > this.#commit) this.#commits.drained(commit - this.#commit);
     this.#last = last;
@@ -82,7 +82,7 @@ export class Backlog {
     const last = entries.at(-1);
     if (last === undefined) return;
     let bytes = 0;
-    for (const entry of entries) bytes += bytesOf(entry);
+    for (const entry of entries) bytes += entryMemoryBytes(entry);
     this.#batches.push({ last: last.index, bytes });
     this.#bytes += bytes;
     this.#last = last.index;

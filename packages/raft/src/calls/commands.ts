@@ -537,7 +537,7 @@ export class Commands {
       return;
     }
     if (error.outcome === 'unknown') (session as OwnSession).keep(sequence);
-    this.#tell(request, error, null);
+    this.#settleRequest(request, error, null);
   }
 
   /**
@@ -578,12 +578,12 @@ export class Commands {
     if (request.unprepared) this.#unprepared -= 1;
     this.#barriers?.settled(request);
     this.#admission.give(request.calls?.share ?? null, request.bytes);
-    this.#tell(request, error, settlement);
+    this.#settleRequest(request, error, settlement);
   }
 
-  #tell(request: Request, error: SmaltiError | null, settlement: Parameters<Settle>[1]): void {
-    if (request.told) return;
-    request.told = true;
+  #settleRequest(request: Request, error: SmaltiError | null, settlement: Parameters<Settle>[1]): void {
+    if (request.isSettled) return;
+    request.isSettled = true;
     request.deadline = Number.POSITIVE_INFINITY;
     request.unlisten?.();
     try {

@@ -42,10 +42,10 @@ export class Deadlines<T extends Due> {
   #arm(at: number): void {
     this.#timer?.cancel();
     this.#next = at;
-    this.#timer = this.#clock.setTimer(Math.max(0, at - this.#clock.now()), () => this.#look());
+    this.#timer = this.#clock.setTimer(Math.max(0, at - this.#clock.now()), () => this.#expireDue());
   }
 
-  #look(): void {
+  #expireDue(): void {
     this.#timer = null;
     this.#next = Number.POSITIVE_INFINITY;
     const now = this.#clock.now();

@@ -47,7 +47,7 @@ class Kind {
     this.#alike += 1;
   }
 
-  tell(): void {
+  report(): void {
     this.#reportRepeats();
     if (this.#ended === 0) return;
     this.#platform.meter.count(this.#names.count, this.#ended, this.#names.well);
@@ -97,9 +97,9 @@ export class EndedCalls {
   }
 
   /** Updates the meter. Called once per event loop turn, after the urgent work. */
-  tell(): void {
-    this.commands.tell();
-    this.reads.tell();
+  report(): void {
+    this.commands.report();
+    this.reads.report();
   }
 }
 

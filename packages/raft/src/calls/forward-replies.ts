@@ -43,7 +43,7 @@ export class ForwardReplies {
 
   give(to: MemberKey, reply: Reply): void {
     const owed = this.#debts.get(to);
-    if (owed === undefined && this.#tell(to, reply)) return;
+    if (owed === undefined && this.#sendReply(to, reply)) return;
     const debt = owed ?? { placed: null, refused: null };
     if (reply.first > 0) debt.placed = reply;
     else debt.refused ??= reply;
@@ -66,13 +66,13 @@ export class ForwardReplies {
   }
 
   #pay(to: MemberKey, debt: Debt): void {
-    if (debt.placed !== null && !this.#tell(to, debt.placed)) return;
+    if (debt.placed !== null && !this.#sendReply(to, debt.placed)) return;
     debt.placed = null;
-    if (debt.refused !== null && !this.#tell(to, debt.refused)) return;
+    if (debt.refused !== null && !this.#sendReply(to, debt.refused)) return;
     this.#debts.delete(to);
   }
 
-  #tell(to: MemberKey, reply: Reply): boolean {
+  #sendReply(to: MemberKey, reply: Reply): boolean {
     return this.#send(to, { type: 'forward-reply', ...reply });
   }
 }

@@ -96,7 +96,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (this.#isFreshEnough(consistency)) {
         const refusal = this.#refusal('none');
         if (refusal !== null) reject(refusal);
-        else resolve(this.#look(query));
+        else resolve(this.#queryMachine(query));
         return;
       }
       this.ask(
@@ -113,10 +113,10 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     this.#start([command], false, options, (error, settlement) => {
       ended.commands.ended(since, error);
       if (settlement === null) {
-        this.#tell(done, error, null);
+        this.#invokeCallback(done, error, null);
         return;
       }
-      this.#tell(done, null, executedOf(settlement));
+      this.#invokeCallback(done, null, executedOf(settlement));
     });
   }
 
@@ -126,20 +126,20 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     let since = 0;
     const fail = (error: SmaltiError): void => {
       ended.reads.ended(since, error);
-      this.#tell(done, error, null);
+      this.#invokeCallback(done, error, null);
     };
     const answer = (): void => {
       let found: Answer<Result>;
       try {
         const refusal = this.#refusal('none');
         if (refusal !== null) throw refusal;
-        found = this.#look(query);
+        found = this.#queryMachine(query);
       } catch (error) {
         fail(error as SmaltiError);
         return;
       }
       ended.reads.ended(since, null);
-      this.#tell(done, null, found);
+      this.#invokeCallback(done, null, found);
     };
     try {
       const refusal = this.#refusal('none');
@@ -147,8 +147,8 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
       if (this.#closed) throw handleClosed();
       if (options.timeoutMs !== undefined) checkTimeout(options);
       if (this.#isFreshEnough(options.consistency ?? 'strong')) {
-        const found = this.#look(query);
-        port.platform.scheduler.endOfTurn(() => this.#tell(done, null, found));
+        const found = this.#queryMachine(query);
+        port.platform.scheduler.endOfTurn(() => this.#invokeCallback(done, null, found));
         return;
       }
       since = ended.now;
@@ -181,7 +181,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
    * Calls a user's callback. If the callback throws, the error is rethrown in a later event loop turn, so that the error cannot disrupt
    * consensus.
    */
-  #tell<T>(done: Done<T>, error: SmaltiError | null, value: T | null): void {
+  #invokeCallback<T>(done: Done<T>, error: SmaltiError | null, value: T | null): void {
     try {
       done(error, value);
     } catch (thrown) {
@@ -191,7 +191,7 @@ export class Handle<Command, Query, Result> implements GroupHandle<Command, Quer
     }
   }
 
-  #look(query: Query): Answer<Result> {
+  #queryMachine(query: Query): Answer<Result> {
     const port = this.#port;
     const answer = query === NO_QUERY ? (null as Result) : port.machine.query(query);
     return { result: answerFor(port.machine, answer), at: port.applied(), ageMs: port.ageMs() };

@@ -77,7 +77,7 @@ export class Request implements Waiter {
   /** The term of the last leader counted in `lostLeaders`. */
   lostTerm = 0 as Term;
   /** True once the caller has received a result or an error. */
-  told = false;
+  isSettled = false;
   /** The term in which the request was sent or placed. */
   term = 0 as Term;
   deadline = Number.POSITIVE_INFINITY;

@@ -70,7 +70,7 @@ export class CatchUp {
   open(engineSession: EngineSession, leaderCommit: Index, entries: readonly Entry[]): void {
     this.close();
     this.#failure = null;
-    this.#heardLeader();
+    this.#lastKnownLeader();
     this.#episode = { engineSession, position: engineSession.view.position, leaderCommit, entries };
     this.#begin();
   }
@@ -138,7 +138,7 @@ export class CatchUp {
    * leader is known.
    */
   get #mayBegin(): boolean {
-    return this.#due && this.#heardLeader() !== null;
+    return this.#due && this.#lastKnownLeader() !== null;
   }
 
   /** A strategy that no peer serves is tried last. It is not skipped, because it may read an archive and need no peer. */
@@ -174,7 +174,7 @@ export class CatchUp {
       counters: this.#counters,
       lastResort: this.#failure !== null,
       leader: () => {
-        const leader = this.#heardLeader();
+        const leader = this.#lastKnownLeader();
         invariant(leader !== null, 'a session begins only after a leader is known');
         return leader;
       },
@@ -199,7 +199,7 @@ export class CatchUp {
    * from the group, or may restart without the strategy.
    */
   #hasFallback(current: Way): boolean {
-    const leader = this.#heardLeader();
+    const leader = this.#lastKnownLeader();
     const leaderServes = ({ codecs }: Way): boolean =>
       this.#host.peers.serving(codecs.offer).some(({ id }) => id === leader);
     return !leaderServes(current) && this.#order.slice(this.#next).some(leaderServes);
@@ -245,7 +245,7 @@ export class CatchUp {
   }
 
   /** Returns the last known leader, or null if there has been none. */
-  #heardLeader(): PeerId | null {
+  #lastKnownLeader(): PeerId | null {
     this.#leader = this.#host.port.leader() ?? this.#leader;
     return this.#leader;
   }

@@ -154,7 +154,7 @@ export class HostedSession {
   }
 
   /** Checks once per event loop turn whether the verified end of the log has advanced, through appends or an install. */
-  #lookForProgress(): void {
+  #checkProgress(): void {
     const { index } = this.#engineSession.view.end;
     // Appending entries that are already present is not progress, and could go on forever.
     if (this.#over || index <= this.#mostVerified) return;
@@ -226,7 +226,7 @@ export class HostedSession {
 
   run(): void {
     this.#instance.run();
-    this.#lookForProgress();
+    this.#checkProgress();
   }
 
   /** Notifies the session of appends that have become durable. */
@@ -316,7 +316,7 @@ export class HostedSession {
   #fail(why: string, cause?: unknown): void {
     if (this.#over) return;
     // Progress made in this event loop turn still resets the backoff.
-    this.#lookForProgress();
+    this.#checkProgress();
     const failed = cannotSync(this.#codecs.name, this.#engineSession.epoch, why, cause);
     this.stop();
     this.#surroundings.ended({ failed });
@@ -331,16 +331,16 @@ export class HostedSession {
   #close(): void {
     const session = this.#session;
     const { gate, peers } = this.#host;
-    let heard = true;
+    let isValid = true;
     const closeContext: SyncFarewell<unknown> = Object.freeze({
       sendTo: (peer: PeerId, message: unknown) => {
-        if (!heard) throw revoked(this.#codecs.name, 'session', 'sendTo');
+        if (!isValid) throw revoked(this.#codecs.name, 'session', 'sendTo');
         return gate.use(() => peers.send(this.#codecs, peer, message, 'session'));
       },
     });
     gate.whenFree(() => {
       this.#instance.call('close', () => session?.close?.(closeContext));
-      heard = false;
+      isValid = false;
     });
   }
 }

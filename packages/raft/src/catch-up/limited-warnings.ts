@@ -9,7 +9,7 @@ const MAX_KEYS = 256;
 export class LimitedWarnings {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #told = new Map<string, { at: number; silent: number }>();
+  readonly #lastLogged = new Map<string, { at: number; silent: number }>();
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
@@ -19,18 +19,18 @@ export class LimitedWarnings {
   /** Warnings with the same `key` are limited together. */
   warn(key: string, text: string, fields: LogFields): void {
     const now = this.#clock.now();
-    const told = this.#told.get(key);
-    if (told !== undefined && now - told.at < QUIET_MS) {
-      told.silent += 1;
+    const last = this.#lastLogged.get(key);
+    if (last !== undefined && now - last.at < QUIET_MS) {
+      last.silent += 1;
       return;
     }
     const more =
-      told !== undefined && told.silent > 0 ? ` (repeated ${told.silent} times since the last warning)` : '';
-    this.#told.delete(key);
-    this.#told.set(key, { at: now, silent: 0 });
-    if (this.#told.size > MAX_KEYS) {
-      const [oldest] = this.#told.keys();
-      if (oldest !== undefined) this.#told.delete(oldest);
+      last !== undefined && last.silent > 0 ? ` (repeated ${last.silent} times since the last warning)` : '';
+    this.#lastLogged.delete(key);
+    this.#lastLogged.set(key, { at: now, silent: 0 });
+    if (this.#lastLogged.size > MAX_KEYS) {
+      const [oldest] = this.#lastLogged.keys();
+      if (oldest !== undefined) this.#lastLogged.delete(oldest);
     }
     this.#logger.warn(text + more, fields);
   }

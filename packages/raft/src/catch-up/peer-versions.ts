@@ -11,7 +11,7 @@ interface Known {
   /** When the peer's offers were last requested, in monotonic milliseconds. */
   askedAt: number;
   /** The strategies for which a version mismatch has been logged. */
-  readonly told: Set<string>;
+  readonly warned: Set<string>;
 }
 
 /** The strategies of this node. */
@@ -45,7 +45,7 @@ export class PeerVersions {
   }
 
   bonded(peer: PeerId): void {
-    this.#peers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, told: new Set() });
+    this.#peers.set(peer, { offers: null, askedAt: Number.NEGATIVE_INFINITY, warned: new Set() });
     this.#port.offer(peer, this.#own.offers, false);
   }
 
@@ -159,8 +159,8 @@ export class PeerVersions {
       return null;
     }
     const version = this.#highestVersion(known, own);
-    if (version === null && !known.told.has(own.strategy)) {
-      known.told.add(own.strategy);
+    if (version === null && !known.warned.has(own.strategy)) {
+      known.warned.add(own.strategy);
       this.#logMismatch(peer, own, this.#sameOffer(known, own));
     }
     return version;

@@ -112,18 +112,18 @@ export class SessionRequests {
     const instance = this.#instance;
     const { strategy } = instance;
     if (typeof done !== 'function') throw new TypeError(`${strategy}: install needs a callback`);
-    const tell = (error: SmaltiError | null): void => {
+    const onInstalled = (error: SmaltiError | null): void => {
       instance.call('the callback of install', () => done(error));
     };
-    const why = this.#install(given, tell);
+    const why = this.#install(given, onInstalled);
     if (why === null) return;
     const error =
       typeof why === 'string' ? refused(strategy, why, { epoch: this.#engineSession.epoch }) : why;
-    instance.post(() => tell(error));
+    instance.post(() => onInstalled(error));
   }
 
   /** Returns the reason for a refusal, or null. */
-  #install(given: Anchor, tell: Answer): string | SmaltiError | null {
+  #install(given: Anchor, onInstalled: Answer): string | SmaltiError | null {
     if (this.#isInstalling) return 'an install is already in progress';
     let anchor: Anchor;
     try {
@@ -135,7 +135,7 @@ export class SessionRequests {
       this.#instance.post(() => {
         this.#isInstalling = false;
         this.#hooks.installing(false);
-        tell(error);
+        onInstalled(error);
         if (error?.code === 'STORAGE_FULL') this.#hooks.full(error);
       });
     };

@@ -173,8 +173,8 @@ export class SessionWrites {
 
   /** The leaders' term table starts at this node's earlier commit index. Terms before that come from the log. */
   #termOf(index: Index): Term | undefined {
-    const told = this.#engineSession.view.termAt(index);
-    return told === undefined && index <= this.#engineSession.view.end.index ? this.#log.termAt(index) : told;
+    const term = this.#engineSession.view.termAt(index);
+    return term === undefined && index <= this.#engineSession.view.end.index ? this.#log.termAt(index) : term;
   }
 
   #above(index: Index): SmaltiError {

@@ -89,15 +89,15 @@ function viewOf(
         throw refused(strategy, `${MAX_PART_READS} chunk reads are already in flight`);
       }
       reads += 1;
-      const tell: StoreCallback<Uint8Array | null> = (error, bytes) => {
+      const onRead: StoreCallback<Uint8Array | null> = (error, bytes) => {
         blame(error, port);
         instance.post(() => {
           reads -= 1;
           instance.call('the callback of get', () => done(error, bytes));
         });
       };
-      if (isHidden()) tell(null, null);
-      else store.get(checked, tell);
+      if (isHidden()) onRead(null, null);
+      else store.get(checked, onRead);
     },
     lease: (root, untilMs) => {
       const checked = root === null ? null : nameOf(root);

@@ -34,7 +34,7 @@ export class StrategyInstance {
   readonly #host: HostContext;
   readonly #hooks: InstanceHooks;
   readonly #signal: WorkSignal;
-  #inbox: { readonly tell: () => void; readonly cost: number }[] = [];
+  #inbox: { readonly deliver: () => void; readonly cost: number }[] = [];
   #inboxBytes = 0;
   #due = true;
   #started = 0;
@@ -75,11 +75,11 @@ export class StrategyInstance {
         return gate.use(() => value(...args));
       };
       const given = typeof value === 'function' ? call : value;
-      const look = (): unknown => {
+      const guardedGet = (): unknown => {
         check();
         return get === undefined ? given : gate.use(get);
       };
-      Object.defineProperty(shown, key, { get: look });
+      Object.defineProperty(shown, key, { get: guardedGet });
     }
     return shown as T;
   }
@@ -99,15 +99,15 @@ export class StrategyInstance {
   }
 
   /** Queues a callback for the sync host's next `turn`. It is dropped if the instance ends first. */
-  post(tell: () => void): void {
-    this.#put(tell, 0);
+  post(deliver: () => void): void {
+    this.#put(deliver, 0);
   }
 
   /** Like `post`, for a message of `bytes`. Returns false and drops the message if the queue is full. */
-  postMessage(tell: () => void, bytes: number): boolean {
+  postMessage(deliver: () => void, bytes: number): boolean {
     const cost = bytes + MESSAGE_OVERHEAD_BYTES;
     if (this.#inboxBytes + cost > MAX_INBOX_BYTES) return false;
-    this.#put(tell, cost);
+    this.#put(deliver, cost);
     return true;
   }
 
@@ -166,7 +166,7 @@ export class StrategyInstance {
       if (next === undefined) break;
       this.#inboxBytes -= next.cost;
       this.#due = true;
-      next.tell();
+      next.deliver();
       if (clock.now() >= until) break;
     }
     for (let polls = 0; polls < TURN_POLLS && this.#due && !this.#over; polls++) {
@@ -190,9 +190,9 @@ export class StrategyInstance {
     });
   }
 
-  #put(tell: () => void, cost: number): void {
+  #put(deliver: () => void, cost: number): void {
     if (this.#over) return;
-    this.#inbox.push({ tell, cost });
+    this.#inbox.push({ deliver, cost });
     this.#inboxBytes += cost;
     this.#host.wake();
   }

@@ -244,7 +244,7 @@ export class SyncHost {
   /** Runs due callbacks and polls, within the limits. Called at the end of the event loop turn, after `port.wake()`. */
   turn(): void {
     if (this.#closed || this.#turning) return;
-    for (const event of this.#events.splice(0)) this.#tell(event);
+    for (const event of this.#events.splice(0)) this.#dispatch(event);
     this.#catchUp.settle();
     if (!this.#gate.held) {
       this.#turning = true;
@@ -262,7 +262,7 @@ export class SyncHost {
     });
   }
 
-  #tell(event: SyncSessionEvent): void {
+  #dispatch(event: SyncSessionEvent): void {
     switch (event.type) {
       case 'session-opened': {
         const engineSession = this.#port.engineSession(event.epoch);

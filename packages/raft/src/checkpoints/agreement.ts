@@ -27,7 +27,7 @@ export interface AgreementRules extends MarkerRules {
 type AgreementContext = Pick<GroupContext, 'consensus' | 'applied' | 'propose'>;
 
 /** The delay before a refused proposal is retried. */
-const AGAIN_MS = 100;
+const RETRY_DELAY_MS = 100;
 
 /**
  * The leader's side of checkpoint agreement: it writes checkpoint marker entries when they are due, counts the members' reports and
@@ -74,7 +74,7 @@ export class Agreement {
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
-  look(now: number): number {
+  poll(now: number): number {
     const term = this.#context.consensus.term;
     const applied = this.#context.applied();
     // Once this leader has applied an entry of its own term, it has applied everything that earlier leaders wrote.
@@ -141,7 +141,7 @@ export class Agreement {
 
   #write(draft: EntryDraft): number {
     const entry = this.#context.propose([draft])?.[0];
-    if (entry === undefined) return AGAIN_MS;
+    if (entry === undefined) return RETRY_DELAY_MS;
     this.#written = { index: entry.index, term: entry.term };
     return Number.POSITIVE_INFINITY;
   }

@@ -13,7 +13,7 @@ import {
   type SnapshotStateMachine,
   StateSection,
 } from '@smalti/core';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 
 /** An immutable snapshot of this replica's state, right after a checkpoint marker entry was applied. */
 export interface Captured {
@@ -31,7 +31,7 @@ export interface StateComponents {
   /** The active state machine version at the checkpoint marker entry. */
   readonly version: number;
   readonly sessions: SessionTable;
-  readonly born: Born;
+  readonly genesisEntry: GenesisEntry;
   /** The log's configurations, including the one that is active at the checkpoint marker entry. */
   readonly log: Pick<GroupLog, 'configurations'>;
   readonly hasher: Hasher;
@@ -45,14 +45,14 @@ export interface StateComponents {
  * @throws any error from the state machine. Nothing needs to be released then.
  */
 export function captureState(parts: StateComponents, marker: Marker, entry: Entry): Captured {
-  const { machine, version, born, hasher } = parts;
+  const { machine, version, genesisEntry, hasher } = parts;
   const at = { index: entry.index, term: entry.term };
   const inForce = parts.log.configurations.findLast(({ index }) => index <= at.index);
   invariant(inForce !== undefined, `a configuration is in force at ${at.index}`);
   const header: CheckpointHeader = {
     format: marker.format,
-    cluster: born.genesis.cluster,
-    group: born.genesis.group,
+    cluster: genesisEntry.genesis.cluster,
+    group: genesisEntry.genesis.group,
     anchor: at,
     time: entry.stamp,
     machine: { signature: machine.signature, version },
@@ -61,7 +61,7 @@ export function captureState(parts: StateComponents, marker: Marker, entry: Entr
   const snapshot = machine.createSnapshot(version);
   const sessions = parts.sessions.capture();
   const sections = new Map<string, ItemSource>([
-    [StateSection.birth, itemSource([{ key: new Uint8Array(0), value: born.entry.frame }])],
+    [StateSection.birth, itemSource([{ key: new Uint8Array(0), value: genesisEntry.entry.frame }])],
     [StateSection.machine, snapshot],
     [StateSection.sessions, sessions],
   ]);

@@ -21,7 +21,7 @@ import {
 } from '@smalti/core';
 import { call, nextTurn, type Steps } from '@smalti/core/steps';
 import { configurationOf } from '../engine/log.ts';
-import { type Born, openBirth } from '../founding/birth.ts';
+import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 
 /** The milliseconds of reading after which the reader yields to the event loop. */
 const SLICE_MS = 5;
@@ -36,21 +36,21 @@ export interface CheckpointReaderDeps {
 
 /**
  * Reads a checkpoint from a store, section by section, verifies every chunk against its hash, and yields to the event loop regularly.
- * Damage is thrown as {@link DamagedPart} or `DecodeError`, which {@link told} converts into errors for callers.
+ * Damage is thrown as {@link DamagedPart} or `DecodeError`, which {@link toCallerError} converts into errors for callers.
  */
 export class CheckpointReader {
-  readonly #parts: CheckpointReaderDeps;
+  readonly #deps: CheckpointReaderDeps;
   readonly #anchor: Anchor;
   /** Returns true once the result is no longer needed. */
   readonly #over: () => boolean;
   #turnAt: number;
   #rootBytes = 0;
 
-  constructor(parts: CheckpointReaderDeps, anchor: Anchor, over: () => boolean) {
-    this.#parts = parts;
+  constructor(deps: CheckpointReaderDeps, anchor: Anchor, over: () => boolean) {
+    this.#deps = deps;
     this.#anchor = anchor;
     this.#over = over;
-    this.#turnAt = parts.clock.now();
+    this.#turnAt = deps.clock.now();
   }
 
   get title(): string {
@@ -66,27 +66,27 @@ export class CheckpointReader {
     const name = this.#anchor.root;
     const [bytes] = yield* this.#get([name]);
     if (bytes === undefined || bytes === null) throw new DamagedPart(name, 'it is missing');
-    const root = openRoot(name, bytes, this.#parts.hasher);
+    const root = openRoot(name, bytes, this.#deps.hasher);
     this.#rootBytes = bytes.length;
     if (sameCursor(root.anchor, this.#anchor.at)) return root;
     throw this.#wrong(`its root is for ${showCursor(root.anchor)}`);
   }
 
   /** Reads the genesis entry of the checkpoint's cluster. */
-  *birth(root: CheckpointRoot): Steps<Born> {
+  *genesisEntry(root: CheckpointRoot): Steps<GenesisEntry> {
     let frame = new Uint8Array(0);
     yield* this.items(root, StateSection.birth, ([item]) => {
       frame = item?.value.slice() ?? frame;
     });
-    const born = openBirth(frame, this.#parts.hasher);
-    const { cluster, group } = born.genesis;
-    if (cluster === root.cluster && group === root.group) return born;
+    const genesisEntry = openGenesisEntry(frame, this.#deps.hasher);
+    const { cluster, group } = genesisEntry.genesis;
+    if (cluster === root.cluster && group === root.group) return genesisEntry;
     throw this.#wrong('its genesis entry belongs to another group');
   }
 
   /** Returns the entry that holds the active configuration at the checkpoint's index. */
-  configuration(root: CheckpointRoot, born: Born): Entry {
-    const [entry, ...more] = born.framer.open(root.configuration.slice());
+  configuration(root: CheckpointRoot, genesisEntry: GenesisEntry): Entry {
+    const [entry, ...more] = genesisEntry.framer.open(root.configuration.slice());
     const fits = entry !== undefined && more.length === 0 && entry.index <= root.anchor.index;
     if (fits && configurationOf(entry) !== null) return entry;
     throw this.#wrong('its configuration is invalid');
@@ -95,7 +95,7 @@ export class CheckpointReader {
   *items(root: CheckpointRoot, name: string, take: (items: readonly SnapshotItem[]) => void): Steps<void> {
     const section = root.sections.find((each) => each.name === name);
     if (section === undefined) throw this.#wrong(`it has no section ${name}`);
-    const walk: Walk = walkTree(section, root.format, this.#parts.hasher);
+    const walk: Walk = walkTree(section, root.format, this.#deps.hasher);
     let answer: WalkAnswer;
     for (let step = walk.next(); step.done !== true; step = walk.next(answer)) {
       if ('items' in step.value) {
@@ -109,7 +109,7 @@ export class CheckpointReader {
   }
 
   /** Converts an error for callers. An error about damage names the damaged chunk. */
-  told(error: unknown): unknown {
+  toCallerError(error: unknown): unknown {
     if (error instanceof DamagedPart) {
       const text = `${this.title} is damaged: ${error.message}`;
       return new SmaltiError('STORAGE_CORRUPT', text, { details: { part: error.part }, cause: error });
@@ -124,7 +124,7 @@ export class CheckpointReader {
       let left = names.length;
       let failed: SmaltiError | null = null;
       for (const [i, name] of names.entries()) {
-        this.#parts.store.get(name, (error, bytes) => {
+        this.#deps.store.get(name, (error, bytes) => {
           found[i] = bytes;
           failed ??= error;
           left -= 1;
@@ -132,13 +132,13 @@ export class CheckpointReader {
         });
       }
     });
-    this.#turnAt = this.#parts.clock.now();
+    this.#turnAt = this.#deps.clock.now();
     return found;
   }
 
   *#breathe(): Steps<void> {
     if (this.#over()) throw new SmaltiError('ABORTED', `${this.title}: it is no longer needed`);
-    const { clock, scheduler } = this.#parts;
+    const { clock, scheduler } = this.#deps;
     if (clock.now() - this.#turnAt < SLICE_MS) return;
     yield* nextTurn(scheduler);
     this.#turnAt = clock.now();

@@ -62,12 +62,12 @@ export interface CheckpointerDeps {
   safeToPrune(): Index | null;
   /** Quarantines the state, so that this node neither answers calls nor leads. Null ends the quarantine. */
   quarantine(why: Distrust | null): void;
-  tell(news: CheckpointNews): void;
+  emit(news: CheckpointNews): void;
 }
 
 /** Manages a group's checkpoints on one node. It records entries as they are applied, and acts at the end of the event loop turn. */
 export class Checkpointer {
-  readonly #parts: CheckpointerDeps;
+  readonly #deps: CheckpointerDeps;
   readonly #agreement: Agreement;
   readonly #cutting: Cutting;
   readonly #kept: KeptCheckpoints;
@@ -84,10 +84,10 @@ export class Checkpointer {
   #timerAt = Number.POSITIVE_INFINITY;
   #closed = false;
 
-  constructor(parts: CheckpointerDeps) {
-    const { context, options, start, reports, driver, skipsInLog } = parts;
+  constructor(deps: CheckpointerDeps) {
+    const { context, options, start, reports, driver, skipsInLog } = deps;
     const { store, fullEveryMs, cutBytesPerSecond: bytesPerSecond } = options;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#checkpointsInLog = new CheckpointsInLog(start);
     this.#own = start?.anchor ?? null;
     this.#agreement = new Agreement(
@@ -134,9 +134,9 @@ export class Checkpointer {
     this.#pruner = new Pruner(options.keepBytes, {
       context,
       driver,
-      log: parts.log,
+      log: deps.log,
       kept: this.#kept,
-      safeToPrune: () => (options.cutsLog ? parts.safeToPrune() : null),
+      safeToPrune: () => (options.cutsLog ? deps.safeToPrune() : null),
     });
     this.#quarantine = new Quarantine(options.divergenceSpan, {
       context,
@@ -144,8 +144,8 @@ export class Checkpointer {
       skipsInLog,
       unsaved: this.#unsaved,
       enter: (why) => {
-        parts.quarantine(why);
-        if (why === null) parts.tell({ stage: 'repaired' });
+        deps.quarantine(why);
+        if (why === null) deps.emit({ stage: 'repaired' });
       },
     });
   }
@@ -166,7 +166,7 @@ export class Checkpointer {
     let captured: Captured | null = null;
     try {
       marker = decodeMarker(payloadOf(entry));
-      captured = this.#parts.capture(marker, entry);
+      captured = this.#deps.capture(marker, entry);
     } catch (error) {
       const why = marker === null ? '' : 'cannot take a snapshot of the state machine: ';
       this.#note(`skipping the checkpoint at entry ${at.index}: ${why}${(error as Error).message}`);
@@ -194,14 +194,14 @@ export class Checkpointer {
     const { at } = closed;
     const { verdict } = outcome;
     if (verdict === 'agreed') {
-      this.#parts.tell({ stage: verdict, marker: at, root: outcome.root });
+      this.#deps.emit({ stage: verdict, marker: at, root: outcome.root });
       this.#quarantine.agreed(at);
       if (this.#saveDiffering({ at, root: outcome.root })) this.#kept.forget(at, outcome.root);
       this.#kept.agreed({ at, root: outcome.root });
       if (!this.#works(at)) this.#waiters.failed(at.index, 'this node did not write it');
       return;
     }
-    this.#parts.tell({ stage: verdict, marker: at });
+    this.#deps.emit({ stage: verdict, marker: at });
     this.#note(`the checkpoint at ${at.index} was ${verdict}: the replicas did not agree on it`);
     this.#cutting.drop(at);
     this.#kept.forget(at);
@@ -224,12 +224,12 @@ export class Checkpointer {
     // Do not delete the differing checkpoint here: the deletion could follow the install's commit, and remove the agreed one instead.
     this.#saveDiffering(agreed);
     if (this.#unsaved.isEmpty) return null;
-    this.#parts.context.wake();
+    this.#deps.context.wake();
     return 'this node must first save its own state, which diverged from the majority';
   }
 
   #note(text: string): void {
-    this.#parts.context.note('warn', text);
+    this.#deps.context.note('warn', text);
   }
 
   /** Restarts the bookkeeping after a checkpoint has replaced the state. */
@@ -240,7 +240,7 @@ export class Checkpointer {
     this.#kept.changed();
     this.#pruner.restart();
     this.#quarantine.replaced();
-    this.#parts.context.wake();
+    this.#deps.context.wake();
   }
 
   /**
@@ -249,7 +249,7 @@ export class Checkpointer {
    */
   lacks(anchor: Anchor, damage: SmaltiError): void {
     this.#quarantine.lacks(anchor, damage);
-    this.#parts.context.wake();
+    this.#deps.context.wake();
   }
 
   /**
@@ -264,7 +264,7 @@ export class Checkpointer {
   unbonded(member: MemberKey): void {
     const { open } = this.#checkpointsInLog;
     // A voter's checkpoint report stays valid after the voter disconnects.
-    if (open === null || !isVoter(open.configuration, member)) this.#parts.reports.forget(member);
+    if (open === null || !isVoter(open.configuration, member)) this.#deps.reports.forget(member);
   }
 
   // Public API
@@ -277,7 +277,7 @@ export class Checkpointer {
     // If the last checkpoint marker entry will yield no checkpoint on this node, a new marker is needed even though nothing has changed.
     const wanted = markerIndex < newsAt || this.#comes() ? newsAt : markerIndex + 1;
     const taken = this.#waiters.open(wanted as Index, signal);
-    this.#parts.context.wake();
+    this.#deps.context.wake();
     return taken;
   }
 
@@ -290,9 +290,9 @@ export class Checkpointer {
     const { open } = this.#checkpointsInLog;
     const { progress, waiting } = this.#cutting;
     const own = open !== null && isAnchor(this.#own, open.at) ? (this.#own?.root ?? null) : null;
-    const { leads } = this.#parts.context.consensus;
-    const divergenceAlarm = this.#parts.options.saver?.alarm ?? null;
-    const reports = open !== null && leads ? [...this.#parts.reports.of(open.at.index)] : [];
+    const { leads } = this.#deps.context.consensus;
+    const divergenceAlarm = this.#deps.options.saver?.alarm ?? null;
+    const reports = open !== null && leads ? [...this.#deps.reports.of(open.at.index)] : [];
     return {
       kept: this.#kept.manifests,
       open: open === null ? null : { marker: open.at, own },
@@ -310,25 +310,25 @@ export class Checkpointer {
   }
 
   /** Does the work that is due. Called at the end of each event loop turn. */
-  look(): void {
+  poll(): void {
     if (this.#closed) return;
-    const { context, reports } = this.#parts;
+    const { context, reports } = this.#deps;
     const now = context.platform.clock.now();
     this.#compare();
     // Start chunking first, so that this node's report includes the new checkpoint's progress.
-    this.#cutting.look();
+    this.#cutting.startNext();
     const report = this.#report();
-    let inMs = reports.tell(now, report);
+    let inMs = reports.sendIfDue(now, report);
     if (context.consensus.leads) {
       reports.keep(context.self, report);
-      inMs = Math.min(inMs, this.#agreement.look(now));
+      inMs = Math.min(inMs, this.#agreement.poll(now));
     }
     inMs = Math.min(
       inMs,
-      this.#unsaved.look(now),
-      this.#kept.look(now),
-      this.#pruner.look(now),
-      this.#quarantine.look(now, this.#checkpointsInLog.agreed),
+      this.#unsaved.poll(now),
+      this.#kept.poll(now),
+      this.#pruner.poll(now),
+      this.#quarantine.poll(now, this.#checkpointsInLog.agreed),
     );
     this.#arm(now + inMs);
   }
@@ -351,10 +351,10 @@ export class Checkpointer {
     this.#timer = null;
     if (isNothing) return;
     this.#timerAt = at;
-    const { clock } = this.#parts.context.platform;
+    const { clock } = this.#deps.context.platform;
     this.#timer = clock.setTimer(Math.max(0, at - clock.now()), () => {
       this.#timer = null;
-      this.#parts.context.wake();
+      this.#deps.context.wake();
     });
   }
 
@@ -369,7 +369,7 @@ export class Checkpointer {
     if (this.#computed?.root === own.root) this.#unsaved.add(this.#computed);
     this.#cutting.reset();
     this.#kept.forget(at, root);
-    this.#parts.tell({ stage: 'diverged', marker: at, root, own: own.root });
+    this.#deps.emit({ stage: 'diverged', marker: at, root, own: own.root });
     this.#quarantine.diverged({ at, root }, own.root);
     if (this.#quarantine.why !== null) this.#waiters.failAll(this.#quarantine.why);
   }
@@ -386,7 +386,7 @@ export class Checkpointer {
       format: CHECKPOINT_VERSION,
       wanted: wanted > markerIndex ? wanted : (0 as Index),
       ...(isCutting ? { progress: progress.bytes } : {}),
-      ...this.#parts.about(),
+      ...this.#deps.about(),
     };
   }
 

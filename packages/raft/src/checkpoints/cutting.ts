@@ -64,7 +64,7 @@ interface Job {
   renewed: number;
   /** The pauses in progress: one for the rate cap, and one for a full disk. */
   readonly timers: Set<Timer>;
-  told: boolean;
+  hasWarned: boolean;
 }
 
 interface Base {
@@ -86,7 +86,7 @@ interface Pass extends CutCheckpoint {
  * processed at a time. If several are waiting, only the newest is kept. Every snapshot is eventually released, whatever its result.
  */
 export class Cutting {
-  readonly #parts: CuttingDeps;
+  readonly #deps: CuttingDeps;
   #job: Job | null = null;
   #waiting: Job | null = null;
   /** Describes the last checkpoint that this node stored. Null if the next one must read the whole state. */
@@ -95,8 +95,8 @@ export class Cutting {
   #trustsSpans = true;
   #closed = false;
 
-  constructor(parts: CuttingDeps) {
-    this.#parts = parts;
+  constructor(deps: CuttingDeps) {
+    this.#deps = deps;
   }
 
   get progress(): CuttingProgress | null {
@@ -108,21 +108,21 @@ export class Cutting {
     return this.#waiting?.captured.at ?? null;
   }
 
-  /** Queues a state snapshot, replacing any queued one. Work starts at the next `look`. */
+  /** Queues a state snapshot, replacing any queued one. Work starts at the next `startNext`. */
   take(captured: Captured): void {
     if (this.#closed) {
       captured.release();
       return;
     }
     this.#waiting?.captured.release();
-    const since = this.#parts.context.platform.clock.now();
+    const since = this.#deps.context.platform.clock.now();
     const rest = {
       bytes: 0,
       over: false,
       lease: null,
       renewed: since,
       timers: new Set<Timer>(),
-      told: false,
+      hasWarned: false,
     };
     this.#waiting = { captured, since, ...rest };
   }
@@ -134,7 +134,7 @@ export class Cutting {
     for (const job of [this.#waiting, this.#job]) {
       if (job !== null && (at === null || sameCursor(job.captured.at, at))) this.#end(job);
     }
-    this.look();
+    this.startNext();
   }
 
   /** Cancels all checkpoints because the state is wrong or was replaced. The next checkpoint reads the whole state. */
@@ -149,12 +149,12 @@ export class Cutting {
     for (const job of [this.#waiting, this.#job]) {
       if (job === null) continue;
       this.#end(job);
-      this.#parts.gaveUp(job.captured.at, why);
+      this.#deps.gaveUp(job.captured.at, why);
     }
   }
 
   /** Starts the waiting job, unless another is running. */
-  look(): void {
+  startNext(): void {
     const next = this.#waiting;
     if (next === null || this.#job !== null || this.#closed) return;
     this.#waiting = null;
@@ -163,7 +163,7 @@ export class Cutting {
       if (next.over) return;
       this.#end(next);
       if (error !== null) this.#failed(next, error as SmaltiError);
-      this.look();
+      this.startNext();
     });
   }
 
@@ -184,11 +184,11 @@ export class Cutting {
 
   #failed({ captured }: Job, error: SmaltiError): void {
     if (error.code === 'STORAGE_CLOSED' || error.code === 'STORAGE_FAILED') return;
-    this.#parts.gaveUp(captured.at, error.message);
+    this.#deps.gaveUp(captured.at, error.message);
   }
 
   *#work(job: Job): Steps<void> {
-    const { store, context, fullEveryMs } = this.#parts;
+    const { store, context, fullEveryMs } = this.#deps;
     const { at, checkpoint } = job.captured;
     // All replicas derive the interval's ordinal from the time of the checkpoint marker entry. So they all read their whole state for
     // the same checkpoint, and vote on the results.
@@ -202,19 +202,19 @@ export class Cutting {
       // An agreed checkpoint stays. So does one with another root from an earlier process, whose state may be the right one.
       const stored = store.manifests().find(({ anchor }) => sameCursor(anchor, at));
       if (stored !== undefined && (stored.agreed || stored.root !== root)) {
-        this.#parts.cut(manifest);
+        this.#deps.cut(manifest);
         return;
       }
       try {
         yield* this.#retryWhileFull(job, (done) => {
-          const agreed = this.#parts.isAgreed(at, root);
+          const agreed = this.#deps.isAgreed(at, root);
           store.commit({ ...manifest, agreed }, done);
         });
         if (job.over) return;
         const isIncremental = this.#trustsSpans && pass.base.sections.size > 0;
         this.#base = isIncremental ? { at, cutter: pass.base, period } : null;
         context.platform.meter.observe('checkpoint.cut_ms', context.platform.clock.now() - job.since);
-        this.#parts.cut(manifest);
+        this.#deps.cut(manifest);
         return;
       } catch (error) {
         // A chunk is missing: a reused chunk was lost or garbage-collected, or the lease expired while this process was suspended. A
@@ -227,7 +227,7 @@ export class Cutting {
 
   /** Stores the chunks of the job's state. Returns null if the job was cancelled. Throws if the state machine's items are invalid. */
   *#cut(job: Job, period: number): Steps<Pass | null> {
-    const { context, store } = this.#parts;
+    const { context, store } = this.#deps;
     const now = context.platform.clock.now();
     job.lease?.release();
     job.lease = store.lease(null, now + LEASE_MS);
@@ -249,7 +249,7 @@ export class Cutting {
   }
 
   *#pass(job: Job, base: CheckpointBase | null): Steps<Pass | null> {
-    const { context, store, bytesPerSecond } = this.#parts;
+    const { context, store, bytesPerSecond } = this.#deps;
     const { clock, scheduler } = context.platform;
     const batches = new PartBatches((parts) => this.#retryWhileFull(job, (done) => store.put(parts, done)));
     const cutter = cutting(() => new CheckpointCutter({ ...job.captured.checkpoint, memory: batches, base }));
@@ -281,15 +281,15 @@ export class Cutting {
       } catch (error) {
         const { code } = error as SmaltiError;
         // A disk failure is fatal even if the job was cancelled meanwhile.
-        if (code === 'STORAGE_FAILED') this.#parts.context.fail(error as SmaltiError);
+        if (code === 'STORAGE_FAILED') this.#deps.context.fail(error as SmaltiError);
         if (code !== 'STORAGE_FULL') throw error;
         if (job.over) return;
-        if (!job.told)
-          this.#parts.context.note(
+        if (!job.hasWarned)
+          this.#deps.context.note(
             'warn',
             `the disk is full: the checkpoint at ${job.captured.at.index} is waiting for free space`,
           );
-        job.told = true;
+        job.hasWarned = true;
         yield* this.#pause(job, FULL_MS);
         this.#renew(job);
       }
@@ -298,7 +298,7 @@ export class Cutting {
 
   *#pause(job: Job, ms: number): Steps<void> {
     yield (resume) => {
-      const timer = this.#parts.context.platform.clock.setTimer(ms, () => {
+      const timer = this.#deps.context.platform.clock.setTimer(ms, () => {
         job.timers.delete(timer);
         resume(null, undefined);
       });
@@ -307,7 +307,7 @@ export class Cutting {
   }
 
   #renew(job: Job): void {
-    const now = this.#parts.context.platform.clock.now();
+    const now = this.#deps.context.platform.clock.now();
     if (job.over || now - job.renewed < RENEW_MS) return;
     job.renewed = now;
     job.lease?.renew(now + LEASE_MS);

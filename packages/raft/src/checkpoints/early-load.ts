@@ -23,15 +23,15 @@ export class EarlyLoad {
   #ended: () => void = () => {};
   #onRead: () => void = () => {};
 
-  constructor(anchor: Anchor, parts: EarlyLoadDeps) {
+  constructor(anchor: Anchor, deps: EarlyLoadDeps) {
     this.anchor = anchor;
-    this.#parts = new IncomingParts(parts.store, parts.clock, parts.scheduler);
+    this.#parts = new IncomingParts(deps.store, deps.clock, deps.scheduler);
     const get: SnapshotStore['get'] = (name, done) => {
       this.#onRead();
       this.#parts.get(name, done);
     };
-    const reader = new CheckpointReader({ ...parts, store: { get } }, anchor, () => this.#isOver);
-    run(loadSteps(reader, anchor, parts.machine), (_, loaded) => {
+    const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver);
+    run(loadSteps(reader, anchor, deps.machine), (_, loaded) => {
       this.#loaded = loaded ?? null;
       if (this.#isOver) this.#release();
       this.#ended();

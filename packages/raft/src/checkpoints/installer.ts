@@ -1,6 +1,6 @@
 import { type Anchor, type Clock, type Manifest, SmaltiError, type SnapshotStore } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { Driver } from '../group/driver.ts';
 import type { Applier } from '../machine/applier.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
@@ -14,7 +14,7 @@ const LEASE_MS = 60_000;
 export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
   readonly store: SnapshotStore;
   readonly clock: Pick<Clock, 'now'>;
-  readonly born: Born;
+  readonly genesisEntry: GenesisEntry;
   readonly driver: Pick<Driver, 'syncSession' | 'mayInstall' | 'install'>;
   readonly applier: Pick<Applier, 'paused' | 'pause' | 'resume' | 'install'>;
   /** Returns why this node's own state may not be replaced by the checkpoint yet, or null. */
@@ -34,21 +34,21 @@ export interface InstallerDeps extends Omit<LoadDeps, 'store'> {
  * 4. Replace the state machine, the client sessions and the applied index in memory.
  */
 export class Installer {
-  readonly #parts: InstallerDeps;
+  readonly #deps: InstallerDeps;
   /** The load of the checkpoint that is being fetched. */
   #early: EarlyLoad | null = null;
   #busy = false;
   #closed = false;
 
-  constructor(parts: InstallerDeps) {
-    this.#parts = parts;
+  constructor(deps: InstallerDeps) {
+    this.#deps = deps;
   }
 
   /** Starts loading a checkpoint while a session fetches its chunks. */
   expect(anchor: Anchor): EarlyLoad | null {
     if (this.#closed || this.#busy) return null;
     this.#early?.stop();
-    this.#early = new EarlyLoad(anchor, this.#parts);
+    this.#early = new EarlyLoad(anchor, this.#deps);
     return this.#early;
   }
 
@@ -68,7 +68,7 @@ export class Installer {
     const refusal = this.#refusal(epoch, anchor);
     if (refusal !== null) return refusal;
     this.#busy = true;
-    const { store, clock } = this.#parts;
+    const { store, clock } = this.#deps;
     const lease = store.lease(anchor.root, clock.now() + LEASE_MS);
     let renewAt = clock.now() + LEASE_MS / 4;
     const onRead = (): void => {
@@ -80,7 +80,7 @@ export class Installer {
     run(this.#steps(epoch, anchor, onRead), (error) => {
       lease.release();
       this.#busy = false;
-      if (error?.code === 'STORAGE_FAILED') this.#parts.fault(error as SmaltiError);
+      if (error?.code === 'STORAGE_FAILED') this.#deps.fault(error as SmaltiError);
       if (!this.#isOver(epoch)) done(error === null ? null : refused(error as SmaltiError));
     });
     return null;
@@ -92,33 +92,33 @@ export class Installer {
   }
 
   *#steps(epoch: number, anchor: Anchor, onRead: () => void): Steps<void> {
-    const parts = this.#parts;
+    const deps = this.#deps;
     const get: SnapshotStore['get'] = (name, done) => {
       onRead();
-      parts.store.get(name, done);
+      deps.store.get(name, done);
     };
-    const reader = new CheckpointReader({ ...parts, store: { get } }, anchor, () => this.#isOver(epoch));
+    const reader = new CheckpointReader({ ...deps, store: { get } }, anchor, () => this.#isOver(epoch));
     const early = this.#early?.anchor.root === anchor.root ? yield* this.#early.take(onRead) : null;
     this.#early = null;
-    const loaded = early ?? (yield* loadSteps(reader, anchor, parts.machine));
+    const loaded = early ?? (yield* loadSteps(reader, anchor, deps.machine));
     let isTaken = false;
     try {
       this.#check(epoch, loaded, reader.title);
-      yield* call<void>((done) => parts.store.commit(manifestOf(loaded), done));
+      yield* call<void>((done) => deps.store.commit(manifestOf(loaded), done));
       this.#check(epoch, loaded, reader.title);
       yield* this.#begin(epoch, loaded);
       isTaken = true;
     } finally {
       if (!isTaken) loaded.machine.release();
     }
-    parts.applier.install(loaded);
-    parts.installed(loaded);
-    parts.applier.resume();
+    deps.applier.install(loaded);
+    deps.installed(loaded);
+    deps.applier.resume();
   }
 
   /** Resets the log with applying paused, so that no entry is applied to the wrong state. */
   *#begin(epoch: number, { anchor, configuration, root }: Loaded): Steps<void> {
-    const { applier, driver } = this.#parts;
+    const { applier, driver } = this.#deps;
     const wasPaused = applier.paused;
     applier.pause();
     try {
@@ -134,8 +134,8 @@ export class Installer {
     }
   }
 
-  #check(epoch: number, { anchor, born: { genesis } }: Loaded, title: string): void {
-    const { cluster } = this.#parts.born.genesis;
+  #check(epoch: number, { anchor, genesisEntry: { genesis } }: Loaded, title: string): void {
+    const { cluster } = this.#deps.genesisEntry.genesis;
     const isOurs = genesis.cluster === cluster;
     const why = isOurs
       ? this.#refusalOfShell(epoch, anchor)
@@ -149,11 +149,11 @@ export class Installer {
 
   #refusalOfShell(epoch: number, anchor: Anchor): string | null {
     if (this.#closed) return 'the group was closed';
-    return this.#parts.driver.mayInstall(epoch, anchor) ?? this.#parts.refusal(anchor);
+    return this.#deps.driver.mayInstall(epoch, anchor) ?? this.#deps.refusal(anchor);
   }
 
   #isOver(epoch: number): boolean {
-    return this.#closed || this.#parts.driver.syncSession?.epoch !== epoch;
+    return this.#closed || this.#deps.driver.syncSession?.epoch !== epoch;
   }
 }
 

@@ -11,7 +11,7 @@ import {
 import type { GroupContext } from '../group/context.ts';
 
 /** The retry delay after a failed store operation, such as on a full disk, in milliseconds. */
-const AGAIN_MS = 5_000;
+const RETRY_DELAY_MS = 5_000;
 
 /**
  * Manages the checkpoints on this node's disk: it flags checkpoints as agreed and deletes old ones. Two are kept, so that if the newest
@@ -26,7 +26,7 @@ export class KeptCheckpoints {
   readonly #isHeld: (manifest: Manifest) => boolean;
   /** This node's newest checkpoint, if its chunks are stored but another checkpoint occupies its position. */
   #displaced: { readonly manifest: Manifest; readonly lease: SnapshotLease } | null = null;
-  #told: Cursor | null = null;
+  #announced: Cursor | null = null;
   /** A checkpoint that is agreed, but not yet marked as such in the store. */
   #due: Anchor | null = null;
   #useless: Manifest[] = [];
@@ -93,19 +93,19 @@ export class KeptCheckpoints {
     this.changed();
   }
 
-  /** Makes the next `look` check the store again. */
+  /** Makes the next `poll` check the store again. */
   changed(): void {
     this.#next = 0;
   }
 
   /** Does the work that is due. @returns the milliseconds until the next check is needed, unless an event comes first. */
-  look(now: number): number {
+  poll(now: number): number {
     if (this.#busy || this.#closed) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
     this.#next = Number.POSITIVE_INFINITY;
     const { newest } = this;
-    if (newest !== null && (this.#told === null || !sameCursor(newest.at, this.#told))) {
-      this.#told = newest.at;
+    if (newest !== null && (this.#announced === null || !sameCursor(newest.at, this.#announced))) {
+      this.#announced = newest.at;
       this.#newest(newest);
     }
     const mark = this.#marked();
@@ -148,7 +148,7 @@ export class KeptCheckpoints {
     work((error) => {
       this.#busy = false;
       if (this.#closed || error?.code === 'STORAGE_CLOSED') return;
-      this.#next = error === null ? 0 : now + AGAIN_MS;
+      this.#next = error === null ? 0 : now + RETRY_DELAY_MS;
       if (error?.code === 'STORAGE_FAILED') this.#context.fail(error);
       else if (error !== null)
         this.#context.note('warn', `could not retain or delete a checkpoint: ${error.message}`);

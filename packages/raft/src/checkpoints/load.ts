@@ -12,7 +12,7 @@ import {
   versionsOf,
 } from '@smalti/core';
 import type { Steps } from '@smalti/core/steps';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { CheckpointReader, CheckpointReaderDeps } from './checkpoint-reader.ts';
 
 const SECTIONS: readonly string[] = Object.values(StateSection);
@@ -23,7 +23,7 @@ export interface Loaded {
   readonly root: CheckpointRoot;
   /** The total size of the checkpoint's chunks. A chunk counts once for each reference to it. */
   readonly bytes: number;
-  readonly born: Born;
+  readonly genesisEntry: GenesisEntry;
   /** The entry that holds the active configuration at the checkpoint's index. */
   readonly configuration: Entry;
   readonly sessions: SessionTable;
@@ -59,27 +59,35 @@ export function* loadSteps(
   try {
     const root = yield* reader.root();
     checkReadable(root, machine, reader);
-    const born = yield* reader.birth(root);
-    const configuration = reader.configuration(root, born);
+    const genesisEntry = yield* reader.genesisEntry(root);
+    const configuration = reader.configuration(root, genesisEntry);
     // Read the sections in the order in which they are fetched, because loading may overlap with fetching.
     snapshot = emptySnapshot(root, machine, reader);
     yield* reader.items(root, StateSection.machine, appendTo(snapshot, reader));
     const sessions = new SessionTableReader();
     yield* reader.items(root, StateSection.sessions, (items) => sessions.add(items));
     const bytes = root.sections.reduce((sum, section) => sum + section.bytes, reader.rootBytes);
-    return { anchor, root, bytes, born, configuration, sessions: sessions.finish(), machine: snapshot };
+    return {
+      anchor,
+      root,
+      bytes,
+      genesisEntry,
+      configuration,
+      sessions: sessions.finish(),
+      machine: snapshot,
+    };
   } catch (error) {
     snapshot?.release();
-    throw reader.told(error);
+    throw reader.toCallerError(error);
   }
 }
 
 /** Reads the genesis entry from a checkpoint. Throws like {@link loadSteps}. */
-export function* birthSteps(reader: CheckpointReader): Steps<Born> {
+export function* genesisEntrySteps(reader: CheckpointReader): Steps<GenesisEntry> {
   try {
-    return yield* reader.birth(yield* reader.root());
+    return yield* reader.genesisEntry(yield* reader.root());
   } catch (error) {
-    throw reader.told(error);
+    throw reader.toCallerError(error);
   }
 }
 

@@ -14,7 +14,7 @@ export interface PrunerDeps {
 }
 
 /** The interval at which the sync strategies are asked again how far the log may be compacted, in milliseconds. */
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 
 /**
  * Compacts the log. It keeps the entries that the sync strategies need, those after the second-newest agreed checkpoint (in case the
@@ -23,20 +23,20 @@ const LOOK_MS = 5_000;
  */
 export class Pruner {
   readonly #keepBytes: number;
-  readonly #parts: PrunerDeps;
+  readonly #deps: PrunerDeps;
   #lengths = new LogLengths();
   #through = 0 as Index;
   #busy = false;
   #next = 0;
 
-  constructor(keepBytes: number, parts: PrunerDeps) {
+  constructor(keepBytes: number, deps: PrunerDeps) {
     this.#keepBytes = keepBytes;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** The index up to which this process knows the log to be compacted. */
   get through(): Index {
-    return Math.max(this.#through, this.#parts.log.base.index) as Index;
+    return Math.max(this.#through, this.#deps.log.base.index) as Index;
   }
 
   passed(index: Index, bytes: number): void {
@@ -45,7 +45,7 @@ export class Pruner {
 
   /** Estimates the bytes of the applied entries after `index`. Returns null if that is unknown. */
   bytesAfter(index: Index): number | null {
-    return this.#lengths.after(index, this.#parts.log);
+    return this.#lengths.after(index, this.#deps.log);
   }
 
   /** Resets the size estimates after applying has jumped to another index. */
@@ -54,44 +54,44 @@ export class Pruner {
     this.soon();
   }
 
-  /** Makes the next `look` check again. */
+  /** Makes the next `poll` check again. */
   soon(): void {
     this.#next = 0;
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
-  look(now: number): number {
+  poll(now: number): number {
     if (this.#busy) return Number.POSITIVE_INFINITY;
     if (now < this.#next) return this.#next - now;
     this.#next = Number.POSITIVE_INFINITY;
     const bound = this.#bound();
     if (bound <= this.through) return this.#next;
-    const safe = this.#parts.safeToPrune();
+    const safe = this.#deps.safeToPrune();
     if (safe === null) return this.#next;
-    this.#next = now + LOOK_MS;
+    this.#next = now + POLL_INTERVAL_MS;
     const through = Math.min(bound, safe) as Index;
     if (through > this.through) this.#prune(through);
-    return LOOK_MS;
+    return POLL_INTERVAL_MS;
   }
 
   /** Returns the highest index that may be compacted, even if the sync strategies allow more. */
   #bound(): Index {
-    const { newest: anchor, before } = this.#parts.kept;
+    const { newest: anchor, before } = this.#deps.kept;
     if (anchor === null || before === null) return 0 as Index;
     const kept = this.#lengths.before(anchor.at.index, this.#keepBytes);
-    return Math.min(kept, before.at.index, this.#parts.context.applied().index) as Index;
+    return Math.min(kept, before.at.index, this.#deps.context.applied().index) as Index;
   }
 
   #prune(through: Index): void {
     this.#busy = true;
-    this.#parts.driver.prune(through, (error) => {
+    this.#deps.driver.prune(through, (error) => {
       this.#busy = false;
-      // If the disk is full, a later `look` retries.
+      // If the disk is full, a later `poll` retries.
       if (error === null) {
         this.#through = through;
         this.#lengths.forget(through);
-      } else if (error.code === 'STORAGE_FAILED') this.#parts.context.fail(error);
-      this.#parts.context.wake();
+      } else if (error.code === 'STORAGE_FAILED') this.#deps.context.fail(error);
+      this.#deps.context.wake();
     });
   }
 }

@@ -28,7 +28,7 @@ const REPAIR_MS = 5_000;
  */
 export class Quarantine {
   readonly #span: number;
-  readonly #parts: QuarantineDeps;
+  readonly #deps: QuarantineDeps;
   #why: SmaltiError | null = null;
   /** The number of checkpoints agreed since the last divergence; null if there was none. */
   #since: number | null = null;
@@ -42,9 +42,9 @@ export class Quarantine {
   #awaitsSave = false;
   #refused = '';
 
-  constructor(span: number, parts: QuarantineDeps) {
+  constructor(span: number, deps: QuarantineDeps) {
     this.#span = span;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** The reason for the quarantine, or null. */
@@ -85,7 +85,7 @@ export class Quarantine {
 
   /** A failed save does not delay the stop: the checkpoint stays in the store, and the next start saves it. */
   #stopIfDue(): boolean {
-    const { unsaved, context } = this.#parts;
+    const { unsaved, context } = this.#deps;
     if (this.#fatal === null || !(unsaved.isEmpty || unsaved.isFailing)) return false;
     context.fail(this.#fatal);
     return true;
@@ -94,7 +94,7 @@ export class Quarantine {
   #enter(why: Distrust): void {
     this.#why = distrusted(why, 'none');
     this.#next = 0;
-    this.#parts.enter(why);
+    this.#deps.enter(why);
   }
 
   /** Ends the quarantine after an agreed checkpoint has replaced the state. */
@@ -103,26 +103,26 @@ export class Quarantine {
     this.#why = null;
     this.#lacking = null;
     if (this.#since !== null) this.#since = 0;
-    this.#parts.enter(null);
+    this.#deps.enter(null);
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
-  look(now: number, agreed: Anchor | null): number {
+  poll(now: number, agreed: Anchor | null): number {
     if (this.#stopIfDue()) return Number.POSITIVE_INFINITY;
     if (this.#why === null || (agreed ?? this.#lacking) === null) return Number.POSITIVE_INFINITY;
-    const { isEmpty: isSaved } = this.#parts.unsaved;
+    const { isEmpty: isSaved } = this.#deps.unsaved;
     if (isSaved && this.#awaitsSave) this.#next = 0;
     this.#awaitsSave = !isSaved;
     if (now < this.#next) return this.#next - now;
-    const anchor = agreed ?? this.#parts.skipsInLog.newestAgreed ?? this.#lacking;
+    const anchor = agreed ?? this.#deps.skipsInLog.newestAgreed ?? this.#lacking;
     if (anchor === null) return Number.POSITIVE_INFINITY;
     this.#next = now + REPAIR_MS;
     // Try again to hand over leadership, in case no successor was ready before.
-    this.#parts.context.consensus.transfer(null);
+    this.#deps.context.consensus.transfer(null);
     if (!isSaved) return REPAIR_MS;
-    const refusal = this.#parts.driver.repair(anchor) ?? '';
+    const refusal = this.#deps.driver.repair(anchor) ?? '';
     if (refusal !== '' && refusal !== this.#refused)
-      this.#parts.context.note('warn', `the state is not repaired yet: ${refusal}`);
+      this.#deps.context.note('warn', `the state is not repaired yet: ${refusal}`);
     this.#refused = refusal;
     return REPAIR_MS;
   }

@@ -37,11 +37,11 @@ export class Reports {
   readonly #context: Pick<GroupContext, 'consensus' | 'send' | 'wake'>;
   readonly #everyMs: number;
   #to: MemberKey | null = null;
-  #said: CheckpointReport | null = null;
+  #lastSent: CheckpointReport | null = null;
   #term = 0;
   #next = 0;
   /** Leader only: the reports received in the current term, including its own. */
-  readonly #told = new Map<MemberKey, ReceivedReport>();
+  readonly #received = new Map<MemberKey, ReceivedReport>();
   #ledIn = 0;
 
   /** @param everyMs the interval at which a report is repeated, in milliseconds. */
@@ -52,31 +52,31 @@ export class Reports {
 
   /** Handles a new connection to the member. */
   bonded(member: MemberKey): void {
-    if (member === this.#to) this.#said = null;
+    if (member === this.#to) this.#lastSent = null;
     this.unbonded(member);
   }
 
   /** Marks the member's report as outdated, because the member may reconnect running a different version of the program. */
   unbonded(member: MemberKey): void {
-    const told = this.#told.get(member);
-    if (told !== undefined) told.isPresent = false;
+    const received = this.#received.get(member);
+    if (received !== undefined) received.isPresent = false;
     this.#context.wake();
   }
 
   /** Sends the report to the leader if necessary. @returns the milliseconds until it must be sent again. */
-  tell(now: number, report: CheckpointReport): number {
+  sendIfDue(now: number, report: CheckpointReport): number {
     const { leader, term } = this.#context.consensus;
     // A leader that is re-elected has dropped the reports of its previous term.
-    if (leader !== this.#to || term !== this.#term) this.#said = null;
+    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;
     this.#to = leader;
     this.#term = term;
     if (leader === null) return Number.POSITIVE_INFINITY;
     const lasts = report.cut !== null || report.wanted > 0 || report.progress !== undefined;
-    if (isSame(this.#said, report) && (!lasts || now < this.#next)) {
+    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {
       return lasts ? this.#next - now : Number.POSITIVE_INFINITY;
     }
     const isSent = this.#context.send(leader, { type: 'checkpoint-report', ...report });
-    this.#said = isSent ? report : null;
+    this.#lastSent = isSent ? report : null;
     this.#next = now + this.#everyMs;
     return isSent && !lasts ? Number.POSITIVE_INFINITY : this.#everyMs;
   }
@@ -91,18 +91,18 @@ export class Reports {
   /** Leader only: stores the latest report of a member, or of this node. */
   keep(from: MemberKey, report: CheckpointReport): void {
     this.#forgetOtherTerms();
-    this.#told.set(from, { report, isPresent: true });
+    this.#received.set(from, { report, isPresent: true });
   }
 
   /** Drops a member's report. */
   forget(member: MemberKey): void {
-    this.#told.delete(member);
+    this.#received.delete(member);
   }
 
   /** Returns a member's latest report. */
   get(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
-    return this.#told.get(member)?.report ?? null;
+    return this.#received.get(member)?.report ?? null;
   }
 
   /**
@@ -111,15 +111,15 @@ export class Reports {
    */
   present(member: MemberKey): CheckpointReport | null {
     this.#forgetOtherTerms();
-    const told = this.#told.get(member);
-    return told?.isPresent === true ? told.report : null;
+    const received = this.#received.get(member);
+    return received?.isPresent === true ? received.report : null;
   }
 
   /** Returns the root hashes reported for the checkpoint at index `marker`. */
   of(marker: Index): ReadonlyMap<MemberKey, PartName> {
     this.#forgetOtherTerms();
     const roots = new Map<MemberKey, PartName>();
-    for (const [key, { report }] of this.#told) {
+    for (const [key, { report }] of this.#received) {
       if (report.cut?.marker === marker) roots.set(key, report.cut.root);
     }
     return roots;
@@ -129,14 +129,14 @@ export class Reports {
   get wanted(): Index {
     this.#forgetOtherTerms();
     let wanted = 0 as Index;
-    for (const { report } of this.#told.values()) if (report.wanted > wanted) wanted = report.wanted;
+    for (const { report } of this.#received.values()) if (report.wanted > wanted) wanted = report.wanted;
     return wanted;
   }
 
   /** Drops the reports of earlier terms, which may be outdated. Members send them again. */
   #forgetOtherTerms(): void {
     const { term } = this.#context.consensus;
-    if (this.#ledIn !== term) this.#told.clear();
+    if (this.#ledIn !== term) this.#received.clear();
     this.#ledIn = term;
   }
 }

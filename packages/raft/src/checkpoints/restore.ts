@@ -13,9 +13,9 @@ import {
   type Term,
 } from '@smalti/core';
 import { call, run, type Steps } from '@smalti/core/steps';
-import { type Born, openBirth } from '../founding/birth.ts';
+import { type GenesisEntry, openGenesisEntry } from '../founding/bootstrap.ts';
 import { CheckpointReader } from './checkpoint-reader.ts';
-import { birthSteps, type LoadDeps, type Loaded, loadSteps } from './load.ts';
+import { genesisEntrySteps, type LoadDeps, type Loaded, loadSteps } from './load.ts';
 
 /** The state from which a replica starts. */
 export type Restored =
@@ -27,24 +27,31 @@ export type Restored =
    * The log was compacted, and no checkpoint that covers the compacted entries is readable. The node replicates and votes, but applies
    * nothing until it has fetched the checkpoint `anchor` from its peers.
    */
-  | { readonly type: 'needs-state'; readonly born: Born; readonly anchor: Anchor; readonly why: SmaltiError };
+  | {
+      readonly type: 'needs-state';
+      readonly genesisEntry: GenesisEntry;
+      readonly anchor: Anchor;
+      readonly why: SmaltiError;
+    };
 
 /** Returns the genesis entry if the restore provided it, or null. */
-export function bornOf(restored: Restored): Born | null {
-  if (restored.type === 'checkpoint') return restored.loaded.born;
-  return restored.type === 'needs-state' ? restored.born : null;
+export function genesisEntryOf(restored: Restored): GenesisEntry | null {
+  if (restored.type === 'checkpoint') return restored.loaded.genesisEntry;
+  return restored.type === 'needs-state' ? restored.genesisEntry : null;
 }
 
 /** Reads the group time of the log's last entry, which may be the genesis entry or the checkpoint's marker entry. */
 export function lastStampOf(
   log: GroupLog,
   restored: Restored,
-  born: Born,
+  genesisEntry: GenesisEntry,
   done: StoreCallback<number>,
 ): void {
   const { last } = log;
   const { anchor, time } =
-    restored.type === 'checkpoint' ? restored.loaded.root : { anchor: born.entry, time: born.entry.stamp };
+    restored.type === 'checkpoint'
+      ? restored.loaded.root
+      : { anchor: genesisEntry.entry, time: genesisEntry.entry.stamp };
   if (last.index === anchor.index) done(null, time);
   else log.read(last.index, last.index, 1, (error, entries) => done(error, entries?.[0]?.stamp ?? time));
 }
@@ -54,7 +61,7 @@ export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
   readonly store: SnapshotStore;
   readonly log: GroupLog;
   /** The stored genesis entries of the groups that this node has joined. */
-  readonly births: readonly Uint8Array[];
+  readonly genesisFrames: readonly Uint8Array[];
   readonly note: (text: string) => void;
 }
 
@@ -66,14 +73,14 @@ export interface RestoreDeps extends Omit<LoadDeps, 'store'> {
  * `STORAGE_VERSION`, `STORAGE_FOREIGN` or `MACHINE_FAILED` if the newest checkpoint is intact but cannot be loaded. Nothing has been
  * changed then.
  */
-export function restore(parts: RestoreDeps, done: StoreCallback<Restored>): void {
-  run(restoreSteps(parts), (error, restored) =>
-    parts.scheduler.endOfTurn(() => done(error as SmaltiError | null, restored ?? { type: 'log' })),
+export function restore(deps: RestoreDeps, done: StoreCallback<Restored>): void {
+  run(restoreSteps(deps), (error, restored) =>
+    deps.scheduler.endOfTurn(() => done(error as SmaltiError | null, restored ?? { type: 'log' })),
   );
 }
 
-function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
-  const { log, store } = parts;
+function* restoreSteps(deps: RestoreDeps): Steps<Restored> {
+  const { log, store } = deps;
   // Before bootstrap a node cannot have a checkpoint.
   if (log.last.index === 0) return { type: 'log' };
   const agreed = store.manifests().filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index);
@@ -82,8 +89,8 @@ function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
   for (const manifest of agreed.reverse()) {
     const anchor = anchorOf(manifest);
     try {
-      const loaded = yield* loadOrMend(parts, anchor);
-      const strange = foreignClusterError(log, anchor, loaded.born);
+      const loaded = yield* loadOrMend(deps, anchor);
+      const strange = foreignClusterError(log, anchor, loaded.genesisEntry);
       if (strange !== null) {
         loaded.machine.release();
         throw strange;
@@ -93,12 +100,12 @@ function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
       return { type: 'checkpoint', loaded };
     } catch (error) {
       if (!isDamage(error)) throw error;
-      parts.note(`${error.message}; ignoring it`);
+      deps.note(`${error.message}; ignoring it`);
       damage ??= error;
       damaged.push(manifest);
     }
   }
-  if (log.base.index > 0) return yield* needsState(parts, damage);
+  if (log.base.index > 0) return yield* needsState(deps, damage);
   yield* forget(store, damaged);
   return { type: 'log' };
 }
@@ -108,42 +115,46 @@ function* restoreSteps(parts: RestoreDeps): Steps<Restored> {
  * and a sole voter has no peer to fetch it from. The chunk is rebuilt from entry 1, taken from the log or from the node's stored genesis
  * entries.
  */
-function* loadOrMend(parts: RestoreDeps, anchor: Anchor): Steps<Loaded> {
-  const load = (): Steps<Loaded> => loadSteps(readerOf(parts, anchor), anchor, parts.machine);
+function* loadOrMend(deps: RestoreDeps, anchor: Anchor): Steps<Loaded> {
+  const load = (): Steps<Loaded> => loadSteps(readerOf(deps, anchor), anchor, deps.machine);
   try {
     return yield* load();
   } catch (error) {
-    if (!isDamage(error) || !(yield* putBirth(parts, anchor, error.details.part))) throw error;
-    parts.note(`${error.message}; restoring the missing chunks from other sources`);
+    if (!isDamage(error) || !(yield* repairGenesisChunk(deps, anchor, error.details.part))) throw error;
+    deps.note(`${error.message}; restoring the missing chunks from other sources`);
   }
   return yield* load();
 }
 
 /** @returns false if nothing was repaired: another chunk is damaged, entry 1 is unavailable, or the disk is full. */
-function* putBirth(parts: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
-  const born = keptBirth(parts);
-  if (born === null) return false;
-  const reader = readerOf(parts, anchor);
+function* repairGenesisChunk(deps: RestoreDeps, anchor: Anchor, damaged: unknown): Steps<boolean> {
+  const genesisEntry = storedGenesisEntry(deps);
+  if (genesisEntry === null) return false;
+  const reader = readerOf(deps, anchor);
   try {
     const header = yield* reader.root();
-    const birth = itemSource([{ key: new Uint8Array(0), value: born.entry.frame }]);
-    const sections = new Map([[StateSection.birth, birth]]);
-    const cutter = new CheckpointCutter({ header, sections, hasher: parts.hasher });
+    const source = itemSource([{ key: new Uint8Array(0), value: genesisEntry.entry.frame }]);
+    const sections = new Map([[StateSection.birth, source]]);
+    const cutter = new CheckpointCutter({ header, sections, hasher: deps.hasher });
     const part = cutter.step(Number.POSITIVE_INFINITY).find(({ name }) => name === damaged);
     if (part === undefined) return false;
-    yield* call<void>((done) => parts.store.put(new Map([[part.name, part.bytes]]), done));
+    yield* call<void>((done) => deps.store.put(new Map([[part.name, part.bytes]]), done));
     return true;
   } catch (error) {
-    const told = reader.told(error);
-    if (isDamage(told) || (told as SmaltiError).code === 'STORAGE_FULL') return false;
-    throw told;
+    const converted = reader.toCallerError(error);
+    if (isDamage(converted) || (converted as SmaltiError).code === 'STORAGE_FULL') return false;
+    throw converted;
   }
 }
 
 /** Returns an error if the checkpoint belongs to another cluster, since it would replace this cluster's log. Otherwise returns null. */
-function foreignClusterError({ configurations }: GroupLog, { at }: Anchor, born: Born): SmaltiError | null {
-  if (configurations.every((entry) => born.framer.verify(entry))) return null;
-  const { cluster } = born.genesis;
+function foreignClusterError(
+  { configurations }: GroupLog,
+  { at }: Anchor,
+  genesisEntry: GenesisEntry,
+): SmaltiError | null {
+  if (configurations.every((entry) => genesisEntry.framer.verify(entry))) return null;
+  const { cluster } = genesisEntry.genesis;
   const text = `the checkpoint at ${showCursor(at)} belongs to cluster ${cluster}, but this node's log belongs to another: use a separate directory for each cluster`;
   return new SmaltiError('STORAGE_FOREIGN', text, { details: { found: cluster } });
 }
@@ -154,48 +165,52 @@ function* forget(store: SnapshotStore, damaged: readonly Manifest[]): Steps<void
 }
 
 /** Handles a compacted log for which no agreed checkpoint is readable. */
-function* needsState(parts: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
-  const manifests = [...parts.store.manifests()].reverse();
+function* needsState(deps: RestoreDeps, damage: SmaltiError | null): Steps<Restored> {
+  const manifests = [...deps.store.manifests()].reverse();
   const newest = manifests.find(({ agreed }) => agreed);
-  const born = newest === undefined ? null : yield* findBirth(parts, manifests);
-  if (newest === undefined || born === null) {
+  const genesisEntry = newest === undefined ? null : yield* findGenesisEntry(deps, manifests);
+  if (newest === undefined || genesisEntry === null) {
     const text =
-      `the log starts after ${showCursor(parts.log.base)}, and no checkpoint of the earlier entries is ` +
+      `the log starts after ${showCursor(deps.log.base)}, and no checkpoint of the earlier entries is ` +
       'readable: give this node its checkpoint store, or an empty directory so that it rejoins';
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: damage });
   }
-  const strange = foreignClusterError(parts.log, anchorOf(newest), born);
+  const strange = foreignClusterError(deps.log, anchorOf(newest), genesisEntry);
   if (strange !== null) throw strange;
-  const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(parts.log.base)}`;
+  const text = `no checkpoint is readable from which to replay the log, which starts after ${showCursor(deps.log.base)}`;
   const why = damage ?? new SmaltiError('STORAGE_CORRUPT', text);
-  return { type: 'needs-state', born, anchor: anchorOf(newest), why };
+  return { type: 'needs-state', genesisEntry, anchor: anchorOf(newest), why };
 }
 
 /**
  * Finds entry 1 in any readable source. Checkpoints are tried first, because only a checkpoint's own copy of entry 1 can reveal that the
  * checkpoint belongs to another cluster.
  */
-function* findBirth(parts: RestoreDeps, manifests: readonly Manifest[]): Steps<Born | null> {
+function* findGenesisEntry(deps: RestoreDeps, manifests: readonly Manifest[]): Steps<GenesisEntry | null> {
   for (const manifest of manifests) {
     try {
-      return yield* birthSteps(readerOf(parts, anchorOf(manifest)));
+      return yield* genesisEntrySteps(readerOf(deps, anchorOf(manifest)));
     } catch (error) {
       if (!isDamage(error)) throw error;
     }
   }
-  return keptBirth(parts);
+  return storedGenesisEntry(deps);
 }
 
 /** Returns entry 1 from the log or from the node's stored genesis entries, or null. */
-function keptBirth({ log: { configurations }, births, hasher }: RestoreDeps): Born | null {
+function storedGenesisEntry({
+  log: { configurations },
+  genesisFrames,
+  hasher,
+}: RestoreDeps): GenesisEntry | null {
   const [first] = configurations;
-  if (first?.index === 1) return openBirth(first.frame, hasher);
+  if (first?.index === 1) return openGenesisEntry(first.frame, hasher);
   if (first === undefined) return null;
-  for (const frame of births) {
+  for (const frame of genesisFrames) {
     try {
-      const born = openBirth(frame, hasher);
+      const genesisEntry = openGenesisEntry(frame, hasher);
       // Each group on this node is a separate cluster, so this log's checksums match only the genesis entry of its own cluster.
-      if (configurations.every((entry) => born.framer.verify(entry))) return born;
+      if (configurations.every((entry) => genesisEntry.framer.verify(entry))) return genesisEntry;
     } catch (error) {
       // This genesis entry belongs to another group, and was written by a later release.
       if (!(error instanceof DecodeError)) throw error;
@@ -232,8 +247,8 @@ function* joinLog(log: GroupLog, { anchor: { at }, configuration }: Loaded): Ste
   });
 }
 
-function readerOf(parts: RestoreDeps, anchor: Anchor): CheckpointReader {
-  return new CheckpointReader(parts, anchor, () => false);
+function readerOf(deps: RestoreDeps, anchor: Anchor): CheckpointReader {
+  return new CheckpointReader(deps, anchor, () => false);
 }
 
 function anchorOf({ anchor: at, root }: Manifest): Anchor {

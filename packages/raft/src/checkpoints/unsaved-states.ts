@@ -46,7 +46,7 @@ export class UnsavedStates {
     return this.#queue.some(({ manifest }) => manifest.root === root);
   }
 
-  /** Queues a checkpoint whose chunks are in the store. Saving starts at the next `look`. */
+  /** Queues a checkpoint whose chunks are in the store. Saving starts at the next `poll`. */
   add(manifest: Manifest): void {
     if (this.#saver === null || this.#closing.signal.aborted) return;
     if (this.has(manifest) || manifest.root === this.#saved) return;
@@ -55,7 +55,7 @@ export class UnsavedStates {
   }
 
   /** @returns the milliseconds until the next check is needed, unless an event comes first. */
-  look(now: number): number {
+  poll(now: number): number {
     const [next] = this.#queue;
     if (next === undefined || this.#isBusy) return Number.POSITIVE_INFINITY;
     if (next.hasFailed && now < this.#retryAt) return this.#retryAt - now;

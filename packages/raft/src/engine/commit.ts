@@ -22,14 +22,14 @@ export function advanceCommit(core: Core): void {
 
 /** Advances a follower's commit index towards the leader's, as far as the follower's log is verified and on disk. */
 export function followCommit(core: Core): void {
-  const index = Math.min(core.told, core.verified, core.disk.durable) as Index;
+  const index = Math.min(core.matchedCommit, core.verified, core.disk.durable) as Index;
   raiseCommit(core, index);
   const ends = core.doubtEnds;
   if (
     core.doubt &&
     ends !== null &&
     ends.term === core.term &&
-    Math.min(core.told, core.commit) >= ends.index
+    Math.min(core.matchedCommit, core.commit) >= ends.index
   ) {
     endDoubt(core);
   }

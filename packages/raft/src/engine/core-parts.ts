@@ -70,7 +70,7 @@ export interface Clocks {
   /** When this node last requested the peers' clocks because its own clock differed from group time. */
   askedAt: number;
   /** When this node last received group time from a leader, or announced it as leader. */
-  toldAt: number;
+  announcedAt: number;
 }
 
 export function newClocks(): Clocks {
@@ -82,7 +82,7 @@ export function newClocks(): Clocks {
     own: 0,
     majority: null,
     askedAt: never,
-    toldAt: never,
+    announcedAt: never,
   };
 }
 

@@ -131,7 +131,7 @@ export interface Core {
   /** When a follower or candidate campaigns next. */
   electionAt: number;
   /** When this node last heard from the leader of this term. */
-  leaderHeardAt: number;
+  leaderContactAt: number;
   /** When this node last rejected a pre-vote because the candidate's log was behind. */
   rejectedPreVoteAt: number;
   bonded: Map<MemberKey, string>;
@@ -163,7 +163,7 @@ export interface Core {
   /** Follower only: our log is known to match the leader's up to here. */
   verified: Index;
   /** Follower only: the highest commit index that the current leader has sent for the entries in our log. */
-  told: Index;
+  matchedCommit: Index;
   /** Follower only: the current leader's highest commit index, which may be beyond our log. */
   announced: Index;
   acked: Index;
@@ -208,7 +208,7 @@ export interface Core {
   /** True while this node must not campaign. */
   suspended: boolean;
   /** Leader only: the leadership transfer in progress. Proposals are refused meanwhile. */
-  transfer: { readonly to: MemberKey; readonly until: number; told: boolean } | null;
+  transfer: { readonly to: MemberKey; readonly until: number; isTimeoutNowSent: boolean } | null;
   readonly slowness: Slowness;
   /** Leader only: the index of the last configuration whose commit has been handled in this term. */
   settled: Index;
@@ -259,7 +259,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     leader: null,
     electionAt: 0,
     // With leases on, assume that this node heard from a leader just before the restart, so that it honours that leader's lease.
-    leaderHeardAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
+    leaderContactAt: options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY,
     rejectedPreVoteAt: Number.NEGATIVE_INFINITY,
     bonded: new Map(),
     pulsing: new Set(),
@@ -279,7 +279,7 @@ export function newCore(options: EngineOptions, recovered: Recovered, now: numbe
     outbox: [],
     votes: new Map(),
     verified: 0 as Index,
-    told: 0 as Index,
+    matchedCommit: 0 as Index,
     announced: 0 as Index,
     acked: 0 as Index,
     ackOwed: false,

@@ -36,12 +36,12 @@ export function neededBy({ log, witnesses }: Core): MemberKey[] {
  * no leader since. That candidate may have lost entries that this node has, and cannot lead without them. A non-voting leader hands over
  * as soon as a voter has the leader's whole log (Thesis §4.2.2).
  */
-export function standsIn({ rejectedPreVoteAt, leaderHeardAt }: Core): boolean {
-  return rejectedPreVoteAt > leaderHeardAt;
+export function standsIn({ rejectedPreVoteAt, leaderContactAt }: Core): boolean {
+  return rejectedPreVoteAt > leaderContactAt;
 }
 
 /** Records where the log of the leader of `term` ends. */
-export function hearLogEnd(core: Core, term: Term, logEnd: Index): void {
+export function recordLogEnd(core: Core, term: Term, logEnd: Index): void {
   // The leader's log at first contact covers any entry that this node lost. So this node is no longer in doubt once it has committed up
   // to the end of that log.
   if (core.doubt && core.doubtEnds?.term !== term) core.doubtEnds = { term, index: logEnd };

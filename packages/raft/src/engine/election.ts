@@ -13,7 +13,7 @@ import { endSession, forgetKept } from './session-state.ts';
 import { beginMeasuring, noteSuccession } from './slow-leader.ts';
 import { excuseDowntime } from './time-jumps.ts';
 import { stepDownBackoffMs } from './timing.ts';
-import { isHeard, successors } from './transfer.ts';
+import { isResponsive, successors } from './transfer.ts';
 
 /** Becomes a follower in `term`. `leader` is the leader of that term, if it is known (Raft §5.1). */
 export function becomeFollower(core: Core, term: Term, leader: MemberKey | null): void {
@@ -33,7 +33,7 @@ export function becomeFollower(core: Core, term: Term, leader: MemberKey | null)
     const fetched = core.session?.end.index ?? 0;
     core.verified = Math.max(core.commit, core.log.base.index, fetched) as Index;
     forgetKept(core);
-    core.told = 0 as Index;
+    core.matchedCommit = 0 as Index;
     core.announced = 0 as Index;
     // Committed entries always match, so acknowledging them would not answer the leader's first probe.
     core.acked = core.commit;
@@ -61,7 +61,7 @@ export function suspend(core: Core, reason: string | null): void {
 /** Steps down for lack of a quorum. No warning is logged if the missing voters were stopped cleanly, as when the whole group stops. */
 export function loseQuorum(core: Core): void {
   const hasDeparted = (key: MemberKey): boolean => core.peers.get(key)?.departed === true;
-  const isExplained = hasQuorum(core.log.configuration, (key) => isHeard(core, key) || hasDeparted(key));
+  const isExplained = hasQuorum(core.log.configuration, (key) => isResponsive(core, key) || hasDeparted(key));
   if (isExplained) stepDown(core, 'too many voters have been stopped', 'info');
   else stepDown(core, 'no contact with a quorum of voters for an election timeout');
 }

@@ -42,7 +42,7 @@ import {
   peerUnbonded,
   serveObservers,
 } from './replication.ts';
-import { heard, objected } from './rest.ts';
+import { objected, recordPulse } from './rest.ts';
 import { appendCommitted, commitInSession, finishSession } from './session-requests.ts';
 import { checkDisk, checkEventLoop, timeRound, timeWrite } from './slow-leader.ts';
 import { noteLastStamp } from './time-jumps.ts';
@@ -52,12 +52,13 @@ import { type EngineView, type SessionView, sessionOf, viewOf } from './view.ts'
 /** The consensus rules, without I/O, clocks or promises. Equal options and inputs give equal effects, which the driver executes. */
 export class Engine {
   readonly #core: Core;
-  /** The cached result of `#quorumHeardAt`. */
-  #heard: { readonly term: Term; readonly configuration: Configuration | null; readonly at: number } = {
-    term: 0 as Term,
-    configuration: null,
-    at: 0,
-  };
+  /** The cached result of `#quorumContactAt`. */
+  #quorumContact: { readonly term: Term; readonly configuration: Configuration | null; readonly at: number } =
+    {
+      term: 0 as Term,
+      configuration: null,
+      at: 0,
+    };
 
   /** The view, cached until the next step because it is read many times per event loop turn. */
   #view: EngineView | null = null;
@@ -83,7 +84,7 @@ export class Engine {
     const { role, term, leader } = core;
     // Handle expired deadlines before the input, because the process may have been paused. A keepalive is the exception: it arrived
     // earlier, and is merely reported to the engine late.
-    if (input.type === 'heard') heard(core, input.peer, input.at);
+    if (input.type === 'pulse') recordPulse(core, input.peer, input.at);
     else this.#deadlines();
     this.#take(input);
     settleConfiguration(core);
@@ -110,7 +111,7 @@ export class Engine {
     const oldest = core.disk.pending[0];
     const stall = oldest === undefined ? Number.POSITIVE_INFINITY : oldest.at + options.diskStallMs;
     const transfer = core.transfer?.until ?? Number.POSITIVE_INFINITY;
-    const quorum = this.#quorumHeardAt() + options.electionMinMs;
+    const quorum = this.#quorumContactAt() + options.electionMinMs;
     return Math.min(core.heartbeatAt, core.observersAt, core.commitAt, stall, transfer, quorum);
   }
 
@@ -242,7 +243,7 @@ export class Engine {
         if (core.disk.full) note(core, 'info', 'the disk has free space again');
         core.disk.full = false;
         return;
-      case 'heard':
+      case 'pulse':
         return;
       case 'objected':
         objected(core, input.peer);
@@ -385,7 +386,7 @@ export class Engine {
     }
     const jumped = clockJumped(core);
     // Check-quorum (Thesis §6.2): a leader steps down if no quorum answers.
-    if (now >= this.#quorumHeardAt() + options.electionMinMs) {
+    if (now >= this.#quorumContactAt() + options.electionMinMs) {
       loseQuorum(core);
     } else if (diskIsStalled(core)) {
       handOver(core, `its disk has not completed a write for ${options.diskStallMs} ms`);
@@ -409,18 +410,18 @@ export class Engine {
    * Returns a lower bound on the latest time at which this leader had heard from a quorum. The value only grows within one term and
    * configuration, so it is recomputed only when the cached value is old enough to fail the quorum check.
    */
-  #quorumHeardAt(): number {
+  #quorumContactAt(): number {
     const core = this.#core;
     const { term } = core;
     const { configuration } = core.log;
-    const known = this.#heard;
+    const known = this.#quorumContact;
     const holds = known.term === term && known.configuration === configuration;
     if (holds && core.now < known.at + core.options.electionMinMs) return known.at;
     const { self } = core.options;
     const at = quorumValue(configuration, (key) =>
-      key === self ? core.now : (core.peers.get(key)?.heardAt ?? Number.NEGATIVE_INFINITY),
+      key === self ? core.now : (core.peers.get(key)?.lastContactAt ?? Number.NEGATIVE_INFINITY),
     );
-    this.#heard = { term, configuration, at };
+    this.#quorumContact = { term, configuration, at };
     return at;
   }
 }

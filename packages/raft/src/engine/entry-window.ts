@@ -14,7 +14,7 @@ const PACK_AT = 1.25;
 const MIN_SLAB_BYTES = 64;
 
 /** Returns an entry's size in memory, in bytes. */
-export function bytesOf(entry: Entry): number {
+export function entryMemoryBytes(entry: Entry): number {
   return entry.frame.length + OVERHEAD_BYTES;
 }
 
@@ -47,8 +47,8 @@ export class EntryWindow {
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.#fresh.push(entry);
-      this.#freshBytes += bytesOf(entry);
-      this.#bytes += bytesOf(entry);
+      this.#freshBytes += entryMemoryBytes(entry);
+      this.#bytes += entryMemoryBytes(entry);
     }
     if (this.#bytes > this.#limit) this.#trim();
   }
@@ -61,9 +61,9 @@ export class EntryWindow {
     if (this.#freshBytes < this.#freshLimit * PACK_AT) return;
     let count = 0;
     for (const entry of this.#fresh) {
-      if (entry.index > commit || this.#freshBytes - bytesOf(entry) <= this.#freshLimit) break;
+      if (entry.index > commit || this.#freshBytes - entryMemoryBytes(entry) <= this.#freshLimit) break;
       this.#packed.push(entry.frame);
-      this.#freshBytes -= bytesOf(entry);
+      this.#freshBytes -= entryMemoryBytes(entry);
       count += 1;
     }
     if (count > 0) this.#fresh.splice(0, count);
@@ -120,8 +120,8 @@ export class EntryWindow {
 
   #forgetFresh(from: number, count: number): void {
     for (const entry of this.#fresh.splice(from, count)) {
-      this.#freshBytes -= bytesOf(entry);
-      this.#bytes -= bytesOf(entry);
+      this.#freshBytes -= entryMemoryBytes(entry);
+      this.#bytes -= entryMemoryBytes(entry);
     }
   }
 

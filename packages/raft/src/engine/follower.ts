@@ -1,10 +1,10 @@
 import { type Cursor, type Index, type MemberKey, sameCursor, type Term } from '@smalti/core';
 import { followCommit } from './commit.ts';
 import { type Core, note, resetElectionTimer, send } from './core.ts';
-import { hearLogEnd } from './doubt.ts';
+import { recordLogEnd } from './doubt.ts';
 import { becomeFollower } from './election.ts';
-import { hearRound } from './freshness.ts';
-import { hearTime } from './group-time.ts';
+import { recordRound } from './freshness.ts';
+import { recordLeaderTime } from './group-time.ts';
 import type { Append, CatchUp, Heartbeat } from './messages.ts';
 import { expectKept, stageEntries, stageTruncation } from './persistence.ts';
 import { agreesToRest } from './rest.ts';
@@ -13,13 +13,13 @@ import { raiseCeiling } from './session-state.ts';
 import type { TermTable } from './term-table.ts';
 
 /** Accepts the sender of an append, a catch-up request or a heartbeat as the leader of our term. */
-function hear(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
+function acceptLeader(core: Core, from: MemberKey, term: Term, logEnd: Index): void {
   const other = core.role === 'leader' ? core.options.self : core.leader;
   expectKept(other === null || other === from, `there are two leaders in term ${term}, ${other} and ${from}`);
   becomeFollower(core, term, from);
-  core.leaderHeardAt = core.now;
+  core.leaderContactAt = core.now;
   resetElectionTimer(core);
-  hearLogEnd(core, term, logEnd);
+  recordLogEnd(core, term, logEnd);
 }
 
 /** Raft §5.3. The log is truncated only from an index at which the leader's entry has another term. */
@@ -28,7 +28,7 @@ export function handleAppend(core: Core, from: MemberKey, message: Append): void
     note(core, 'warn', `rejected non-consecutive entries from ${from} after ${message.prev.index}`);
     return;
   }
-  hear(core, from, message.term, message.logEnd);
+  acceptLeader(core, from, message.term, message.logEnd);
   const join = joinsAt(core, message.prev);
   if (appendInSession(core, from, message, join === null)) return;
   if (join === null) takeAppend(core, message);
@@ -51,7 +51,7 @@ function takeAppend(core: Core, message: Pick<Append, 'prev' | 'entries' | 'comm
   const end = (message.prev.index + message.entries.length) as Index;
   if (end > core.verified) core.verified = end;
   core.ackOwed = true;
-  if (message.commit > core.told) core.told = message.commit;
+  if (message.commit > core.matchedCommit) core.matchedCommit = message.commit;
   if (message.commit > core.announced) core.announced = message.commit;
   followCommit(core);
 }
@@ -99,7 +99,7 @@ export function handleCatchUp(core: Core, from: MemberKey, message: CatchUp): vo
     note(core, 'warn', `rejected a catch-up request from ${from}: ${fault}`);
     return;
   }
-  hear(core, from, message.term, message.logEnd);
+  acceptLeader(core, from, message.term, message.logEnd);
   const join = joinsAt(core, message.since);
   if (join !== null && !bridges(message)) {
     refuse(core, from, message.since.index, join);
@@ -145,13 +145,13 @@ function faultOf(message: CatchUp, table: TermTable): string | null {
 
 /** A heartbeat identifies the leader and carries the commit index. It never truncates the log. */
 export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {
-  hear(core, from, message.term, message.logEnd);
-  if (message.commit > core.told) core.told = message.commit;
+  acceptLeader(core, from, message.term, message.logEnd);
+  if (message.commit > core.matchedCommit) core.matchedCommit = message.commit;
   if (message.leaderCommit > core.announced) core.announced = message.leaderCommit;
   raiseCeiling(core, message.term, message.leaderCommit);
   followCommit(core);
-  hearRound(core, message);
-  if (message.time !== undefined) hearTime(core, message.time);
+  recordRound(core, message);
+  if (message.time !== undefined) recordLeaderTime(core, message.time);
   const rest = core.pulsing.has(from) && agreesToRest(core, message);
   if (rest) core.effects.push({ type: 'rest', under: from });
   send(core, from, {

@@ -74,7 +74,7 @@ export function freshnessFor(core: Core, progress: Progress): Pick<Heartbeat, 'h
 }
 
 /** Records a heartbeat that this follower is about to answer. */
-export function hearRound(core: Core, message: Heartbeat): void {
+export function recordRound(core: Core, message: Heartbeat): void {
   const freshness = roundsOf(core);
   const { answered, since } = freshness;
   if (message.round > (since.at(-1)?.round ?? 0)) {

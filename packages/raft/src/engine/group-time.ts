@@ -26,8 +26,8 @@ export function noteTime(core: Core, time: number): void {
 }
 
 /** Records the group time that a leader announced. */
-export function hearTime(core: Core, time: number): void {
-  core.clocks.toldAt = core.now;
+export function recordLeaderTime(core: Core, time: number): void {
+  core.clocks.announcedAt = core.now;
   noteTime(core, time);
 }
 
@@ -69,10 +69,10 @@ function majorityAhead({ clocks, log, options }: Core, own: number): number {
   if (known !== null && known.of === configuration && Math.abs(known.own - own) < 1) return known.ahead;
   const ahead = quorumValue(configuration, (key) => {
     if (key === options.self) return own;
-    const told = clocks.peers.get(key);
+    const reported = clocks.peers.get(key);
     // A peer that sends no clock is assumed to agree with the leader. A peer that has not been heard since the election does not count
     // towards the majority that a time jump needs.
-    return told === null ? own : (told ?? Number.NEGATIVE_INFINITY);
+    return reported === null ? own : (reported ?? Number.NEGATIVE_INFINITY);
   });
   clocks.majority = { ahead, own, of: configuration };
   return ahead;
@@ -91,7 +91,7 @@ export function isAgreed({ clocks, log }: Core): boolean {
  * clocks report later.
  */
 export function keepTime(core: Core): void {
-  if (isAgreed(core)) hearTime(core, groupTime(core, core.now, core.wall));
+  if (isAgreed(core)) recordLeaderTime(core, groupTime(core, core.now, core.wall));
 }
 
 /** Returns true if the wall clock was set, or the host slept, since the last step. The peers' clocks may have jumped too. */
@@ -116,5 +116,5 @@ export function asksClocks(core: Core): boolean {
 
 /** Returns true if {@link groupTime} is based on recent information. */
 export function knowsTime({ role, clocks }: Core, now: number): boolean {
-  return role === 'leader' || now < clocks.toldAt + KNOWN_MS;
+  return role === 'leader' || now < clocks.announcedAt + KNOWN_MS;
 }

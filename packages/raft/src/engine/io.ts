@@ -48,7 +48,7 @@ export type Input =
   /** `departed` is true if the peer announced a clean stop. */
   | { readonly type: 'unbonded'; readonly peer: MemberKey; readonly departed?: boolean }
   /** A keepalive arrived at time `at`, from our leader or from a quiescent follower. */
-  | { readonly type: 'heard'; readonly peer: MemberKey; readonly at: number }
+  | { readonly type: 'pulse'; readonly peer: MemberKey; readonly at: number }
   /** A peer rejected our keepalive: the peer is not quiescent under this leader. */
   | { readonly type: 'objected'; readonly peer: MemberKey }
   /** Requests from the sync session with this epoch. `session-answer` replies in the same step. */

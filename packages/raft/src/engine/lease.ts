@@ -36,11 +36,11 @@ export function endLease(core: Core): void {
 
 /** Returns true if a leader's lease may depend on this node, which must then not vote for another candidate. */
 export function isBoundByLease(core: Core): boolean {
-  return core.options.leaseMs > 0 && core.now < core.leaderHeardAt + core.options.electionMinMs;
+  return core.options.leaseMs > 0 && core.now < core.leaderContactAt + core.options.electionMinMs;
 }
 
 /** Returns true if a leader was heard so recently that no election is needed (Thesis §6.2, §9.6). */
 export function leaderIsAlive(core: Core): boolean {
   if (core.role === 'leader' || isBoundByLease(core)) return true;
-  return core.leader !== null && core.now < core.leaderHeardAt + core.options.electionMinMs;
+  return core.leader !== null && core.now < core.leaderContactAt + core.options.electionMinMs;
 }

@@ -2,7 +2,7 @@ import { keyOf, type Member, membersOf } from '@smalti/core';
 import type { Core } from './core.ts';
 import type { ChangeRefusal, ConfigurationChange } from './membership.ts';
 import { isVoter } from './quorum.ts';
-import { isHeard } from './transfer.ts';
+import { isResponsive } from './transfer.ts';
 
 /*
  * Detects duplicate node ids. A node that lost its disk returns as a new incarnation and replaces the old one, which stays silent. If two
@@ -12,7 +12,7 @@ import { isHeard } from './transfer.ts';
 /** Returns the members with this id that have recently answered this leader. */
 function running(core: Core, id: string): Member[] {
   const members = membersOf(core.log.configuration);
-  return members.filter((member) => member.id === id && isHeard(core, keyOf(member)));
+  return members.filter((member) => member.id === id && isResponsive(core, keyOf(member)));
 }
 
 /** Refuses a joining node whose id belongs to a running member. Returns null otherwise. */

@@ -1,5 +1,5 @@
 import type { Entry, Index } from '@smalti/core';
-import { bytesOf } from './entry-window.ts';
+import { entryMemoryBytes } from './entry-window.ts';
 
 /** The leader's replication state for one follower (`nextIndex` and `matchIndex` in Raft figure 2). */
 export interface Progress {
@@ -42,13 +42,13 @@ export interface Progress {
   departed: boolean;
   boot: string | null;
   /** When the last message from the peer arrived in this term. */
-  heardAt: number;
+  lastContactAt: number;
   /** The highest heartbeat round that the peer has answered. */
   round: number;
   /** The value of `round` when the newest round began. */
   roundBefore: number;
   /** The commit index last sent to the peer. */
-  toldCommit: Index;
+  sentCommit: Index;
   /**
    * The oldest unanswered heartbeat, and how far this leader had sent entries before that heartbeat. Those entries must have arrived by
    * the time this heartbeat or a later one is answered. This record is kept until then, because on a slow link the next heartbeat leaves
@@ -84,10 +84,10 @@ export function newProgress(next: Index, now: number): Progress {
     bonded: false,
     departed: false,
     boot: null,
-    heardAt: now,
+    lastContactAt: now,
     round: 0,
     roundBefore: 0,
-    toldCommit: 0 as Index,
+    sentCommit: 0 as Index,
     beat: null,
     pulses: false,
     resting: false,
@@ -125,7 +125,7 @@ export function noteInflight(progress: Progress, entries: readonly Entry[]): voi
   const last = entries.at(-1);
   if (last === undefined) return;
   let bytes = 0;
-  for (const entry of entries) bytes += bytesOf(entry);
+  for (const entry of entries) bytes += entryMemoryBytes(entry);
   progress.inflight.push({ last: last.index, bytes });
   progress.inflightBytes += bytes;
 }

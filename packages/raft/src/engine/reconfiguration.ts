@@ -25,7 +25,7 @@ import { outdated } from './own-request.ts';
 import { nextStamp, stageEntries } from './persistence.ts';
 import { hasQuorum, isObserver, isVoter } from './quorum.ts';
 import { broadcastAppends, broadcastCommit, newPeer, trackedPeers } from './replication.ts';
-import { beginTransfer, isHeard } from './transfer.ts';
+import { beginTransfer, isResponsive } from './transfer.ts';
 
 /*
  * Membership changes through the log (Raft §6, Thesis §4). A change of voters goes through a joint configuration, which the leader
@@ -111,8 +111,8 @@ function risk(core: Core, from: Configuration, target: Configuration): ChangeRef
       return { reason: 'not-caught-up', text: `${member.id} is too far behind to become a voter` };
     }
   }
-  if (hasQuorum(target, (key) => isHeard(core, key))) return null;
-  const silent = target.voters.filter((member) => !isHeard(core, keyOf(member))).map(({ id }) => id);
+  if (hasQuorum(target, (key) => isResponsive(core, key))) return null;
+  const silent = target.voters.filter((member) => !isResponsive(core, keyOf(member))).map(({ id }) => id);
   const text = `of ${target.voters.length} voters, ${silent.join(', ')} would be unreachable: there would be no quorum`;
   return { reason: 'quorum-at-risk', text };
 }

@@ -75,7 +75,7 @@ export function peerBonded(core: Core, peer: MemberKey, boot: string, pulses = f
   progress.departed = false;
   progress.pulses = pulses;
   progress.resting = false;
-  progress.toldCommit = 0 as Index;
+  progress.sentCommit = 0 as Index;
   probeFrom(progress, (core.log.last.index + 1) as Index);
   sendAppends(core, peer, progress);
 }
@@ -197,7 +197,7 @@ function sendAppend(core: Core, to: MemberKey, progress: Progress, message: Appe
     noteInflight(progress, message.entries);
     progress.next = (last.index + 1) as Index;
   }
-  progress.toldCommit = message.commit;
+  progress.sentCommit = message.commit;
   // The group is active, so resume heartbeat rounds, which keep the staleness bounds current.
   progress.resting = false;
   beatSoon(core);
@@ -223,7 +223,7 @@ export function handleLogRead(core: Core, ticket: number, entries: readonly Entr
 export function handleAppendReply(core: Core, from: MemberKey, message: AppendReply): void {
   const progress = core.peers.get(from);
   if (progress === undefined) return;
-  progress.heardAt = core.now;
+  progress.lastContactAt = core.now;
   noteMatch(core, from, progress, message.match);
   const { refused } = message;
   if (refused !== null && lacksBase(core, progress, refused.prev, message.session)) {
@@ -311,13 +311,13 @@ export function broadcastCommit(core: Core, isLast = false): void {
 }
 
 function sendCommit(core: Core, to: MemberKey, progress: Progress, atOnce = false): void {
-  if (!progress.bonded || progress.toldCommit >= Math.min(core.commit, progress.match)) return;
+  if (!progress.bonded || progress.sentCommit >= Math.min(core.commit, progress.match)) return;
   if (atOnce || !delaysCommit(core, progress)) sendHeartbeat(core, to, progress);
 }
 
 function sendHeartbeat(core: Core, to: MemberKey, progress: Progress, rest = false): void {
   const commit = Math.min(core.commit, progress.match) as Index;
-  progress.toldCommit = commit;
+  progress.sentCommit = commit;
   beatSoon(core);
   const heartbeat: Heartbeat = {
     type: 'heartbeat',
@@ -336,7 +336,7 @@ export function handleHeartbeatReply(core: Core, from: MemberKey, message: Heart
   noteClock(core, from, message.clock);
   const progress = core.peers.get(from);
   if (progress === undefined) return;
-  progress.heardAt = core.now;
+  progress.lastContactAt = core.now;
   if (message.round > progress.round) {
     timeHeartbeatReply(core, from, message.round, message.clock);
     progress.round = message.round;

@@ -17,7 +17,7 @@ function isSettled(core: Core, progress: Progress): boolean {
   return (
     progress.mode === 'replicate' &&
     progress.match === last.index &&
-    progress.toldCommit === last.index &&
+    progress.sentCommit === last.index &&
     core.commit === last.index &&
     progress.inflight.length === 0 &&
     progress.reading === null &&
@@ -35,7 +35,7 @@ export function mayRest(core: Core, progress: Progress): boolean {
 export function rests(core: Core, to: MemberKey, progress: Progress): boolean {
   if (!progress.resting) return false;
   // If pulses (keepalives) go unconfirmed, either they are being lost or the follower is stuck. Fall back to heartbeats to find out.
-  const confirmed = core.now < progress.heardAt + pulseTimeoutMs(core.options);
+  const confirmed = core.now < progress.lastContactAt + pulseTimeoutMs(core.options);
   if (!confirmed || !isSettled(core, progress) || progress.beat !== null) {
     progress.resting = false;
     return false;
@@ -68,12 +68,12 @@ export function agreesToRest(core: Core, message: Heartbeat): boolean {
 }
 
 /** Records a pulse (keepalive) or its confirmation, with the time at which it arrived. */
-export function heard(core: Core, peer: MemberKey, at: number): void {
+export function recordPulse(core: Core, peer: MemberKey, at: number): void {
   if (core.role === 'leader') {
     const progress = core.peers.get(peer);
-    if (progress?.resting && at > progress.heardAt) progress.heardAt = at;
-  } else if (core.role === 'follower' && core.leader === peer && at > core.leaderHeardAt) {
-    core.leaderHeardAt = at;
+    if (progress?.resting && at > progress.lastContactAt) progress.lastContactAt = at;
+  } else if (core.role === 'follower' && core.leader === peer && at > core.leaderContactAt) {
+    core.leaderContactAt = at;
     resetElectionTimer(core, at);
   }
 }

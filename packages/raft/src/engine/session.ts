@@ -1,7 +1,7 @@
 import type { Cursor, Entry, Index, MemberKey } from '@smalti/core';
 import { type Core, send } from './core.ts';
 import type { Session } from './core-parts.ts';
-import { bytesOf } from './entry-window.ts';
+import { entryMemoryBytes } from './entry-window.ts';
 import type { Append, CatchUp } from './messages.ts';
 import { addAnchor, endLack, raiseCeiling } from './session-state.ts';
 import { TermTable } from './term-table.ts';
@@ -59,8 +59,8 @@ export function takeCatchUp(core: Core, message: CatchUp, table: TermTable, join
     old.ceiling = Math.max(old.ceiling, ceilingOf(message, table)) as Index;
     // If no term table covers the old catch-up target, the session cannot reach it, so adopt the new target. The leader will send
     // another request from there.
-    const isTold = old.table.termAt(old.position.index) !== undefined;
-    if (message.position.index > old.position.index || !isTold) old.position = message.position;
+    const isCovered = old.table.termAt(old.position.index) !== undefined;
+    if (message.position.index > old.position.index || !isCovered) old.position = message.position;
     if (end.index > old.end.index) old.end = end;
   }
   const session = core.session as Session;
@@ -118,9 +118,9 @@ function keep(core: Core, session: Session, prev: Cursor, entries: readonly Entr
   let bytes = 0;
   let count = 0;
   for (const entry of entries) {
-    if (kept.bytes + bytesOf(entry) > core.options.maxInflightBytes) break;
+    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;
     kept.entries.push(entry);
-    kept.bytes += bytesOf(entry);
+    kept.bytes += entryMemoryBytes(entry);
     bytes += entry.frame.length;
     count += 1;
   }

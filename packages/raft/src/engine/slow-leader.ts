@@ -3,7 +3,7 @@ import { type Core, note } from './core.ts';
 import { newDiskWindow, newLoopWindow } from './core-parts.ts';
 import { hasQuorum } from './quorum.ts';
 import { longPauseMs, relatedPausesMs, timingScale } from './timing.ts';
-import { beginTransfer, isHeard } from './transfer.ts';
+import { beginTransfer, isResponsive } from './transfer.ts';
 
 /*
  * A leader whose disk or event loop is persistently slow delays every write, so it transfers leadership. It measures itself and
@@ -168,8 +168,8 @@ function checkPause(core: Core, lateMs: number): void {
   slowness.pausedAt = now;
   if (!again) return;
   const reason = `its event loop was blocked repeatedly, last for ${Math.round(lateMs)} ms`;
-  const heard = [...core.peers.keys()].filter((key) => isHeard(core, key));
-  stepAside(core, reason, new Set(heard), isNewSuccessor(core));
+  const responsive = [...core.peers.keys()].filter((key) => isResponsive(core, key));
+  stepAside(core, reason, new Set(responsive), isNewSuccessor(core));
 }
 
 function isNewSuccessor({ slowness: { successor }, term, now }: Core): boolean {

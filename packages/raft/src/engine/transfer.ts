@@ -9,10 +9,10 @@ import { isNamed } from './membership.ts';
  */
 
 /** Returns true if the member is this node, or is connected and has answered within the minimum election timeout. */
-export function isHeard(core: Core, key: MemberKey): boolean {
+export function isResponsive(core: Core, key: MemberKey): boolean {
   if (key === core.options.self) return true;
   const progress = core.peers.get(key);
-  return progress?.bonded === true && core.now < progress.heardAt + core.options.electionMinMs;
+  return progress?.bonded === true && core.now < progress.lastContactAt + core.options.electionMinMs;
 }
 
 /** Returns the possible successors, best first: those with preference `normal` before the others, then by match index. */
@@ -22,7 +22,7 @@ export function successors(core: Core, may: (key: MemberKey) => boolean): Member
     .filter((member) => {
       const key = keyOf(member);
       const { mode } = core.peers.get(key) ?? {};
-      return key !== core.options.self && mode === 'replicate' && isHeard(core, key) && may(key);
+      return key !== core.options.self && mode === 'replicate' && isResponsive(core, key) && may(key);
     })
     .map((member) => ({
       key: keyOf(member),
@@ -54,7 +54,7 @@ export function beginTransfer(
       ? 'no other voter is up to date enough to lead'
       : `${to} is unreachable or too far behind`;
   }
-  core.transfer = { to: best, until: core.now + core.options.electionMinMs, told: false };
+  core.transfer = { to: best, until: core.now + core.options.electionMinMs, isTimeoutNowSent: false };
   note(core, 'info', `transferring leadership to ${best}`);
   pursueTransfer(core);
   return null;
@@ -63,10 +63,10 @@ export function beginTransfer(
 /** Asks the successor to campaign once it has the whole log. */
 export function pursueTransfer(core: Core): void {
   const { transfer } = core;
-  if (transfer === null || transfer.told) return;
+  if (transfer === null || transfer.isTimeoutNowSent) return;
   const progress = core.peers.get(transfer.to);
   if (progress === undefined || progress.match < core.log.last.index) return;
-  transfer.told = true;
+  transfer.isTimeoutNowSent = true;
   // Voters ignore the lease in an election that a leadership transfer starts.
   endLease(core);
   send(core, transfer.to, { type: 'timeout-now', term: core.term });

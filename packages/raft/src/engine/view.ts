@@ -7,7 +7,7 @@ import { isJoint } from './membership.ts';
 import type { Progress } from './progress.ts';
 import { mustInstall } from './session-state.ts';
 import { slownessOf } from './slow-leader.ts';
-import { isHeard } from './transfer.ts';
+import { isResponsive } from './transfer.ts';
 
 /** A read-only view of an engine. */
 export interface EngineView {
@@ -49,7 +49,7 @@ export interface EngineView {
   /** Returns the ids of the members of all committed configurations that the log still has. */
   everNamedIds(): readonly PeerId[];
   /** Follower only: when the leader was last heard, on the engine's monotonic clock; or null. */
-  readonly leaderHeardAt: number | null;
+  readonly leaderContactAt: number | null;
 }
 
 /** A read-only view of the replication to one follower. */
@@ -59,9 +59,9 @@ export interface PeerView {
   /** The unacknowledged bytes, including memory overhead. */
   readonly inflightBytes: number;
   /** When the peer was last heard in this term, or else when tracking began, on the engine's monotonic clock. */
-  readonly heardAt: number;
+  readonly lastContactAt: number;
   /** True if the peer is connected and has answered within the shortest election timeout. */
-  readonly heard: boolean;
+  readonly responsive: boolean;
 }
 
 /** A read-only view of an open sync session. */
@@ -108,12 +108,12 @@ export function viewOf(core: Core): EngineView {
     peerOf: (key) => {
       const progress = core.peers.get(key);
       if (progress === undefined) return null;
-      const { match, mode, inflightBytes, heardAt } = progress;
-      return { match, mode, inflightBytes, heardAt, heard: isHeard(core, key) };
+      const { match, mode, inflightBytes, lastContactAt } = progress;
+      return { match, mode, inflightBytes, lastContactAt, responsive: isResponsive(core, key) };
     },
     everNamed: (key) => core.log.everNamed(key, core.commit),
     everNamedIds: () => core.log.everNamedIds(core.commit),
-    leaderHeardAt: core.leader === null || core.role === 'leader' ? null : core.leaderHeardAt,
+    leaderContactAt: core.leader === null || core.role === 'leader' ? null : core.leaderContactAt,
   };
 }
 

@@ -26,7 +26,7 @@ export class BootstrapWarning {
   }
 
   /** Called when this node belongs to a cluster. @param isNew true if this node is one of its initial members. */
-  born(cluster: ClusterId, isNew: boolean): void {
+  onBootstrapped(cluster: ClusterId, isNew: boolean): void {
     this.#stage = 'over';
     if (!isNew) return;
     this.#whenObtained((text) =>

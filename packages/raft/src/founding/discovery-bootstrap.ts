@@ -19,12 +19,12 @@ import type { GroupContext } from '../group/context.ts';
 import { Retry } from '../group/retry.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import type { Presences } from '../members/presences.ts';
-import { openBirth } from './birth.ts';
+import { openGenesisEntry } from './bootstrap.ts';
 import type { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveredAddresses } from './discovered-addresses.ts';
 import type { Founding } from './founding.ts';
 
-type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
+type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
 type Context = Pick<GroupContext, 'self' | 'consensus' | 'note'>;
 
 /** The number of initial voters if the option `voters` is not given. */
@@ -43,7 +43,7 @@ export interface DiscoveryDeps {
   /** Evaluates `chooseCluster` and `founding` again. */
   check(): void;
   /** Joins the cluster of this genesis entry. */
-  accept(bond: Bond, body: BirthBody): void;
+  accept(bond: Bond, body: GenesisMessage): void;
 }
 
 /** A call of `init` in progress, which is the operator's permission to bootstrap. */
@@ -56,7 +56,7 @@ interface Permission {
 
 /** A genesis entry that a peer has sent. */
 interface Offer {
-  readonly body: BirthBody;
+  readonly body: GenesisMessage;
   readonly cluster: ClusterId;
 }
 
@@ -118,10 +118,10 @@ export class DiscoveryBootstrap {
   }
 
   /** Handles a genesis entry from a peer. */
-  offered(bond: Bond, body: BirthBody): void {
+  offered(bond: Bond, body: GenesisMessage): void {
     const { clock, hasher } = this.#options.platform;
     try {
-      this.#offers.set(bond, { body, cluster: openBirth(body.entry, hasher).genesis.cluster });
+      this.#offers.set(bond, { body, cluster: openGenesisEntry(body.entry, hasher).genesis.cluster });
       this.#chooseBy ??= clock.now() + this.#options.timing.electionMaxMs;
     } catch (error) {
       this.#context.note(
@@ -189,7 +189,7 @@ export class DiscoveryBootstrap {
   }
 
   /** Called when this node belongs to a cluster. */
-  born(cluster: ClusterId): void {
+  onBootstrapped(cluster: ClusterId): void {
     this.#retry.close();
     this.#offers.clear();
     this.#deps.presences.announce({ discovered: [], permitted: false, observer: false });

@@ -25,7 +25,7 @@ export type Founding =
   /** This node must wait, possibly forever: another node bootstraps, a peer is missing, or the options conflict. */
   | { readonly type: 'waits'; readonly missing: readonly PeerId[]; readonly why: string }
   /** A cluster already exists, so this node does not bootstrap. */
-  | { readonly type: 'born'; readonly why: string };
+  | { readonly type: 'exists'; readonly why: string };
 
 /**
  * Selects the single node that bootstraps, even if all were started with the same flags. Every peer that the selected node lists must be
@@ -40,7 +40,7 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
   const member = met.find(({ peer }) => peer.cluster !== null)?.peer;
   if (member !== undefined) {
     const why = `not bootstrapping: ${member.id} belongs to cluster ${member.cluster}`;
-    return { type: 'born', why };
+    return { type: 'exists', why };
   }
   const missing = [...me.named.keys()].filter(
     // If two incarnations of one id are connected, one of them is about to disappear.
@@ -50,13 +50,13 @@ export function foundingOf(me: Founder, met: readonly Met[]): Founding {
     const why = `waiting for ${missing.join(', ')} to bootstrap the cluster${strangersAmong(me, met)}`;
     return { type: 'waits', missing, why };
   }
-  const mine = { id: me.id, told: me.bootstrap, founders: [...me.named.keys()].sort() };
+  const mine = { id: me.id, isExplicit: me.bootstrap, founders: [...me.named.keys()].sort() };
   const all = [
     mine,
-    ...met.map(({ peer, founders }) => ({ id: peer.id, told: peer.bootstrapping, founders })),
+    ...met.map(({ peer, founders }) => ({ id: peer.id, isExplicit: peer.bootstrapping, founders })),
   ];
-  const told = all.filter((each) => each.told);
-  const able = told.length > 0 ? told : all.filter(({ id }) => me.named.has(id));
+  const explicit = all.filter((each) => each.isExplicit);
+  const able = explicit.length > 0 ? explicit : all.filter(({ id }) => me.named.has(id));
   if (able.length > 1 && able.includes(mine)) {
     const why = disagreement(mine.founders, able);
     if (why !== null) return { type: 'waits', missing, why };

@@ -19,13 +19,13 @@ import type { GroupContext } from '../group/context.ts';
 import type { PeerWire } from '../group/peer-wire.ts';
 import type { RuntimeOptions } from '../group/runtime-options.ts';
 import { EXTENSION_SINCE, type Presences } from '../members/presences.ts';
-import { Birth, type Born, birthIn } from './birth.ts';
+import { Bootstrap, type GenesisEntry, genesisEntryIn } from './bootstrap.ts';
 import { BootstrapWarning } from './bootstrap-warning.ts';
 import { DiscoveryBootstrap } from './discovery-bootstrap.ts';
 import { ForeignPeers } from './foreign-peers.ts';
 import { Invitations, type InvitationsDeps } from './invitations.ts';
 
-type BirthBody = Extract<GroupMessage, { type: 'birth' }>;
+type GenesisMessage = Extract<GroupMessage, { type: 'birth' }>;
 
 /** The dependencies of {@link OwnCluster}, besides the group context. */
 export interface OwnClusterDeps extends InvitationsDeps {
@@ -43,7 +43,7 @@ export interface OwnClusterDeps extends InvitationsDeps {
   /** Returns the initial members that the peer lists, or null if it does not report them. */
   foundersOf(bond: Bond): readonly string[] | null;
   /** Called when the node belongs to a cluster, either from its log or after bootstrap. */
-  begin(born: Born): void;
+  begin(genesisEntry: GenesisEntry): void;
   /** Returns true once the group has ended. */
   over(): boolean;
 }
@@ -59,24 +59,24 @@ export class OwnCluster {
   readonly #warning: BootstrapWarning;
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>;
-  readonly #parts: OwnClusterDeps;
-  #birth: Birth | null = null;
-  #born: Born | null = null;
+  readonly #deps: OwnClusterDeps;
+  #bootstrap: Bootstrap | null = null;
+  #genesisEntry: GenesisEntry | null = null;
   #isFoundedAlone = false;
 
   constructor(
     options: RuntimeOptions,
     context: Pick<GroupContext, 'self' | 'consensus' | 'note' | 'fail'>,
-    parts: OwnClusterDeps,
+    deps: OwnClusterDeps,
   ) {
     this.#options = options;
     this.#context = context;
-    this.#parts = parts;
-    this.#invitations = new Invitations(options, context, parts);
+    this.#deps = deps;
+    this.#invitations = new Invitations(options, context, deps);
     this.#warning = new BootstrapWarning(options.bootstrapWarning, context);
     const isForming = (): boolean => this.#invitations.isForming;
     this.foreignPeers = new ForeignPeers(options, context, {
-      ...parts,
+      ...deps,
       isForming,
       discovered: () => this.#discovery?.found ?? null,
     });
@@ -84,12 +84,12 @@ export class OwnCluster {
       options.discovery === null
         ? null
         : new DiscoveryBootstrap(options.discovery, options, context, {
-            ...parts,
+            ...deps,
             warning: this.#warning,
             isForming,
             // A node of another cluster may keep serving after discovery has stopped listing it.
             dial: (addresses) =>
-              parts.dial([...addresses, .../* mark: foreign-addresses */ this.foreignPeers.foreign]),
+              deps.dial([...addresses, .../* mark: foreign-addresses */ this.foreignPeers.foreign]),
             check: () => this.check(),
             accept: (bond, body) => this.#accept(bond, body),
           });
@@ -102,8 +102,8 @@ export class OwnCluster {
     return bootstrap || named.size > 1;
   }
 
-  get born(): Born | null {
-    return this.#born;
+  get genesisEntry(): GenesisEntry | null {
+    return this.#genesisEntry;
   }
 
   /**
@@ -115,17 +115,17 @@ export class OwnCluster {
   }
 
   get group(): GroupId {
-    return this.#born?.genesis.group ?? (this.#options.groups[0] as GroupId);
+    return this.#genesisEntry?.genesis.group ?? (this.#options.groups[0] as GroupId);
   }
 
   /** The sorted ids of the members with which this node would bootstrap, including its own id. Empty once it belongs to a cluster. */
   get founders(): readonly string[] {
-    return this.#born === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
+    return this.#genesisEntry === null && this.#founds ? [...this.#options.named.keys()].sort() : [];
   }
 
   /** The condition that bootstrap is waiting for; null if this node is not meant to bootstrap. */
   get founding(): FoundingStatus | null {
-    return this.#birth?.founding ?? null;
+    return this.#bootstrap?.founding ?? null;
   }
 
   /**
@@ -134,14 +134,14 @@ export class OwnCluster {
    * @param restored the genesis entry if it was found outside the log, or null.
    * @throws SmaltiError `STORAGE_CORRUPT` if the log has no valid genesis entry, or `STORAGE_FOREIGN` if the log belongs to another cluster.
    */
-  start(restored: Born | null): void {
+  start(restored: GenesisEntry | null): void {
     const { log, bootstrap } = this.#options;
     if (log.last.index === 0) {
-      this.#birth = this.#await();
+      this.#bootstrap = this.#await();
       return;
     }
-    const born = restored ?? birthIn(this.#options);
-    const { cluster } = born.genesis;
+    const genesisEntry = restored ?? genesisEntryIn(this.#options);
+    const { cluster } = genesisEntry.genesis;
     const wanted = this.#options.cluster;
     if (wanted !== null && cluster !== wanted) {
       const text =
@@ -151,8 +151,8 @@ export class OwnCluster {
     }
     if (bootstrap) this.#context.note('info', 'the cluster already exists: --bootstrap is ignored');
     this.#invitations.start(cluster);
-    this.#become(born);
-    this.#discovery?.born(cluster);
+    this.#become(genesisEntry);
+    this.#discovery?.onBootstrapped(cluster);
   }
 
   /** Called once, when the group is attached to its transport. */
@@ -165,9 +165,9 @@ export class OwnCluster {
   check(): void {
     this.#invitations.check();
     this.foreignPeers.check();
-    if (this.#birth === null) return;
+    if (this.#bootstrap === null) return;
     this.#discovery?.chooseCluster();
-    this.#birth?.check();
+    this.#bootstrap?.check();
   }
 
   /** Handles a failed connection. */
@@ -178,7 +178,7 @@ export class OwnCluster {
 
   /** Implements `Members.init`. */
   async init(options: CallOptions): Promise<ClusterId> {
-    if (this.#born !== null) return this.#born.genesis.cluster;
+    if (this.#genesisEntry !== null) return this.#genesisEntry.genesis.cluster;
     if (this.#discovery !== null) return this.#discovery.init(options);
     const text =
       'init needs discovery: start this node with discover (--discover). Nodes with peers bootstrap without init';
@@ -186,8 +186,8 @@ export class OwnCluster {
   }
 
   /** Handles a genesis entry from a peer. */
-  received(bond: Bond, body: BirthBody): void {
-    if (this.#birth === null) return;
+  received(bond: Bond, body: GenesisMessage): void {
+    if (this.#bootstrap === null) return;
     if (this.#discovery === null || this.#options.cluster !== null) this.#accept(bond, body);
     else {
       this.#discovery.offered(bond, body);
@@ -195,19 +195,19 @@ export class OwnCluster {
     }
   }
 
-  #accept(bond: Bond, { entry, member = false }: BirthBody): void {
-    this.#birth?.received(bond.peer.id, bond.group, entry, member);
+  #accept(bond: Bond, { entry, member = false }: GenesisMessage): void {
+    this.#bootstrap?.received(bond.peer.id, bond.group, entry, member);
   }
 
   /** Sends the genesis entry to an uninitialized peer. The peer accepts the entry if the peer is a member or wants to join. */
-  tell(bond: Bond): void {
-    const born = this.#born;
-    if (born === null || bond.peer.cluster !== null) return;
+  sendGenesisEntry(bond: Bond): void {
+    const genesisEntry = this.#genesisEntry;
+    if (genesisEntry === null || bond.peer.cluster !== null) return;
     // A peer that this node is about to add would report that the cluster does not name it.
     if (this.#invitations.awaits(bond.peer.id)) return;
-    this.#parts.wire.send(keyOfBond(bond), {
+    this.#deps.wire.send(keyOfBond(bond), {
       type: 'birth',
-      entry: born.entry.frame,
+      entry: genesisEntry.entry.frame,
       member: this.#has(bond.peer.id),
     });
   }
@@ -215,7 +215,8 @@ export class OwnCluster {
   /** Handles a new configuration, or its commit. It resends the genesis entry, because an uninitialized peer may have become a member. */
   configured(): void {
     this.#invitations.check();
-    for (const [, bond] of this.#parts.bonds.entries()) if (this.#has(bond.peer.id)) this.tell(bond);
+    for (const [, bond] of this.#deps.bonds.entries())
+      if (this.#has(bond.peer.id)) this.sendGenesisEntry(bond);
   }
 
   #has(id: PeerId): boolean {
@@ -224,7 +225,7 @@ export class OwnCluster {
 
   /** Cancels a pending bootstrap. */
   close(): void {
-    this.#birth?.close();
+    this.#bootstrap?.close();
     this.#discovery?.close();
     this.#invitations.close();
     this.foreignPeers.close();
@@ -245,8 +246,8 @@ export class OwnCluster {
         id: identity.node,
         incarnation: identity.incarnation,
         boot,
-        cluster: this.#born?.genesis.cluster ?? null,
-        bootstrapping: this.#options.bootstrap && this.#founds && this.#born === null,
+        cluster: this.#genesisEntry?.genesis.cluster ?? null,
+        bootstrapping: this.#options.bootstrap && this.#founds && this.#genesisEntry === null,
         address: transport.address,
         protocol: { min: this.#oldestProtocol, max: GROUP_PROTOCOL },
       }),
@@ -260,31 +261,31 @@ export class OwnCluster {
       : EXTENSION_SINCE;
   }
 
-  #become(born: Born): void {
-    this.#birth = null;
-    this.#born = born;
-    this.#parts.wire.born(born.framer, this.#options.platform.hasher);
-    this.#parts.begin(born);
+  #become(genesisEntry: GenesisEntry): void {
+    this.#bootstrap = null;
+    this.#genesisEntry = genesisEntry;
+    this.#deps.wire.setCluster(genesisEntry.framer, this.#options.platform.hasher);
+    this.#deps.begin(genesisEntry);
   }
 
-  #await(): Birth {
-    const { bonds, oldestVersion, foundersOf } = this.#parts;
-    return new Birth(this.#options, this.#context, {
+  #await(): Bootstrap {
+    const { bonds, oldestVersion, foundersOf } = this.#deps;
+    return new Bootstrap(this.#options, this.#context, {
       founds: this.#founds || this.#discovery !== null,
       discovered: () => this.#discovery?.founding() ?? null,
       machineVersion: oldestVersion,
       imminent: () => this.#warning.expected(),
       met: () => bonds.entries().map(([, bond]) => ({ peer: bond.peer, founders: foundersOf(bond) })),
-      over: () => this.#parts.over(),
-      born: (born) => {
-        if (this.#parts.over()) return;
-        this.#context.note('info', `belongs to cluster ${born.genesis.cluster}`);
-        const members = membersOf(born.genesis.configuration).map(keyOf);
+      over: () => this.#deps.over(),
+      onBootstrapped: (genesisEntry) => {
+        if (this.#deps.over()) return;
+        this.#context.note('info', `belongs to cluster ${genesisEntry.genesis.cluster}`);
+        const members = membersOf(genesisEntry.genesis.configuration).map(keyOf);
         this.#isFoundedAlone = members.length === 1 && members[0] === this.#context.self;
-        this.#warning.born(born.genesis.cluster, members.includes(this.#context.self));
-        this.#become(born);
-        for (const [, bond] of bonds.entries()) this.tell(bond);
-        this.#discovery?.born(born.genesis.cluster);
+        this.#warning.onBootstrapped(genesisEntry.genesis.cluster, members.includes(this.#context.self));
+        this.#become(genesisEntry);
+        for (const [, bond] of bonds.entries()) this.sendGenesisEntry(bond);
+        this.#discovery?.onBootstrapped(genesisEntry.genesis.cluster);
       },
     });
   }

@@ -41,7 +41,7 @@ export class StoredClusters {
   }
 
   /** Reads the logs that are not open. Those for which `passed` is true are about to be opened, and are skipped. */
-  async look(passed: (slot: GroupId) => boolean): Promise<void> {
+  async scan(passed: (slot: GroupId) => boolean): Promise<void> {
     for (const slot of this.#store.groups) {
       if (this.#joined.has(slot) || this.#samples.has(slot) || passed(slot)) continue;
       const log = await settled<GroupLog>((done) => this.#store.openGroup(slot, done));

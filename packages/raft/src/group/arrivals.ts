@@ -40,8 +40,8 @@ export class Arrivals implements BondEvents {
     const { bonds, nodeState, proposals, platform, marks, memory, membership, events, ownCluster } =
       this.#group;
     const key = bonds.add(bond);
-    marks.tell(bond);
-    memory.tell(bond);
+    marks.sendMarks(bond);
+    memory.sendReport(bond);
     this.#group.presences.bonded(bond, this.#group.greetings.isEphemeral(bond));
     this.#group.topics.bonded(bond);
     // This connection may replace an older one whose end is never reported.
@@ -52,7 +52,7 @@ export class Arrivals implements BondEvents {
     platform.logger.info(`connected to ${peer}`, { peer: key, boot });
     events.emit({ type: 'bonded', peer, incarnation, address });
     this.#group.sync?.bonded(peer);
-    ownCluster.tell(bond);
+    ownCluster.sendGenesisEntry(bond);
     ownCluster.check();
     const { replica } = this.#group;
     replica?.driver.step(bondedOf(bond));
@@ -126,13 +126,13 @@ export class Arrivals implements BondEvents {
       this.#met(bond);
     } else if (greetings.areOver(bond)) {
       if (body.type === 'birth') ownCluster.received(bond, body);
-      else if (body.type === 'mark') marks.heard(bond, body);
-      else if (body.type === 'memory') memory.heard(bond, body);
+      else if (body.type === 'mark') marks.receive(bond, body);
+      else if (body.type === 'memory') memory.receive(bond, body);
       else if (body.type === 'presence') {
         this.#group.presences.received(bond, body);
         ownCluster.check();
       } else if (body.type === 'question' || body.type === 'question-reply')
-        this.#group.questions.heard(bond, body);
+        this.#group.questions.receive(bond, body);
       else if (body.type === 'topic-ack' || body.type === 'topic-batch')
         this.#group.topics.received(bond, body);
       else if (this.#group.replica !== null) this.#take(bond, body);
@@ -162,7 +162,7 @@ export class Arrivals implements BondEvents {
       try {
         if (body.type === 'member-request' || body.type === 'member-reply') membership.received(from, body);
         else if (replica !== null) {
-          replica.receive(from, messageOf(body, replica.born.framer), () => bonds.get(from) === bond);
+          replica.receive(from, messageOf(body, replica.genesisEntry.framer), () => bonds.get(from) === bond);
         }
       } catch (error) {
         wire.nonsense(bond, error);

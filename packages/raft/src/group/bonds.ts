@@ -46,7 +46,7 @@ export class Bonds {
   }
 
   /** Reports all existing bonds to an engine. */
-  tell(step: (input: Input) => void): void {
+  reportAll(step: (input: Input) => void): void {
     for (const bond of this.#bonds.values()) step(bondedOf(bond));
   }
 

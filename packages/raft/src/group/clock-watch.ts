@@ -3,7 +3,7 @@ import type { ClockStatus } from '../api/status.ts';
 /** A difference this large between the wall clock and group time cannot come from latency or drift, so a clock is or was wrong. */
 const FAR_MS = 10_000;
 /** The interval between checks, in milliseconds. */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 
 /** Logs once when this node's wall clock moves far from the group's calendar time, and once when they agree again. */
 export class ClockWatch {
@@ -17,9 +17,9 @@ export class ClockWatch {
   }
 
   /** Called at the end of each event loop turn, with the monotonic time. */
-  look(now: number, clock: () => ClockStatus): void {
+  check(now: number, clock: () => ClockStatus): void {
     if (now < this.#nextAt) return;
-    this.#nextAt = now + LOOK_MS;
+    this.#nextAt = now + CHECK_INTERVAL_MS;
     const { aheadMs, leadMs = 0 } = clock();
     if (aheadMs === null) return;
     if (leadMs - this.#leadMs >= FAR_MS) this.#note('info', leadText(leadMs));

@@ -13,7 +13,7 @@ import type { SyncHost } from '../catch-up/sync-host.ts';
 import type { Checkpointer } from '../checkpoints/checkpointer.ts';
 import type { Installer } from '../checkpoints/installer.ts';
 import type { Message } from '../engine/messages.ts';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 import type { OwnCluster } from '../founding/own-cluster.ts';
 import type { Applier } from '../machine/applier.ts';
 import type { CommandSkipper } from '../machine/command-skipper.ts';
@@ -82,7 +82,7 @@ export interface GroupComponents extends GroupContext {
 
 /** The components that exist once this node belongs to a cluster. */
 export interface ReplicaComponents {
-  readonly born: Born;
+  readonly genesisEntry: GenesisEntry;
   readonly driver: Driver;
   readonly applier: Applier;
   /** This field and `installer` are null if this node keeps no checkpoints of the group. */

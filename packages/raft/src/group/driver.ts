@@ -69,7 +69,7 @@ export type DriverEvent =
 /** The driver's interface to its group. */
 export interface DriverPort {
   /** Called during an engine step. Anything that needs another step must wait for the end of the event loop turn. */
-  tell(event: DriverEvent): void;
+  emit(event: DriverEvent): void;
   send(to: MemberKey, message: Message): void;
   /** Returns the keepalive of the connection to this peer, or null. */
   pulseOf(peer: MemberKey): BondPulse | null;
@@ -231,12 +231,12 @@ export class Driver implements Consensus {
   step(input: Input): void {
     if (this.#closed) return;
     try {
-      for (const { peer, at } of this.#pulses.news()) this.#take({ type: 'heard', peer, at });
+      for (const { peer, at } of this.#pulses.news()) this.#take({ type: 'pulse', peer, at });
       this.#take(input);
       const { last } = this.#engine;
       if (last.index !== this.#last.index || last.term !== this.#last.term) {
         this.#last = last;
-        this.#port.tell({ type: 'end', at: last });
+        this.#port.emit({ type: 'end', at: last });
       }
     } catch (error) {
       this.#fault(error);
@@ -372,7 +372,7 @@ export class Driver implements Consensus {
   /** Sets the timer for the engine's next deadline. Called at the end of each event loop turn. */
   arm(): void {
     if (this.#closed) return;
-    const at = this.#pulses.look(this.#engine.nextDeadline());
+    const at = this.#pulses.wakeTime(this.#engine.nextDeadline());
     if (this.#timer !== null && at >= this.#timerAt) return;
     this.#timer?.cancel();
     this.#timerAt = at;
@@ -433,10 +433,10 @@ export class Driver implements Consensus {
         return;
       case 'role':
         this.#pulses.end();
-        this.#port.tell(effect);
+        this.#port.emit(effect);
         return;
       default:
-        this.#port.tell(effect);
+        this.#port.emit(effect);
     }
   }
 
@@ -444,7 +444,7 @@ export class Driver implements Consensus {
     const { seq, truncateFrom, entries, hardState } = effect;
     const proposal = entries.length > 0 && this.leads;
     if (truncateFrom !== null) this.#cut((truncateFrom - 1) as Index);
-    if (entries.length > 0) this.#port.tell({ type: 'written', entries });
+    if (entries.length > 0) this.#port.emit({ type: 'written', entries });
     if (proposal) this.#proposing += 1;
     const write: LogWrite = {
       ...(truncateFrom === null ? {} : { truncateFrom }),
@@ -478,7 +478,7 @@ export class Driver implements Consensus {
     const term = this.#engine.termAt(index);
     if (term === undefined) return;
     this.#last = { index, term };
-    this.#port.tell({ type: 'end', at: this.#last });
+    this.#port.emit({ type: 'end', at: this.#last });
   }
 
   #full(seq: number): void {

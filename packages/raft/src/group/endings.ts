@@ -12,7 +12,7 @@ import type { Explain } from '../calls/commands.ts';
 import type { GroupComponents, GroupEndings } from './components.ts';
 
 /** The interval at which a closing leader checks for a successor, in milliseconds. */
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 
 /** Handles closing, removal, fatal errors and quarantine of a group on this node, and fails pending calls with the reason. */
 export class Endings implements GroupEndings {
@@ -65,13 +65,13 @@ export class Endings implements GroupEndings {
       return;
     }
     const until = clock.now() + options.timing.electionMinMs;
-    const look = (): void => {
+    const poll = (): void => {
       const { leaderKey } = nodeState;
       const isDone = leaderKey !== null && leaderKey !== self;
       if (isDone || health.over || clock.now() >= until) then();
-      else clock.setTimer(LOOK_MS, look);
+      else clock.setTimer(POLL_INTERVAL_MS, poll);
     };
-    look();
+    poll();
   }
 
   leave(at: Index): void {

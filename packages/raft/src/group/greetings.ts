@@ -15,7 +15,7 @@ export class Greetings {
   readonly #own: () => Pick<Greeting, 'founders' | 'ephemeral'>;
   readonly #marks: Pick<GroupMarks, 'greeting'>;
   readonly #machine: string;
-  readonly #heard = new WeakMap<Bond, Greeting>();
+  readonly #received = new WeakMap<Bond, Greeting>();
 
   /**
    * @param own returns the fields that describe this node.
@@ -52,7 +52,7 @@ export class Greetings {
    * closed.
    */
   received(bond: Bond, greeting: Greeting): boolean {
-    if (this.#heard.has(bond)) return false;
+    if (this.#received.has(bond)) return false;
     // Compare the state machines explicitly. The derived group id includes the machine's signature, but the `group` option overrides
     // that id.
     const { machine = this.#machine } = greeting;
@@ -63,21 +63,21 @@ export class Greetings {
       );
       return false;
     }
-    this.#heard.set(bond, greeting);
+    this.#received.set(bond, greeting);
     return true;
   }
 
   /** Returns true if the peer has sent its greeting (hello message), or never will. */
   areOver(bond: Bond): boolean {
-    return bond.protocol < GREETING_SINCE || this.#heard.has(bond);
+    return bond.protocol < GREETING_SINCE || this.#received.has(bond);
   }
 
   isEphemeral(bond: Bond): boolean {
-    return this.#heard.get(bond)?.ephemeral ?? false;
+    return this.#received.get(bond)?.ephemeral ?? false;
   }
 
   /** Returns the initial members that the peer lists, or null if it does not report them. */
   foundersOf(bond: Bond): readonly string[] | null {
-    return this.#heard.get(bond)?.founders ?? null;
+    return this.#received.get(bond)?.founders ?? null;
   }
 }

@@ -158,7 +158,7 @@ export class GroupFacade<Command, Query, Result>
 
   at<T>(
     index: number,
-    look: (machine: StateMachine<Command, Query, Result>, at: Cursor) => T,
+    read: (machine: StateMachine<Command, Query, Result>, at: Cursor) => T,
     options: CallOptions = {},
   ): Promise<T> {
     const runtime = this.#runtime;
@@ -172,11 +172,11 @@ export class GroupFacade<Command, Query, Result>
       if (refusal !== null) throw refusal;
       const now = runtime.applied();
       if (now.index > wanted) throw indexPassed(wanted, now);
-      if (now.index === wanted) return atOnce(resolve, look(runtime.machine, now));
+      if (now.index === wanted) return atOnce(resolve, read(runtime.machine, now));
       const unwatch = runtime.watches.add(wanted, {
-        look: (at) => {
+        reached: (at) => {
           try {
-            resolve(look(runtime.machine, at));
+            resolve(read(runtime.machine, at));
           } catch (error) {
             reject(error);
           }

@@ -19,7 +19,7 @@ export function clusterTag(cluster: ClusterId, hasher: Hasher): number {
 }
 
 /** The messages that are valid while either side belongs to no cluster. */
-const BEFORE_BIRTH: ReadonlySet<GroupMessage['type']> = new Set([
+const VALID_BEFORE_BOOTSTRAP: ReadonlySet<GroupMessage['type']> = new Set([
   'birth',
   'greeting',
   'mark',
@@ -43,7 +43,7 @@ export class PeerWire {
   }
 
   /** Tags all further messages with this cluster. */
-  born(framer: Framer, hasher: Hasher): void {
+  setCluster(framer: Framer, hasher: Hasher): void {
     this.#tag = clusterTag(framer.cluster, hasher);
   }
 
@@ -80,8 +80,8 @@ export class PeerWire {
   open(bond: Bond, bytes: Uint8Array): GroupMessage | null {
     try {
       const { cluster, body } = decodeMessage(bytes);
-      if (cluster === this.#tag || BEFORE_BIRTH.has(body.type)) return body;
-      // One side is uninitialized, so only the messages in `BEFORE_BIRTH` are valid.
+      if (cluster === this.#tag || VALID_BEFORE_BOOTSTRAP.has(body.type)) return body;
+      // One side is uninitialized, so only the messages in `VALID_BEFORE_BOOTSTRAP` are valid.
       if (cluster === 0 || this.#tag === 0) return null;
       bond.close(
         'WRONG_CLUSTER',

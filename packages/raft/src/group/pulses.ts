@@ -1,7 +1,7 @@
 import type { BondPulse, Clock, MemberKey } from '@smalti/core';
 
 /** The time at which a peer's pulse (keepalive), or its confirmation of our pulse, arrived. */
-export interface Heard {
+export interface PulseArrival {
   readonly peer: MemberKey;
   readonly at: number;
 }
@@ -9,13 +9,13 @@ export interface Heard {
 interface Rest {
   readonly pulse: BondPulse;
   /** The latest arrival time that was reported to the engine. */
-  told: number;
+  reportedAt: number;
 }
 
 /** The granularity of timers in quiescent groups, as a share of the pulse (keepalive) interval. */
 const TIMER_GRAIN_SHARE = 1 / 2;
 
-const NOTHING: readonly Heard[] = [];
+const NOTHING: readonly PulseArrival[] = [];
 
 /**
  * Manages the connection keepalives (pulses) that replace heartbeats in a quiescent group. The engine learns of them only just before
@@ -52,7 +52,7 @@ export class Pulses {
     const pulse = this.#pulseOf(to);
     if (pulse === null) return;
     const now = this.#clock.now();
-    if (this.#beating.get(to)?.pulse !== pulse) this.#beating.set(to, { pulse, told: now });
+    if (this.#beating.get(to)?.pulse !== pulse) this.#beating.set(to, { pulse, reportedAt: now });
     pulse.beat(this.#everyMs, now + forMs);
   }
 
@@ -61,7 +61,7 @@ export class Pulses {
     const pulse = this.#pulseOf(under);
     if (pulse === null) return;
     const now = this.#clock.now();
-    this.#under = { leader: under, rest: { pulse, told: now } };
+    this.#under = { leader: under, rest: { pulse, reportedAt: now } };
     pulse.confirm(now + this.#confirmMs);
   }
 
@@ -77,7 +77,7 @@ export class Pulses {
    * Returns the time at which the timer for a deadline should fire. In a quiescent group the time is rounded up, so that many groups
    * wake together: waking the process costs more than the check itself. A deadline before the next pulse is left as it is.
    */
-  look(dueMs: number): number {
+  wakeTime(dueMs: number): number {
     if (this.#under === null && this.#beating.size === 0) return dueMs;
     if (dueMs < this.#clock.now() + this.#everyMs) return dueMs;
     // Floating-point rounding could give a time before the deadline, and the timer would then fire in an endless loop.
@@ -85,21 +85,21 @@ export class Pulses {
   }
 
   /** Returns the pulses (keepalives) and confirmations that have arrived since the last call. */
-  news(): readonly Heard[] {
+  news(): readonly PulseArrival[] {
     if (this.#under !== null) {
       const { leader, rest } = this.#under;
       const { heardAt } = rest.pulse;
-      if (heardAt <= rest.told) return NOTHING;
-      rest.told = heardAt;
+      if (heardAt <= rest.reportedAt) return NOTHING;
+      rest.reportedAt = heardAt;
       rest.pulse.confirm(this.#clock.now() + this.#confirmMs);
       return [{ peer: leader, at: heardAt }];
     }
     if (this.#beating.size === 0) return NOTHING;
-    let news: Heard[] | null = null;
+    let news: PulseArrival[] | null = null;
     this.#beating.forEach((rest, peer) => {
       const { answeredAt } = rest.pulse;
-      if (answeredAt <= rest.told) return;
-      rest.told = answeredAt;
+      if (answeredAt <= rest.reportedAt) return;
+      rest.reportedAt = answeredAt;
       news ??= [];
       news.push({ peer, at: answeredAt });
     });

@@ -14,7 +14,7 @@ import type { Restored } from '../checkpoints/restore.ts';
 import type { Effect } from '../engine/io.ts';
 import type { Message } from '../engine/messages.ts';
 import { awaitVotersMs } from '../engine/timing.ts';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 import { Applier } from '../machine/applier.ts';
 import { CommandSkipper } from '../machine/command-skipper.ts';
 import { SkipsInLog } from '../machine/skips-in-log.ts';
@@ -33,7 +33,7 @@ const REPEAT_BEATS = 4;
 
 /** The components of a node that belongs to a cluster: the engine with its driver, and the components that apply committed entries. */
 export class Replica implements ReplicaComponents {
-  readonly born: Born;
+  readonly genesisEntry: GenesisEntry;
   readonly driver: Driver;
   readonly applier: Applier;
   readonly checkpoints: Checkpointer | null;
@@ -50,11 +50,11 @@ export class Replica implements ReplicaComponents {
   /** A commit index that the applier has not been given yet, or null. */
   #deferredCommit: Index | null = null;
 
-  constructor(group: GroupComponents, born: Born, restored: Restored, lastStamp: number) {
+  constructor(group: GroupComponents, genesisEntry: GenesisEntry, restored: Restored, lastStamp: number) {
     const { machine, timing } = group.options;
     const repeatMs = REPEAT_BEATS * timing.heartbeatMs;
     this.#group = group;
-    this.born = born;
+    this.genesisEntry = genesisEntry;
     this.driver = this.#makeDriver(lastStamp);
     this.#skipsInLog = new SkipsInLog(this.driver);
     this.applier = this.#makeApplier();
@@ -83,7 +83,7 @@ export class Replica implements ReplicaComponents {
       ...timing,
       ...limits,
       self,
-      framer: this.born.framer,
+      framer: this.genesisEntry.framer,
       seed: Math.floor(platform.random.next() * 0x1_0000_0000),
       reluctant: preference === 'reluctant',
       leaseMs,
@@ -96,7 +96,7 @@ export class Replica implements ReplicaComponents {
       trustsLog: options.leadsAloneAtOnce === true && options.marks.isSure(log.group),
     };
     return new Driver(engine, log, lastStamp, platform.clock, {
-      tell: (event) => this.#told(event),
+      emit: (event) => this.#onDriverEvent(event),
       send: (to, message) => wire.sendMessage(to, message),
       pulseOf: (peer) => bonds.get(peer)?.pulse ?? null,
       calendarLead: () => options.machine.calendarLead?.(this.applier.version.now) ?? null,
@@ -111,8 +111,8 @@ export class Replica implements ReplicaComponents {
     return new Applier({
       machine,
       log,
-      framer: this.born.framer,
-      names: { group: this.born.genesis.group, network },
+      framer: this.genesisEntry.framer,
+      names: { group: this.genesisEntry.genesis.group, network },
       commands: group.commands,
       watches: group.watches,
       skipsInLog: this.#skipsInLog,
@@ -135,7 +135,7 @@ export class Replica implements ReplicaComponents {
     const group = this.#group;
     const { checkpoints: options, machine, log } = group.options;
     if (options === null || !isSnapshotStateMachine(machine)) return null;
-    const { born, applier } = this;
+    const { genesisEntry, applier } = this;
     const { hasher } = group.platform;
     return new Checkpointer({
       context: group,
@@ -148,11 +148,15 @@ export class Replica implements ReplicaComponents {
       about: () => this.#about(),
       capture: (marker, entry) => {
         const { version, sessions } = applier;
-        return captureState({ machine, version: version.now, sessions, born, log, hasher }, marker, entry);
+        return captureState(
+          { machine, version: version.now, sessions, genesisEntry, log, hasher },
+          marker,
+          entry,
+        );
       },
       safeToPrune: () => group.sync?.safeToPrune() ?? null,
       quarantine: (why) => group.endings.quarantine(why),
-      tell: (what) => group.events.emit({ type: 'checkpoint', ...what }),
+      emit: (what) => group.events.emit({ type: 'checkpoint', ...what }),
     });
   }
 
@@ -164,7 +168,7 @@ export class Replica implements ReplicaComponents {
       ...group.platform,
       machine,
       store: checkpoints.store,
-      born: this.born,
+      genesisEntry: this.genesisEntry,
       driver: this.driver,
       applier: this.applier,
       refusal: (anchor) => this.checkpoints?.refuseInstall(anchor) ?? null,
@@ -182,7 +186,7 @@ export class Replica implements ReplicaComponents {
    * Handles a driver event. It arrives during an engine step, so anything that may need another step waits for the end of the event loop
    * turn.
    */
-  #told(event: DriverEvent): void {
+  #onDriverEvent(event: DriverEvent): void {
     const group = this.#group;
     const { scheduler } = group.platform;
     switch (event.type) {
@@ -287,14 +291,14 @@ export class Replica implements ReplicaComponents {
   }
 
   /** Called at the end of each event loop turn. */
-  look(): void {
+  poll(): void {
     const { clock } = this.#group.platform;
-    this.#clockWatch.look(clock.now(), () => this.driver.clock);
-    this.#versions.look();
-    if (this.checkpoints !== null) this.checkpoints.look();
+    this.#clockWatch.check(clock.now(), () => this.driver.clock);
+    this.#versions.poll();
+    if (this.checkpoints !== null) this.checkpoints.poll();
     else {
       const report = { cut: null, format: 0, wanted: 0 as Index, ...this.#about() };
-      if (this.#reports.tell(clock.now(), report) < Number.POSITIVE_INFINITY) this.#again.later();
+      if (this.#reports.sendIfDue(clock.now(), report) < Number.POSITIVE_INFINITY) this.#again.later();
     }
   }
 

@@ -32,9 +32,9 @@ import { Reads } from '../calls/reads.ts';
 import { SlowCommands } from '../calls/slow-commands.ts';
 import { SyncChannels } from '../catch-up/sync-channel.ts';
 import { SyncHost } from '../catch-up/sync-host.ts';
-import { bornOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
+import { genesisEntryOf, lastStampOf, type Restored } from '../checkpoints/restore.ts';
 import type { ProposalPosition } from '../engine/io.ts';
-import type { Born } from '../founding/birth.ts';
+import type { GenesisEntry } from '../founding/bootstrap.ts';
 import { OwnCluster } from '../founding/own-cluster.ts';
 import { Watches } from '../machine/watches.ts';
 import { GroupMarks } from '../marks/group-marks.ts';
@@ -178,7 +178,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
       },
       oldestVersion: versionsOf(machine).oldest,
       foundersOf: (bond) => this.greetings.foundersOf(bond),
-      begin: (born) => this.#begin(born),
+      begin: (genesisEntry) => this.#begin(genesisEntry),
       over: () => this.health.over,
     });
   }
@@ -186,7 +186,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   /** Starts the group. Called once, after the log is opened. @throws SmaltiError if the log is invalid or belongs to another cluster. */
   start(restored: Restored): void {
     this.#restored = restored;
-    this.ownCluster.start(bornOf(restored));
+    this.ownCluster.start(genesisEntryOf(restored));
     this.transportGroup = this.options.transport.attach(this.ownCluster.credentials(), new Arrivals(this));
     this.membership.open(this.transportGroup);
     this.ownCluster.open();
@@ -270,7 +270,7 @@ export class GroupRuntime implements GroupComponents, GroupNow {
   }
 
   get cluster(): ClusterId | null {
-    return this.ownCluster.born?.genesis.cluster ?? null;
+    return this.ownCluster.genesisEntry?.genesis.cluster ?? null;
   }
 
   get leader(): PeerId | null {
@@ -336,48 +336,48 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     const knowsDate = replica.keepCalendar();
     // Flush reads first, because a read may need a tick entry, which must precede the commands sent after that read.
     this.reads.flush();
-    if (driver.leads) this.backlog.look(driver.last.index, driver.commit);
+    if (driver.leads) this.backlog.update(driver.last.index, driver.commit);
     this.admission.turn();
     this.proposals.turn(driver.proposing || !knowsDate);
     this.forwarding.turn();
     // A follower's engine has no end-of-turn work.
     if (driver.leads) driver.step({ type: 'turn-end' });
     // Defer the housekeeping until the commands are on their way to the disk and the followers.
-    this.platform.scheduler.endOfTurn(() => this.#look(replica));
+    this.platform.scheduler.endOfTurn(() => this.#poll(replica));
   }
 
-  #look(replica: Replica): void {
+  #poll(replica: Replica): void {
     const { health, sync, nodeState } = this;
     if (!health.over) replica.applyDeferred();
     // Check again, because applying can fail.
     if (health.over) return;
     const { driver } = replica;
-    this.ended.tell();
+    this.ended.report();
     sync?.committed(nodeState.position('committed'));
     sync?.turn();
-    replica.look();
+    replica.poll();
     driver.arm();
     if (health.answers && !nodeState.online) nodeState.catchUp(driver.view);
     if (nodeState.online) this.membership.readiness.update();
     this.age.note(driver.fresh, this.applied().index);
-    if (this.events.heard) this.#news.look(driver.view, this.sync?.status() ?? null);
+    if (this.events.hasListeners) this.#news.update(driver.view, this.sync?.status() ?? null);
     else this.#news.forget();
   }
 
   // Starting the replica
 
-  #begin(born: Born): void {
-    lastStampOf(this.options.log, this.#restored, born, (error, stamp) => {
+  #begin(genesisEntry: GenesisEntry): void {
+    lastStampOf(this.options.log, this.#restored, genesisEntry, (error, stamp) => {
       if (error !== null) this.fail(error);
-      else if (!this.health.over) this.#engage(born, stamp);
+      else if (!this.health.over) this.#engage(genesisEntry, stamp);
     });
   }
 
-  #engage(born: Born, lastStamp: number): void {
+  #engage(genesisEntry: GenesisEntry, lastStamp: number): void {
     const { bonds, nodeState, options } = this;
     const restored = this.#restored;
     this.#restored = { type: 'log' };
-    const replica = new Replica(this, born, restored, lastStamp);
+    const replica = new Replica(this, genesisEntry, restored, lastStamp);
     this.replica = replica;
     try {
       this.sync = new SyncHost(options.sync, syncPortOf(this, replica), { namedBy: options.namedBy });
@@ -389,8 +389,8 @@ export class GroupRuntime implements GroupComponents, GroupNow {
     nodeState.plays(this.role, replica.driver.term);
     nodeState.moved('log', options.log.last);
     this.ownCluster.foreignPeers.begin();
-    this.marks.begin(born.entry);
-    bonds.tell((bonded) => replica.driver.step(bonded));
+    this.marks.begin(genesisEntry.entry);
+    bonds.reportAll((bonded) => replica.driver.step(bonded));
     replica.begin(restored);
     this.membership.begin();
     this.ownCluster.configured();

@@ -8,7 +8,7 @@ const ENVELOPE_BYTES = 256;
 
 /** Builds the port through which the sync host uses an initialized group. */
 export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): SyncPort {
-  const { driver, installer, applier, born } = replica;
+  const { driver, installer, applier, genesisEntry } = replica;
   const { options, bonds, wire, nodeState, commands, health } = group;
   const { machine, log, network, identity, timing, transport, checkpoints } = options;
   return {
@@ -22,9 +22,9 @@ export function syncPortOf(group: GroupComponents, replica: ReplicaComponents): 
     cutsLog: checkpoints?.cutsLog ?? false,
     logBytesAfter: (index) => replica.checkpoints?.logBytesAfter(index) ?? null,
     diverged: () => health.distrust?.damage === null,
-    framer: born.framer,
+    framer: genesisEntry.framer,
     localId: identity.node,
-    groupId: born.genesis.group,
+    groupId: genesisEntry.genesis.group,
     networkId: network,
     timing: { heartbeatMs: timing.heartbeatMs, electionMs: timing.electionMinMs },
     maxMessageBytes: transport.maxMessageBytes - ENVELOPE_BYTES,

@@ -100,7 +100,7 @@ export interface ApplierDeps {
 export class Applier {
   /** The active state machine version at the applied index. */
   readonly version: VersionInForce;
-  readonly #parts: ApplierDeps;
+  readonly #deps: ApplierDeps;
   readonly #machine: AnyStateMachine;
   readonly #waiting: Commands;
   readonly #skipsInLog: SkipsInLog;
@@ -117,19 +117,19 @@ export class Applier {
   #pause = 0;
   #failure: MachineFailure | null = null;
 
-  constructor(parts: ApplierDeps) {
-    const { machine, from = { at: ORIGIN, sessions: new SessionTable() } } = parts;
-    this.#parts = parts;
+  constructor(deps: ApplierDeps) {
+    const { machine, from = { at: ORIGIN, sessions: new SessionTable() } } = deps;
+    this.#deps = deps;
     this.#machine = machine;
-    this.#waiting = parts.commands;
-    this.#skipsInLog = parts.skipsInLog;
-    this.#watches = parts.watches;
-    this.#clock = parts.platform.clock;
+    this.#waiting = deps.commands;
+    this.#skipsInLog = deps.skipsInLog;
+    this.#watches = deps.watches;
+    this.#clock = deps.platform.clock;
     this.version = new VersionInForce(machine);
     this.#at = from.at;
     this.#sessions = from.sessions;
     this.#target = from.at.index;
-    parts.skipsInLog.appliesFrom(from.at.index);
+    deps.skipsInLog.appliesFrom(from.at.index);
   }
 
   get at(): Cursor {
@@ -190,7 +190,7 @@ export class Applier {
       machine.installSnapshot(snapshot);
     } catch (error) {
       this.stop();
-      this.#parts.failed(error, at);
+      this.#deps.failed(error, at);
       return;
     } finally {
       snapshot.release();
@@ -203,7 +203,7 @@ export class Applier {
     this.#runs.clear();
     this.#waiting.skipped(at, (key, sequence) => resultIn(sessions, key, sequence, machine.results));
     this.#watches.installed(at);
-    this.#parts.applied(at);
+    this.#deps.applied(at);
   }
 
   #slice(): void {
@@ -211,7 +211,7 @@ export class Applier {
     if (!this.#skipsInLog.complete) return;
     while (!this.#stopped && !this.#paused && this.#at.index < this.#target) {
       const first = (this.#at.index + 1) as Index;
-      const entries = this.#parts.driver.recent(first, this.#target, READ_BYTES);
+      const entries = this.#deps.driver.recent(first, this.#target, READ_BYTES);
       if (entries === null || entries.length === 0) {
         this.#fetch(first);
         return;
@@ -227,7 +227,7 @@ export class Applier {
   #later(): void {
     const pause = this.#pause;
     this.#busy = true;
-    this.#parts.platform.scheduler.nextTurn(() => {
+    this.#deps.platform.scheduler.nextTurn(() => {
       if (pause === this.#pause) this.#resume();
     });
   }
@@ -240,13 +240,13 @@ export class Applier {
   #fetch(first: Index): void {
     const pause = this.#pause;
     this.#busy = true;
-    this.#parts.log.read(first, this.#target, READ_BYTES, (error, entries) => {
-      if (error !== null) return this.#parts.fault(error);
+    this.#deps.log.read(first, this.#target, READ_BYTES, (error, entries) => {
+      if (error !== null) return this.#deps.fault(error);
       if (this.#stopped || pause !== this.#pause) return;
       if (entries.length === 0) {
         this.stop();
         const text = `entry ${first} is committed, but missing from the store`;
-        this.#parts.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: first } }));
+        this.#deps.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: first } }));
         return;
       }
       const goesOn = this.#applyAll(entries, true);
@@ -267,27 +267,27 @@ export class Applier {
       if (this.#stopped) return false;
       if (entry.index !== this.#at.index + 1)
         violated(`entry ${entry.index} is applied after ${this.#at.index}`);
-      if (read && !this.#parts.framer.verify(entry)) {
+      if (read && !this.#deps.framer.verify(entry)) {
         this.stop();
         const text = `entry ${entry.index} is corrupt on disk: checksum mismatch`;
-        this.#parts.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: entry.index } }));
+        this.#deps.fault(new SmaltiError('STORAGE_CORRUPT', text, { details: { index: entry.index } }));
         return false;
       }
       const skip =
-        this.#skipsInLog.hasSkips && entry.kind === EntryKind.command ? this.#skipsInLog.look(entry) : null;
+        this.#skipsInLog.hasSkips && entry.kind === EntryKind.command ? this.#skipsInLog.find(entry) : null;
       if (skip === 'wait') {
-        this.#parts.applied(this.#at);
+        this.#deps.applied(this.#at);
         return false;
       }
       if (!this.#applyOne(entry, skip)) return false;
       if (this.#at.index !== entry.index) this.#at = { index: entry.index, term: entry.term };
       const at = this.#at;
-      this.#parts.passed(entry);
+      this.#deps.passed(entry);
       if (entry.term !== this.#waiting.term) this.#waiting.passed(at);
       if (entry.index >= this.#watches.next) this.#watches.reached(at);
       if (this.#clock.now() > end) break;
     }
-    this.#parts.applied(this.#at);
+    this.#deps.applied(this.#at);
     return true;
   }
 
@@ -297,7 +297,7 @@ export class Applier {
     if (entry.kind === EntryKind.command) return this.#applyEnvelope(entry, skip);
     this.#interrupt(null, entry);
     if (entry.kind === EntryKind.sync)
-      this.#parts.fed(payloadOf(entry), { index: entry.index, term: entry.term });
+      this.#deps.fed(payloadOf(entry), { index: entry.index, term: entry.term });
     if (entry.kind === EntryKind.tick) return this.#attempt(entry, () => this.#tick(entry));
     if (entry.kind === EntryKind.version || entry.kind === EntryKind.genesis)
       return this.#attempt(entry, () => this.version.applied(entry));
@@ -361,7 +361,7 @@ export class Applier {
     const verdict = this.#sessions.take(fill, entry.index, entry.stamp);
     const { session, sequence } = fill;
     if (verdict.type !== 'next' && verdict.type !== 'open') {
-      this.#tell(fill, verdict);
+      this.#settleUnapplied(fill, verdict);
       return;
     }
     if (verdict.type === 'next') {
@@ -371,7 +371,7 @@ export class Applier {
   }
 
   /** Settles local requests for an entry that is not applied, with the reason or the stored result. */
-  #tell(place: SessionPlace, verdict: SessionVerdict): void {
+  #settleUnapplied(place: SessionPlace, verdict: SessionVerdict): void {
     const { session, sequence } = place;
     if (verdict.type === 'unknown') this.#waiting.unknown(place);
     // Decode a stored result only if a caller is waiting for it.
@@ -385,7 +385,7 @@ export class Applier {
     if (first.type === 'command') {
       const verdict = this.#sessions.take(first, last.index, last.stamp);
       if (verdict.type !== 'next') {
-        this.#tell(first, verdict);
+        this.#settleUnapplied(first, verdict);
         return true;
       }
     }
@@ -461,7 +461,7 @@ export class Applier {
    * entry.
    */
   contextOf(index: Index, { term, stamp }: Pick<Entry, 'term' | 'stamp'>): ApplyContext {
-    const { group, network } = this.#parts.names;
+    const { group, network } = this.#deps.names;
     const { now: version, known } = this.version;
     if (version < known.oldest) this.version.refuse();
     return { at: { index, term }, time: stamp, group, network, version };
@@ -471,7 +471,7 @@ export class Applier {
     const at = { index: entry.index, term: entry.term };
     this.#failure = { at, command };
     this.stop();
-    this.#parts.failed(error, at);
+    this.#deps.failed(error, at);
     return false;
   }
 }

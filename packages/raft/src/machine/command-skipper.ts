@@ -192,7 +192,9 @@ export class CommandSkipper {
   #hasFailedAt(key: MemberKey, command: EntryName): boolean {
     const failed = this.#reports.present(key)?.failed ?? null;
     return (
-      failed !== null && sameEntry(failed, command) && this.#context.consensus.peerOf(key)?.heard === true
+      failed !== null &&
+      sameEntry(failed, command) &&
+      this.#context.consensus.peerOf(key)?.responsive === true
     );
   }
 }

@@ -77,25 +77,25 @@ export class SkipsInLog {
    *
    * @param done called with a fatal read error or null; synchronously if there is nothing to read.
    */
-  search(parts: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
+  search(deps: LogSearchDeps, after: Index, done: (error: SmaltiError | null) => void): void {
     // The log's base may be a checkpoint marker entry.
-    this.#lastMarker = parts.log.base.index;
+    this.#lastMarker = deps.log.base.index;
     // Entry 1 is the genesis entry.
-    this.#read(parts, Math.max(after, 1), parts.log.last.index, done);
+    this.#read(deps, Math.max(after, 1), deps.log.last.index, done);
   }
 
-  #read(parts: LogSearchDeps, after: number, last: Index, done: (error: SmaltiError | null) => void): void {
+  #read(deps: LogSearchDeps, after: number, last: Index, done: (error: SmaltiError | null) => void): void {
     if (after >= last) {
       this.#complete = true;
       done(null);
       return;
     }
-    parts.log.read((after + 1) as Index, last, READ_BYTES, (error, entries) => {
+    deps.log.read((after + 1) as Index, last, READ_BYTES, (error, entries) => {
       if (error !== null) return done(error);
       this.written(entries);
       // Entries that are missing were truncated, or replaced by a checkpoint.
       const end = entries.at(-1)?.index ?? last;
-      parts.scheduler.nextTurn(() => this.#read(parts, end, last, done));
+      deps.scheduler.nextTurn(() => this.#read(deps, end, last, done));
     });
   }
 
@@ -112,7 +112,7 @@ export class SkipsInLog {
    * Looks up the skip for an entry that is about to be applied. Returns the skip if it is committed, `wait` if it is uncommitted, and
    * null if there is none.
    */
-  look(entry: Entry): SkipAt | 'wait' | null {
+  find(entry: Entry): SkipAt | 'wait' | null {
     const name = nameOfEntry(entry);
     const found = this.#skips.find((each) => this.#holds(each) && sameEntry(each.skip.entry, name));
     if (found === undefined) return null;

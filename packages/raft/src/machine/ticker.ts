@@ -53,7 +53,7 @@ export class Ticker {
   #timerAt = 0;
   /** The earliest monotonic time at which the next tick may be proposed, unless a read is waiting for that tick. */
   #quietUntil = 0;
-  #lookDue = false;
+  #isPollScheduled = false;
   #stopped: boolean;
 
   constructor(
@@ -101,12 +101,12 @@ export class Ticker {
    * run during an engine step.
    */
   changed(): void {
-    if (this.#stopped || this.#lookDue) return;
+    if (this.#stopped || this.#isPollScheduled) return;
     if (!this.#context.consensus.leads && this.#timer === null && this.#held.length === 0) return;
-    this.#lookDue = true;
+    this.#isPollScheduled = true;
     this.#context.platform.scheduler.endOfTurn(() => {
-      this.#lookDue = false;
-      this.#look();
+      this.#isPollScheduled = false;
+      this.#poll();
     });
   }
 
@@ -124,7 +124,7 @@ export class Ticker {
     this.stop();
   }
 
-  #look(): void {
+  #poll(): void {
     if (this.#stopped) return;
     if (!this.#context.consensus.leads) {
       this.#setFlight(null);
@@ -228,7 +228,7 @@ export class Ticker {
     this.#timerAt = now + wait;
     this.#timer = this.#context.platform.clock.setTimer(wait, () => {
       this.#timer = null;
-      this.#look();
+      this.#poll();
     });
   }
 }

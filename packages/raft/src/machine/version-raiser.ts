@@ -38,7 +38,7 @@ export class VersionRaiser {
   }
 
   /** Called at the end of each event loop turn. */
-  look(): void {
+  poll(): void {
     const context = this.#context;
     const { consensus } = context;
     const { now, known } = this.#version;
@@ -78,10 +78,10 @@ export class VersionRaiser {
   /** Returns the newest version that all members support, or 0 if a member has not reported. */
   #known(): number {
     const { self, consensus } = this.#context;
-    const told = membersOf(consensus.configuration).map((member) => {
+    const versions = membersOf(consensus.configuration).map((member) => {
       const key = keyOf(member);
       return key === self ? this.#version.known.newest : (this.#reports.present(key)?.machine ?? 0);
     });
-    return Math.min(...told);
+    return Math.min(...versions);
   }
 }

@@ -3,8 +3,8 @@ import type { Cursor, Index } from '@smalti/core';
 /** A caller that waits for an index to be applied. */
 export interface Watcher {
   /** Called once, right after exactly that index was applied. */
-  look(at: Cursor): void;
-  /** Called once instead of `look`, if installing the checkpoint at `at` jumped past the awaited index. */
+  reached(at: Cursor): void;
+  /** Called once instead of `reached`, if installing the checkpoint at `at` jumped past the awaited index. */
   skipped(at: Cursor): void;
 }
 
@@ -31,7 +31,7 @@ export class Watches {
   reached(at: Cursor): void {
     const watchers = this.#take(at.index);
     this.next = this.#watchers.size === 0 ? Number.POSITIVE_INFINITY : at.index + 1;
-    for (const watcher of watchers) watcher.look(at);
+    for (const watcher of watchers) watcher.reached(at);
   }
 
   /** Notifies watchers after a checkpoint install, which skipped all earlier indices. */

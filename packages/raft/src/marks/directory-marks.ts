@@ -15,7 +15,7 @@ import {
   isRecipeOf,
   type MarkRecord,
   type Recipe,
-  withBirth,
+  withGenesisFrame,
   withRecipe,
 } from './mark-record.ts';
 
@@ -31,10 +31,10 @@ export interface MarkedGroup {
   /** Puts the group in doubt (it may have lost acknowledged entries), because another group has detected a rollback. */
   distrust(): void;
   /**
-   * Sends a new rollback-detection mark to the peers that are not in `told`, and adds those peers to `told`. `owner` is null for this
+   * Sends a new rollback-detection mark to the peers that are not in `notified`, and adds those peers to `notified`. `owner` is null for this
    * directory's own mark.
    */
-  spread(owner: MemberKey | null, mark: DirectoryMark, told: Set<MemberKey>): void;
+  spread(owner: MemberKey | null, mark: DirectoryMark, notified: Set<MemberKey>): void;
 }
 
 /** The dependencies of {@link DirectoryMarks}. */
@@ -115,17 +115,18 @@ export class DirectoryMarks {
   }
 
   /** The genesis entries of the groups that this node has joined. */
-  get births(): readonly Uint8Array[] {
-    return this.#record.births;
+  get genesisFrames(): readonly Uint8Array[] {
+    return this.#record.genesisFrames;
   }
 
   /** Stores the genesis entry of a group that this node takes part in. */
-  begun(birth: Uint8Array): void {
-    const { births } = this.#record;
-    const isKept = births.some(
-      (each) => each.length === birth.length && each.every((byte, i) => byte === birth[i]),
+  begun(genesisFrame: Uint8Array): void {
+    const { genesisFrames } = this.#record;
+    const isKept = genesisFrames.some(
+      (each) => each.length === genesisFrame.length && each.every((byte, i) => byte === genesisFrame[i]),
     );
-    if (!isKept) this.#change({ ...this.#record, births: withBirth(births, birth) });
+    if (!isKept)
+      this.#change({ ...this.#record, genesisFrames: withGenesisFrame(genesisFrames, genesisFrame) });
   }
 
   get recipes(): readonly Recipe[] {
@@ -160,14 +161,14 @@ export class DirectoryMarks {
    *
    * @param from the peer that sent it.
    */
-  heard(owner: MemberKey, mark: DirectoryMark, from: MemberKey): void {
+  receive(owner: MemberKey, mark: DirectoryMark, from: MemberKey): void {
     const before = this.#record.known.get(owner);
     if (before !== undefined && before.number >= mark.number) return;
     const known = new Map(this.#record.known);
     known.delete(owner);
     this.#change({ ...this.#record, known: known.set(owner, mark) });
-    const told = new Set([from]);
-    for (const group of this.#groups) group.spread(owner, mark, told);
+    const notified = new Set([from]);
+    for (const group of this.#groups) group.spread(owner, mark, notified);
   }
 
   /** Returns true if this directory lacks a rollback-detection mark that it once had. A mark older than all retained ones proves nothing. */
@@ -270,8 +271,8 @@ export class DirectoryMarks {
     )
       return;
     this.#newest = mark;
-    const told = new Set<MemberKey>();
-    for (const group of this.#groups) group.spread(null, mark, told);
+    const notified = new Set<MemberKey>();
+    for (const group of this.#groups) group.spread(null, mark, notified);
   }
 
   #later(): void {

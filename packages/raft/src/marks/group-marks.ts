@@ -71,11 +71,11 @@ export class GroupMarks implements MarkedGroup {
   }
 
   /** Handles a rollback-detection mark from a peer. The mark may belong to the directory of that peer, of a third node or of this node. */
-  heard(bond: Bond, { number, nonce, of }: Mark): void {
+  receive(bond: Bond, { number, nonce, of }: Mark): void {
     const peer = keyOfBond(bond);
     const mark = { number, nonce };
     if (of === this.#port.context.self) this.#judge(peer, mark, 0 as Term);
-    else this.#directory.heard(of ?? peer, mark, peer);
+    else this.#directory.receive(of ?? peer, mark, peer);
   }
 
   /** Checks whether this directory still has the rollback-detection mark that a peer remembers. */
@@ -98,9 +98,9 @@ export class GroupMarks implements MarkedGroup {
     if (driver !== null && !driver.doubt) driver.step({ type: 'distrust', witness: null, term: 0 as Term });
   }
 
-  /** Called when this node starts to take part in the group, before the engine has sent anything. @param birth the genesis entry. */
-  begin(birth: Entry): void {
-    this.#directory.begun(birth.frame);
+  /** Called when this node starts to take part in the group, before the engine has sent anything. @param genesisEntry the genesis entry. */
+  begin(genesisEntry: Entry): void {
+    this.#directory.begun(genesisEntry.frame);
     if (!this.#directory.isSure(this.id)) this.distrust();
     for (const peer of this.#witnesses.keys()) this.#testify(peer);
     for (const [, bond] of this.#port.bonds.entries()) this.#sendPeerMarks(bond);
@@ -120,18 +120,18 @@ export class GroupMarks implements MarkedGroup {
    * Sends this directory's newest rollback-detection mark to a newly connected peer, before any vote or acknowledgement. Then sends the
    * known marks of other voters.
    */
-  tell(bond: Bond): void {
+  sendMarks(bond: Bond): void {
     const { newest } = this.#directory;
     if (newest !== null && !this.#send(bond, null, newest))
       bond.close('LINK_LOST', 'the send buffer had no space for a mark');
     else this.#sendPeerMarks(bond);
   }
 
-  spread(owner: MemberKey | null, mark: DirectoryMark, told: Set<MemberKey>): void {
+  spread(owner: MemberKey | null, mark: DirectoryMark, notified: Set<MemberKey>): void {
     if (this.#port.over()) return;
     for (const [peer, bond] of this.#port.bonds.entries()) {
-      if (told.has(peer) || (owner !== null && !this.#bothVote(owner, peer))) continue;
-      if (this.#send(bond, owner, mark)) told.add(peer);
+      if (notified.has(peer) || (owner !== null && !this.#bothVote(owner, peer))) continue;
+      if (this.#send(bond, owner, mark)) notified.add(peer);
     }
   }
 

@@ -34,7 +34,7 @@ export interface MarkRecord {
    * The groups' genesis entries. They are kept here because a compacted log lacks them, and all checkpoints of a group share a single
    * copy of its genesis entry, which may be damaged.
    */
-  readonly births: readonly Uint8Array[];
+  readonly genesisFrames: readonly Uint8Array[];
   /**
    * The inputs from which the group ids were derived. An earlier release drops this field when it rewrites the record, so a group may
    * have no recipe.
@@ -68,13 +68,16 @@ const VERSION = 1;
 const NONCE_BYTES = 8;
 const GROUP_BYTES = 32;
 
-export const NO_MARKS: MarkRecord = { own: [], known: new Map(), sure: null, births: [] };
+export const NO_MARKS: MarkRecord = { own: [], known: new Map(), sure: null, genesisFrames: [] };
 
 /** Appends a genesis entry, and drops the oldest ones that no longer fit. */
-export function withBirth(births: readonly Uint8Array[], birth: Uint8Array): readonly Uint8Array[] {
-  const kept = [birth];
-  let bytes = birth.length;
-  for (const each of births.toReversed()) {
+export function withGenesisFrame(
+  genesisFrames: readonly Uint8Array[],
+  genesisFrame: Uint8Array,
+): readonly Uint8Array[] {
+  const kept = [genesisFrame];
+  let bytes = genesisFrame.length;
+  for (const each of genesisFrames.toReversed()) {
     bytes += each.length;
     if (bytes > MAX_GENESIS_BYTES) break;
     kept.unshift(each);
@@ -98,7 +101,7 @@ export function withRecipe(
   return [...recipes.filter((recipe) => recipe !== same), { ...signatures, groups }].slice(-MAX_RECIPES);
 }
 
-export function encodeMarks({ own, known, sure, births, recipes = [] }: MarkRecord): Uint8Array {
+export function encodeMarks({ own, known, sure, genesisFrames, recipes = [] }: MarkRecord): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.varint(VERSION);
   const list = own.slice(-MAX_OWN_MARKS);
@@ -109,8 +112,8 @@ export function encodeMarks({ own, known, sure, births, recipes = [] }: MarkReco
   for (const [key, mark] of others) writeMark(writer.text(key), mark);
   writer.varint(sure === null ? 0 : 1 + sure.length);
   for (const group of sure ?? []) writer.raw(fromHex(group));
-  writer.varint(births.length);
-  for (const frame of births) writer.bytes(frame);
+  writer.varint(genesisFrames.length);
+  for (const frame of genesisFrames) writer.bytes(frame);
   if (recipes.length > 0) writer.varint(recipes.length);
   for (const { machine, strategies, groups } of recipes) {
     writer.text(machine).varint(strategies.length);
@@ -138,7 +141,7 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
       () => toHex(reader.raw(GROUP_BYTES)) as GroupId,
     );
     // Records from older releases end here.
-    const births = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
+    const genesisFrames = Array.from({ length: reader.remaining > 0 ? reader.varint() : 0 }, () =>
       reader.bytes().slice(),
     );
     // Records from release 0.2.0 end here.
@@ -149,7 +152,7 @@ export function decodeMarks(bytes: Uint8Array): MarkRecord {
       own,
       known,
       sure: groups === 0 ? null : sure,
-      births,
+      genesisFrames,
       ...(recipes.length > 0 ? { recipes } : {}),
     };
   } catch (error) {

@@ -196,7 +196,7 @@ export class ChangePlanner {
         const key = keyOf(member);
         const isEphemeral = configuration.extension?.ephemeral.includes(key) ?? false;
         const rank = isEphemeral ? 0 : member.preference === 'observer' ? 1 : 2;
-        return { key, rank, silentMs: now - (consensus.peerOf(key)?.heardAt ?? now) };
+        return { key, rank, silentMs: now - (consensus.peerOf(key)?.lastContactAt ?? now) };
       })
       // Wait for the longest redial delay, because a running learner may have to redial to reach a new leader.
       .filter(
@@ -256,7 +256,7 @@ export class ChangePlanner {
     if (key !== self) return this.#start([key], changes, false);
     const target = targetOf(view.configuration, changes);
     if ('reason' in target) return target;
-    if (!hasQuorum(target, (voter) => view.peerOf(voter)?.heard === true)) {
+    if (!hasQuorum(target, (voter) => view.peerOf(voter)?.responsive === true)) {
       return {
         reason: 'quorum-at-risk',
         text: `without ${memberId(key)}, too few voters would respond for a quorum`,
@@ -301,7 +301,7 @@ export class ChangePlanner {
     return view.configuration.learners.find((member) => {
       const key = keyOf(member);
       if (member.preference === 'observer' || this.#presences.isConnected(key)) return false;
-      return !this.#facts.hasDeparted(key) && (view.peerOf(key)?.heardAt ?? since) > since;
+      return !this.#facts.hasDeparted(key) && (view.peerOf(key)?.lastContactAt ?? since) > since;
     });
   }
 
@@ -322,7 +322,7 @@ export class ChangePlanner {
       const voter = keyOf(member);
       const peer = view.peerOf(voter);
       // A voter counts as responding for a while after it is killed, so it must also have acknowledged this learner's addition.
-      if (voter === this.#context.self || (peer?.heard && peer.match >= view.configurationIndex))
+      if (voter === this.#context.self || (peer?.responsive && peer.match >= view.configurationIndex))
         return false;
       return !(needsNoReserve && this.#facts.hasDeparted(voter));
     });

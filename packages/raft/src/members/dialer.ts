@@ -1,7 +1,7 @@
 import { type Configuration, membersOf, type PeerId, type TransportGroup } from '@smalti/core';
 
 /** The maximum number of addresses learned from peers. */
-const MAX_HEARD = 64;
+const MAX_LEARNED_ADDRESSES = 64;
 
 /**
  * Dials the members' addresses from the log, the configured addresses, and the addresses that discovery or peers report while there is
@@ -14,7 +14,7 @@ export class Dialer {
   readonly #own: () => string;
   readonly #fixed: ReadonlySet<string>;
   #members: ReadonlySet<string> = new Set();
-  readonly #heard = new Set<string>();
+  readonly #learned = new Set<string>();
   #discovered: ReadonlySet<string> = new Set();
 
   constructor(
@@ -45,13 +45,13 @@ export class Dialer {
   /** Adds member addresses that a peer reported. */
   found(addresses: readonly string[]): void {
     for (const address of addresses) {
-      if (address === '' || this.#heard.has(address)) continue;
+      if (address === '' || this.#learned.has(address)) continue;
       if (this.#members.has(address) || this.#fixed.has(address)) continue;
-      this.#heard.add(address);
+      this.#learned.add(address);
       this.#dial(address);
     }
-    for (const address of [...this.#heard].slice(0, -MAX_HEARD)) {
-      this.#heard.delete(address);
+    for (const address of [...this.#learned].slice(0, -MAX_LEARNED_ADDRESSES)) {
+      this.#learned.delete(address);
       if (!this.#members.has(address)) this.#undial(address);
     }
   }
@@ -71,7 +71,7 @@ export class Dialer {
   }
 
   #undial(address: string): void {
-    if (this.#fixed.has(address) || this.#heard.has(address) || address === this.#own()) return;
+    if (this.#fixed.has(address) || this.#learned.has(address) || address === this.#own()) return;
     if (!this.#discovered.has(address)) this.#transportGroup.undial(address);
   }
 }

@@ -52,7 +52,7 @@ export class Joiner {
     this.#requests = requests;
     this.#hooks = hooks;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
-      if (this.#look()) this.changed();
+      if (this.#askIfNeeded()) this.changed();
     });
   }
 
@@ -63,7 +63,7 @@ export class Joiner {
 
   /** Sends the first request immediately, once this node belongs to a cluster. */
   begin(): void {
-    this.#look();
+    this.#askIfNeeded();
     this.changed();
   }
 
@@ -108,7 +108,7 @@ export class Joiner {
   }
 
   /** Sends a request if one is needed. Returns true if a request was needed. */
-  #look(): boolean {
+  #askIfNeeded(): boolean {
     const { view } = this.#context.consensus;
     const wanted = view === null ? null : this.#wanted(view);
     if (wanted === null) return false;
@@ -170,7 +170,7 @@ export class Joiner {
       return true;
     }
     this.#asOf = asOf;
-    this.#look();
+    this.#askIfNeeded();
     return true;
   }
 

@@ -21,7 +21,7 @@ const MIN_CHANGE_SHARE = 1 / 64;
 const NOBODY: readonly PeerId[] = Object.freeze([]);
 
 /** A peer's memory report. */
-interface Heard extends MemoryUse {
+interface PeerReport extends MemoryUse {
   /** The voters that this peer knows to be at their memory limit. */
   readonly full: readonly string[];
   /** When the peer disconnected, and this node's memory use at that time; null while the peer is connected. */
@@ -35,10 +35,10 @@ export class MemberMemory implements GroupMemory {
   readonly #wire: Pick<PeerWire, 'sendControl'>;
   /** Frees the memory that this node does not need. */
   readonly #spare: () => void;
-  readonly #heard = new Map<MemberKey, Heard>();
+  readonly #peerReports = new Map<MemberKey, PeerReport>();
   #own: MemoryUse | null = null;
   /** The last report that this node sent. */
-  #told: Omit<Memory, 'type'> | null = null;
+  #lastSent: Omit<Memory, 'type'> | null = null;
   /** False if no member can be at its memory limit. This is the fast path, because `full` is read for every command. */
   #some = false;
   tightest: FreeMemory | null = null;
@@ -58,7 +58,7 @@ export class MemberMemory implements GroupMemory {
   get full(): readonly PeerId[] {
     if (!this.#some) return NOBODY;
     const { configuration } = this.#context.consensus;
-    const full = votersOf(configuration).filter((key) => this.#isFull(key) ?? this.#isSaidToBe(key));
+    const full = votersOf(configuration).filter((key) => this.#isFull(key) ?? this.#isReportedFull(key));
     return full.map((key) => memberId(key));
   }
 
@@ -75,61 +75,63 @@ export class MemberMemory implements GroupMemory {
 
   /** Returns the reported memory use of a member or of this node, or null. */
   useOf(key: MemberKey): MemoryUse | null {
-    const use = key === this.#context.self ? this.#own : (this.#heard.get(key) ?? null);
+    const use = key === this.#context.self ? this.#own : (this.#peerReports.get(key) ?? null);
     return use === null ? null : { used: use.used, limit: use.limit };
   }
 
   /** Sends this node's report to a new peer. */
-  tell(bond: Bond): void {
-    if (this.#own !== null && !this.#send(bond, this.#news(this.#own))) this.#told = null;
+  sendReport(bond: Bond): void {
+    if (this.#own !== null && !this.#send(bond, this.#news(this.#own))) this.#lastSent = null;
   }
 
-  heard(bond: Bond, { used, limit, full }: Memory): void {
-    this.#heard.set(keyOfBond(bond), { used, limit, full, gone: null });
+  receive(bond: Bond, { used, limit, full }: Memory): void {
+    this.#peerReports.set(keyOfBond(bond), { used, limit, full, gone: null });
     this.#changed();
   }
 
   /** Handles the end of a peer's connection. */
   left(key: MemberKey): void {
-    const heard = this.#heard.get(key);
-    if (heard === undefined) return;
+    const report = this.#peerReports.get(key);
+    if (report === undefined) return;
     // The disconnected peer's information about other members is now stale.
     const gone = { at: this.#context.platform.clock.now(), used: this.#own?.used ?? 0 };
-    this.#heard.set(key, { ...heard, full: [], gone });
+    this.#peerReports.set(key, { ...report, full: [], gone });
     this.#changed();
   }
 
   #changed(): void {
     const { clock } = this.#context.platform;
-    for (const [key, { gone }] of this.#heard) {
-      if (gone !== null && clock.now() - gone.at > RESTART_MS) this.#heard.delete(key);
+    for (const [key, { gone }] of this.#peerReports) {
+      if (gone !== null && clock.now() - gone.at > RESTART_MS) this.#peerReports.delete(key);
     }
-    const keys = [this.#context.self, ...this.#heard.keys()];
+    const keys = [this.#context.self, ...this.#peerReports.keys()];
     this.#some =
-      keys.some((key) => this.#isFull(key)) || [...this.#heard.values()].some(({ full }) => full.length > 0);
+      keys.some((key) => this.#isFull(key)) ||
+      [...this.#peerReports.values()].some(({ full }) => full.length > 0);
     this.#findTightest();
     if (this.#own === null) return;
     const news = this.#news(this.#own);
     if (!this.#isNews(news)) return;
-    this.#told = news;
+    this.#lastSent = news;
     const sent = this.#bonds.entries().map(([, bond]) => this.#send(bond, news));
     // If a send buffer was full, send again with the next report.
-    if (sent.includes(false)) this.#told = null;
+    if (sent.includes(false)) this.#lastSent = null;
   }
 
   #news({ used, limit }: MemoryUse): Omit<Memory, 'type'> {
     const { configuration } = this.#context.consensus;
-    const isThere = (key: MemberKey): boolean => this.#heard.get(key)?.gone === null;
-    const full = [...this.#heard.keys()].filter(
+    const isThere = (key: MemberKey): boolean => this.#peerReports.get(key)?.gone === null;
+    const full = [...this.#peerReports.keys()].filter(
       (key) => isVoter(configuration, key) && isThere(key) && this.#isFull(key) === true,
     );
     return { used, limit, full };
   }
 
   #isNews({ used, limit, full }: Omit<Memory, 'type'>): boolean {
-    const told = this.#told;
-    if (told === null || told.limit !== limit || told.used >= limit !== used >= limit) return true;
-    return Math.abs(told.used - used) > limit * MIN_CHANGE_SHARE || told.full.join() !== full.join();
+    const lastSent = this.#lastSent;
+    if (lastSent === null || lastSent.limit !== limit || lastSent.used >= limit !== used >= limit)
+      return true;
+    return Math.abs(lastSent.used - used) > limit * MIN_CHANGE_SHARE || lastSent.full.join() !== full.join();
   }
 
   #send(bond: Bond, news: Omit<Memory, 'type'>): boolean {
@@ -158,14 +160,14 @@ export class MemberMemory implements GroupMemory {
    */
   #freeBytes(key: MemberKey): number | null {
     if (key === this.#context.self) return this.#own === null ? null : this.#own.limit - this.#own.used;
-    const heard = this.#heard.get(key);
-    if (heard === undefined) return null;
-    const added = heard.gone === null ? 0 : (this.#own?.used ?? 0) - heard.gone.used;
-    return heard.limit - heard.used - Math.max(0, added);
+    const report = this.#peerReports.get(key);
+    if (report === undefined) return null;
+    const added = report.gone === null ? 0 : (this.#own?.used ?? 0) - report.gone.used;
+    return report.limit - report.used - Math.max(0, added);
   }
 
   /** Returns true if a connected peer reports that this member is at its memory limit. */
-  #isSaidToBe(key: MemberKey): boolean {
-    return [...this.#heard.values()].some(({ full }) => full.includes(key));
+  #isReportedFull(key: MemberKey): boolean {
+    return [...this.#peerReports.values()].some(({ full }) => full.includes(key));
   }
 }

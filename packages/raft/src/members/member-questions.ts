@@ -10,7 +10,7 @@ const QUESTIONS_SINCE = 2;
 /** The maximum number of unanswered questions. Further ones resolve with null. */
 const MAX_OPEN_QUESTIONS = 1_024;
 
-type Said = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
+type QuestionMessage = Extract<GroupMessage, { type: 'question' | 'question-reply' }>;
 
 /** A question that waits for its answer. */
 interface Open {
@@ -62,7 +62,7 @@ export class MemberQuestions implements GroupQuestions {
     });
   }
 
-  heard(bond: Bond, { type, id, bytes }: Said): void {
+  receive(bond: Bond, { type, id, bytes }: QuestionMessage): void {
     if (type === 'question') {
       const answer = this.#answerTo(bytes, bond.peer.id);
       if (answer !== null) this.#wire.sendControl(bond, { type: 'question-reply', id, bytes: answer });

@@ -122,7 +122,7 @@ export class MemberRequests {
     this.#places = places;
     this.#planner = planner;
     this.#retry = new Retry(context.platform.clock, everyMs, () => {
-      this.#look();
+      this.#failTimedOutTransfers();
       for (const asked of [...this.#asked.values()]) this.#pursue(asked);
       this.#arm();
     });
@@ -279,7 +279,7 @@ export class MemberRequests {
   }
 
   /** Fails the leadership transfers that have timed out. */
-  #look(): void {
+  #failTimedOutTransfers(): void {
     if (!this.#context.consensus.leads || this.#context.consensus.view?.transferTo !== null) return;
     const failed = this.#begun.filter((begun) => begun.request.type === 'transfer');
     this.#begun = this.#begun.filter((begun) => begun.request.type !== 'transfer');

@@ -67,9 +67,9 @@ export class Membership {
   #isUnknown = false;
   #term = 0 as Term;
 
-  constructor(options: RuntimeOptions, context: GroupContext, parts: MembershipDeps) {
+  constructor(options: RuntimeOptions, context: GroupContext, deps: MembershipDeps) {
     const { timing, platform, transport, policy } = options;
-    const { bonds, memory, presences } = parts;
+    const { bonds, memory, presences } = deps;
     const everyMs = membershipRetryMs(timing);
     const unknown = (): void => {
       this.#isUnknown = true;
@@ -104,21 +104,21 @@ export class Membership {
     this.#planner = new ChangePlanner(options, context, presences, facts, everyMs);
     const departures = new DepartureQueue(context, this.#planner, facts, refusalDeliveryMs(timing));
     this.#requests = new MemberRequests(context, everyMs, places, this.#planner, departures, options);
-    this.departure = new Departure(options, context, this.#requests, { ...parts, facts });
-    this.readiness = new Readiness(options, context, this.#requests, () => parts.safe());
+    this.departure = new Departure(options, context, this.#requests, { ...deps, facts });
+    this.readiness = new Readiness(options, context, this.#requests, () => deps.safe());
     this.members = new GroupMembers(
       this.#requests,
       context,
       transport,
-      () => parts.refusal(),
+      () => deps.refusal(),
       options.ordered,
-      { leave: (call) => this.departure.leave(call), init: (call) => parts.init(call) },
+      { leave: (call) => this.departure.leave(call), init: (call) => deps.init(call) },
     );
-    const joining = { unknown, removed: (at: Index) => parts.removed(at) };
+    const joining = { unknown, removed: (at: Index) => deps.removed(at) };
     this.#joiner = new Joiner(options, context, this.#requests, everyMs, joining);
     this.#search = new Retry(platform.clock, timing.electionMaxMs, () => {
       if (this.#isLost()) this.#requests.search();
-      this.#look();
+      this.#searchIfLost();
     });
     this.#policyRunner =
       policy === null
@@ -132,7 +132,7 @@ export class Membership {
     return view !== null && view.leader === null && !view.removed;
   }
 
-  #look(): void {
+  #searchIfLost(): void {
     if (this.#isLost()) this.#search.later();
   }
 
@@ -187,7 +187,7 @@ export class Membership {
     this.readiness.configured();
     this.#dialer?.follow(this.#context.consensus.configuration);
     this.#joiner.begin();
-    this.#look();
+    this.#searchIfLost();
   }
 
   /** Handles a new peer connection. */
@@ -224,7 +224,7 @@ export class Membership {
     // A leader replicates to this node only if the leader knows this node's id.
     if (leads || leader !== null) this.#isUnknown = false;
     this.#joiner.changed();
-    this.#look();
+    this.#searchIfLost();
   }
 
   /** @throws DecodeError if the message is malformed. */

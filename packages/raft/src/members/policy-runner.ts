@@ -32,7 +32,9 @@ export interface MemberFacts {
 
 /** Returns true if a follower responds, and has nearly the whole committed log. */
 export function isCaughtUp(view: EngineView, peer: PeerView | null): boolean {
-  return peer?.heard === true && peer.mode === 'replicate' && view.commit - peer.match <= MAX_LAG_ENTRIES;
+  return (
+    peer?.responsive === true && peer.mode === 'replicate' && view.commit - peer.match <= MAX_LAG_ENTRIES
+  );
 }
 
 /** Periodically runs the membership policy on the leader, and makes the changes that it returns. */
@@ -94,12 +96,12 @@ export class PolicyRunner {
         return silentMs === 0 && (role === 'voter' || member.preference === 'observer');
       });
       this.#arm(isSettled ? STABLE_INTERVAL_FACTOR * this.#everyMs : this.#everyMs);
-      this.#look(view, others);
+      this.#runPolicy(view, others);
       if (this.#policy.replacesVoters) this.#warnOfUnreplaced(others);
     });
   }
 
-  #look(view: EngineView, others: readonly MemberView[]): void {
+  #runPolicy(view: EngineView, others: readonly MemberView[]): void {
     if (view.changing || view.transferTo !== null) return;
     const targetVoters = this.#facts.targetVoters();
     const wanted = this.#policy.decide({
@@ -112,13 +114,13 @@ export class PolicyRunner {
     });
     if (wanted === null || wanted.length === 0) return;
     const answer = this.#change(view, wanted);
-    const said = describeChanges(wanted);
+    const description = describeChanges(wanted);
     if (typeof answer === 'number') {
-      this.#context.note('info', `changing the members: ${said}`);
-      this.#audit?.({ order: 'members', detail: said, by: 'the policy of the leader', error: null });
-    } else if (said !== this.#refused)
-      this.#context.note('info', `could not change the members (${said}): ${answer.text}`);
-    this.#refused = typeof answer === 'number' ? '' : said;
+      this.#context.note('info', `changing the members: ${description}`);
+      this.#audit?.({ order: 'members', detail: description, by: 'the policy of the leader', error: null });
+    } else if (description !== this.#refused)
+      this.#context.note('info', `could not change the members (${description}): ${answer.text}`);
+    this.#refused = typeof answer === 'number' ? '' : description;
   }
 
   /** Warns once for each outage of a durable voter that keeps its vote although an ephemeral learner is ready. */
@@ -161,10 +163,10 @@ export class PolicyRunner {
       if (key === this.#context.self) continue;
       const peer = view.peerOf(key);
       const lag = Math.max(0, view.commit - (peer?.match ?? 0));
-      const isHeard = peer?.heard === true;
+      const isResponsive = peer?.responsive === true;
       const isClose = isCaughtUp(view, peer);
       const role = isVoter(view.configuration, key) ? 'voter' : 'learner';
-      const silentMs = lasting(this.#silent, key, !isHeard, now);
+      const silentMs = lasting(this.#silent, key, !isResponsive, now);
       const closeMs = lasting(this.#close, key, isClose, now);
       others.push({
         key,

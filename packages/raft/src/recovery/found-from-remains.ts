@@ -12,9 +12,9 @@ import {
   SmaltiError,
   type SnapshotStore,
 } from '@smalti/core';
-import { openBirth } from '../founding/birth.ts';
+import { openGenesisEntry } from '../founding/bootstrap.ts';
 import { settled } from '../group/settled.ts';
-import { bornAt, type Founder, goOnFrom } from './found-from.ts';
+import { createGenesisEntry, type Founder, goOnFrom } from './found-from.ts';
 import { type GroupStores, partsBelow } from './group-stores.ts';
 import type { Remains } from './remains.ts';
 import { Translator } from './translator.ts';
@@ -44,7 +44,7 @@ export async function foundFromRemains(
   const hardState = (commit: Index): HardState => ({ term, vote: null, commit, doubt: false });
   const start =
     checkpoint === null
-      ? await beginWithBirth(from.log, founder, to.log, hardState, hasher)
+      ? await beginWithGenesisEntry(from.log, founder, to.log, hardState, hasher)
       : await beginWithCheckpoint(from, checkpoint, founder, to, hardState, hasher);
   const translator = new Translator(from.log, remains.cluster, founder.cluster, hasher);
   for (let next = (start.index + 1) as Index; next <= last.index; ) {
@@ -63,17 +63,22 @@ export async function foundFromRemains(
 
 type HardStateAt = (commit: Index) => HardState;
 
-async function beginWithBirth(
+async function beginWithGenesisEntry(
   from: GroupLog,
   founder: Founder,
   to: GroupLog,
   hardState: HardStateAt,
   hasher: Hasher,
 ): Promise<Cursor> {
-  const { entry: old, genesis } = openBirth(from.configurations[0]?.frame ?? new Uint8Array(0), hasher);
-  const birth = bornAt(old.stamp, genesis.machineVersion, founder, hasher);
-  await settled((done) => to.write({ entries: [birth], hardState: hardState(birth.index) }, done));
-  return birth;
+  const { entry: old, genesis } = openGenesisEntry(
+    from.configurations[0]?.frame ?? new Uint8Array(0),
+    hasher,
+  );
+  const genesisEntry = createGenesisEntry(old.stamp, genesis.machineVersion, founder, hasher);
+  await settled((done) =>
+    to.write({ entries: [genesisEntry], hardState: hardState(genesisEntry.index) }, done),
+  );
+  return genesisEntry;
 }
 
 async function beginWithCheckpoint(

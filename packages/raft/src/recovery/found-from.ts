@@ -82,7 +82,7 @@ function found(
   anchor: Cursor,
   sessions: ItemSource | null,
 ): Founding {
-  const birth = bornAt(old.time, old.machine.version, founder, hasher);
+  const birth = createGenesisEntry(old.time, old.machine.version, founder, hasher);
   const parts = new Map<PartName, Uint8Array>();
   const cut = (name: string, items: readonly SnapshotItem[]): Section => {
     const builder = new TreeBuilder(old.format, hasher, (part) => parts.set(part.name, part.bytes));
@@ -121,7 +121,7 @@ function sectionOf(old: CheckpointRoot, name: 'machine' | 'sessions'): Section {
  *
  * @param time the group time of the oldest data that the cluster starts with, since group time must not go back.
  */
-export function bornAt(
+export function createGenesisEntry(
   time: number,
   machineVersion: number,
   { cluster, group, member }: Founder,

@@ -20,7 +20,7 @@ import {
   type Term,
 } from '@smalti/core';
 import { configurationOf } from '../engine/log.ts';
-import { openBirth } from '../founding/birth.ts';
+import { openGenesisEntry } from '../founding/bootstrap.ts';
 import { settled } from '../group/settled.ts';
 import { type GroupStores, partsBelow } from './group-stores.ts';
 
@@ -74,7 +74,7 @@ export async function findRemains(
     throw new SmaltiError('STORAGE_RANGE', 'the log is empty: this node never belonged to a cluster');
   }
   const start = checkpoints === null ? null : await newestWhole(log, checkpoints, rootOf);
-  const { cluster, group } = start?.root ?? birthIn(log, hasher);
+  const { cluster, group } = start?.root ?? identityIn(log, hasher);
   const framer = new Framer(cluster, hasher);
   if (!log.configurations.every((entry) => framer.verify(entry))) {
     const text = `the checkpoints belong to cluster ${cluster}, but the log belongs to another`;
@@ -139,8 +139,8 @@ function checkKnown(root: CheckpointRoot): CheckpointRoot {
   throw new SmaltiError('STORAGE_VERSION', text);
 }
 
-function birthIn(log: GroupLog, hasher: Hasher): { readonly cluster: ClusterId; readonly group: GroupId } {
-  return openBirth(log.configurations[0]?.frame ?? new Uint8Array(0), hasher).genesis;
+function identityIn(log: GroupLog, hasher: Hasher): { readonly cluster: ClusterId; readonly group: GroupId } {
+  return openGenesisEntry(log.configurations[0]?.frame ?? new Uint8Array(0), hasher).genesis;
 }
 
 async function stampOf(log: GroupLog, index: Index): Promise<number> {

@@ -57,7 +57,7 @@ export async function findRunning(
   const running = new Set<PeerId>();
   await new Promise<void>((resolve) => {
     const timer = clock.setTimer(withinMs, resolve);
-    const heard = (address: string | undefined): void => {
+    const onAnswer = (address: string | undefined): void => {
       if (address !== undefined) waiting.delete(address);
       if (waiting.size > 0) return;
       timer.cancel();
@@ -68,12 +68,12 @@ export async function findRunning(
       {
         bonded: ({ peer }) => {
           if (peer.cluster === cluster) running.add(peer.id);
-          heard(members.find(({ id }) => id === peer.id)?.address);
+          onAnswer(members.find(({ id }) => id === peer.id)?.address);
         },
         refused: ({ code, address, claimed }) => {
           const called = waiting.get(address);
           if (called !== undefined && OF_MEMBERS.has(code)) running.add(claimed ?? called);
-          heard(address);
+          onAnswer(address);
         },
         message: () => {},
         writable: () => {},
@@ -81,7 +81,7 @@ export async function findRunning(
       },
     );
     for (const address of waiting.keys()) transportGroup.dial(address);
-    heard(undefined);
+    onAnswer(undefined);
   });
   return [...running].sort();
 }

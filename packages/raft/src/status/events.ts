@@ -35,7 +35,7 @@ export class GroupEvents {
   #over: SmaltiError | null = null;
 
   /** True if there is a listener. Hot paths do not create events otherwise. */
-  get heard(): boolean {
+  get hasListeners(): boolean {
     return this.#listeners.size > 0;
   }
 

@@ -53,7 +53,7 @@ export class NodeState {
   moved(position: Position, to: Cursor): void {
     const from = this.#positions[position];
     this.#positions[position] = to;
-    if (this.#events.heard) this.#events.emit({ type: 'position', position, from, to });
+    if (this.#events.hasListeners) this.#events.emit({ type: 'position', position, from, to });
   }
 
   /** Updates this node's role. */

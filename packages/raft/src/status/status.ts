@@ -33,7 +33,7 @@ export function statusOf(group: GroupComponents): GroupStatus {
     incarnation: memberIncarnation(self),
     boot,
     group: ownCluster.group,
-    cluster: ownCluster.born?.genesis.cluster ?? null,
+    cluster: ownCluster.genesisEntry?.genesis.cluster ?? null,
     role: role ?? 'blank',
     term: view?.term ?? log.hardState.term,
     leader: leader === null ? null : memberId(leader),
@@ -168,7 +168,7 @@ function membersStatus(
     const role = voters.has(key) ? 'voter' : outgoing.has(key) ? 'outgoing' : 'learner';
     const match = leads ? (key === self ? view.durable : view.matchOf(key)) : null;
     const peer = leads ? view.peerOf(key) : null;
-    const heardAt = key === view.leader ? view.leaderHeardAt : (peer?.heardAt ?? null);
+    const lastContactAt = key === view.leader ? view.leaderContactAt : (peer?.lastContactAt ?? null);
     return {
       id,
       incarnation,
@@ -177,12 +177,12 @@ function membersStatus(
       role,
       ephemeral: view.configuration.extension?.ephemeral.includes(key) ?? false,
       bonded: isBonded(key),
-      heard: key === self || (peer?.heard ?? isBonded(key)),
+      heard: key === self || (peer?.responsive ?? isBonded(key)),
       match,
       lag: match === null ? null : Math.max(0, view.last.index - match),
       mode: peer?.mode ?? null,
       inflightBytes: peer?.inflightBytes ?? null,
-      heardMs: heardAt === null ? null : Math.max(0, Math.floor(now - heardAt)),
+      heardMs: lastContactAt === null ? null : Math.max(0, Math.floor(now - lastContactAt)),
       memory: memoryOf(key),
     };
   });

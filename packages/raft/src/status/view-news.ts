@@ -33,7 +33,7 @@ export class ViewNews {
     this.#seen = null;
   }
 
-  look(view: Pick<EngineView, 'configuration' | 'full' | 'doubt'>, sync: SyncStatus | null): void {
+  update(view: Pick<EngineView, 'configuration' | 'full' | 'doubt'>, sync: SyncStatus | null): void {
     const { configuration, full, doubt } = view;
     const before = this.#seen;
     this.#seen = { configuration, full, doubt, sync };

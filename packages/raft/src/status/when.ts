@@ -129,12 +129,12 @@ export class GroupWhen implements When {
   }
 
   /** Streams the current value and then each change. */
-  #states<T>(look: () => T, options: CallOptions): AsyncIterable<T> {
+  #states<T>(read: () => T, options: CallOptions): AsyncIterable<T> {
     return this.#stream((give) => {
-      let last = look();
+      let last = read();
       give(last);
       return () => {
-        const now = look();
+        const now = read();
         if (now === last) return;
         last = now;
         give(now);

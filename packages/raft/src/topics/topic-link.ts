@@ -115,7 +115,7 @@ export class TopicLink implements TopicPeer {
     }
     this.#queue.push({ topic, payload });
     this.sentMessages += 1;
-    this.#queuedBytes += bytesOf(topic) + payload.length;
+    this.#queuedBytes += nameBytes(topic) + payload.length;
     this.#deps.wake();
   }
 
@@ -183,14 +183,14 @@ export class TopicLink implements TopicPeer {
     const counts: TopicCount[] = [];
     for (const table of TABLES) {
       for (const name of this.#changed[table]) {
-        if (!fits(bytesOf(name))) break;
+        if (!fits(nameBytes(name))) break;
         this.#changed[table].delete(name);
         counts.push({ name, pattern: table === 'patterns', subscribers: own[table].get(name) ?? 0 });
       }
     }
     const complete = TABLES.every((table) => this.#changed[table].size === 0);
     const countBytes = bytes;
-    const end = this.#queue.findIndex(({ topic, payload }) => !fits(bytesOf(topic) + payload.length));
+    const end = this.#queue.findIndex(({ topic, payload }) => !fits(nameBytes(topic) + payload.length));
     const messages = this.#queue.splice(0, end < 0 ? this.#queue.length : end);
     this.#queuedBytes -= bytes - countBytes;
     if (end < 0) this.isSlow = false;
@@ -213,24 +213,24 @@ export class TopicLink implements TopicPeer {
     if (this.#lost === null) [this.#lost, this.#lostBytes] = [new Set(), 0];
     if (this.#lost === 'all' || this.#lost.has(topic)) return;
     this.#lost.add(topic);
-    this.#lostBytes += bytesOf(topic);
+    this.#lostBytes += nameBytes(topic);
     if (this.#lostBytes > this.#maxBatchBytes) [this.#lost, this.#lostBytes] = ['all', ITEM_BYTES];
   }
 
   #applyCount({ name, pattern, subscribers }: TopicCount): void {
     const table = pattern ? this.patterns : this.topics;
-    if (table.delete(name)) this.#interestBytes -= bytesOf(name);
+    if (table.delete(name)) this.#interestBytes -= nameBytes(name);
     if (subscribers === 0) return;
-    if (this.#interestBytes + bytesOf(name) > MAX_INTEREST_BYTES) {
+    if (this.#interestBytes + nameBytes(name) > MAX_INTEREST_BYTES) {
       this.#hasOverflowed = true;
       return;
     }
     table.set(name, subscribers);
-    this.#interestBytes += bytesOf(name);
+    this.#interestBytes += nameBytes(name);
   }
 }
 
 /** A latin1 character takes up to two bytes in UTF-8. */
-function bytesOf(name: string): number {
+function nameBytes(name: string): number {
   return ITEM_BYTES + 2 * name.length;
 }

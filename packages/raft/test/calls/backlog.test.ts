@@ -9,7 +9,7 @@ function bench(limits: Partial<Limits> = {}) {
   const sim = new Simulation();
   const backlog = new Backlog(sim.node('n').ports.clock, limitsOf(limits));
   let last = 0;
-  const look = (commit: number): void => backlog.look(last as Index, commit as Index);
+  const look = (commit: number): void => backlog.update(last as Index, commit as Index);
   const propose = (count: number, bytes = 44): void => {
     const frame = new Uint8Array(bytes);
     backlog.proposed(Array.from({ length: count }, () => ({ index: ++last, frame }) as unknown as Entry));

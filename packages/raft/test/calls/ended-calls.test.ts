@@ -35,14 +35,14 @@ describe('call metrics', () => {
     for (let i = 0; i < 10; i++) ended.commands.ended(second, null);
     ended.reads.ended(second, null);
     expect(reported).toEqual([['group.command_ms', 10, 1_000]]);
-    ended.tell();
+    ended.report();
     expect(reported.slice(1)).toEqual([
       ['group.command_ms', 9, 10],
       ['group.commands', 1_010, { outcome: 'applied' }],
       ['group.read_ms', 9, 1],
       ['group.reads', 1, { outcome: 'answered' }],
     ]);
-    ended.tell();
+    ended.report();
     expect(reported).toHaveLength(5);
   });
 

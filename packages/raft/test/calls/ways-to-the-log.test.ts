@@ -229,18 +229,18 @@ describe('a forwarded command', () => {
 
   it('waits while the backlog is full, and keeps its order', () => {
     const { send, goOn, arrive, proposals, backlog, log } = bench({ maxUncommitted: 10 });
-    backlog.look(0 as Index, 0 as Index);
+    backlog.update(0 as Index, 0 as Index);
     for (let value = 1; value <= 50; value++) {
       send(value);
       arrive();
-      backlog.look(log.length as Index, 0 as Index);
+      backlog.update(log.length as Index, 0 as Index);
       proposals.turn(false);
     }
     expect(log).toHaveLength(10);
     goOn(3);
     expect(log).toHaveLength(10);
     while (log.length < 50) {
-      backlog.look(log.length as Index, log.length as Index);
+      backlog.update(log.length as Index, log.length as Index);
       goOn();
     }
     expect(log).toEqual(Array.from({ length: 50 }, (_, i) => i + 1));

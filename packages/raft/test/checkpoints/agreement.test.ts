@@ -132,10 +132,10 @@ it('a leader spaces out requested markers', () => {
     () => false,
     () => 0,
   );
-  agreement.look(7);
+  agreement.poll(7);
   expect(last).toBe(11);
-  expect(agreement.look(8)).toBe(REQUEST_GAP_MS - 1);
+  expect(agreement.poll(8)).toBe(REQUEST_GAP_MS - 1);
   expect(last).toBe(11);
-  agreement.look(7 + REQUEST_GAP_MS);
+  agreement.poll(7 + REQUEST_GAP_MS);
   expect(last).toBe(12);
 });

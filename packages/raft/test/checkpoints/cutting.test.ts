@@ -98,7 +98,7 @@ function bench({
   };
   const take = (of: Captured): void => {
     cutting.take(of);
-    cutting.look();
+    cutting.startNext();
   };
   return { sim, store, cutting, captured, take, seen, under, spent };
 }

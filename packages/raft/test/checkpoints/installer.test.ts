@@ -74,7 +74,7 @@ class World {
     ...this.behind.node.ports,
     store: this.store,
     machine: this.behind.machine,
-    born: this.script.born,
+    genesisEntry: this.script.born,
     applier: this.behind.applier,
     driver: this.driver as never,
     refusal: () => this.refusal,
@@ -424,7 +424,7 @@ describe('an entry that an install skips', () => {
     const seen: string[] = [];
     for (const index of [at.index - 1, at.index, at.index + 1]) {
       watches.add(index as Index, {
-        look: ({ index: now }) => seen.push(`${index} at ${now}`),
+        reached: ({ index: now }) => seen.push(`${index} at ${now}`),
         skipped: ({ index: now }) => seen.push(`${index} skipped by ${now}`),
       });
     }

@@ -23,12 +23,12 @@ it('a failed checkpoint is deleted, but not an agreed one that was installed at 
   store.list = [manifest(10, OWN, false), manifest(20, OWN, false), manifest(30, OWN, false)];
   const look = async (): Promise<void> => {
     for (let i = 0; i < 5; i++) {
-      kept.look(sim.now);
+      kept.poll(sim.now);
       await sim.runFor(10);
     }
   };
   kept.agreed({ at: cursor(2, 10), root: OWN });
-  kept.look(sim.now);
+  kept.poll(sim.now);
   // The store is still busy with the checkpoint at 10, so these two `forget` calls are deferred.
   kept.forget(cursor(2, 20));
   kept.forget(cursor(2, 30));

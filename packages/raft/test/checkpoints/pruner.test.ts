@@ -44,7 +44,7 @@ function bench(keepBytes = 0) {
     now.before = { at: { index: before, term: 1 }, root: 'q' } as unknown as Anchor;
     pruner.soon();
   };
-  const look = (): number => pruner.look(now.ms);
+  const look = (): number => pruner.poll(now.ms);
   return { now, pruner, pruned, faults, answer, anchor, look };
 }
 

@@ -60,6 +60,6 @@ it('each reason for a refused repair is logged once', () => {
   const { quarantine, notes, diverge } = setup(3, ['no room', 'no room', null, 'no peer']);
   const agreed = { at: cursor(1, 30), root: part(1) };
   diverge(agreed.at);
-  for (let now = 0, looks = 0; looks < 5; looks++) now += quarantine.look(now, agreed);
+  for (let now = 0, looks = 0; looks < 5; looks++) now += quarantine.poll(now, agreed);
   expect(notes).toEqual(['no room', 'no peer'].map((why) => `the state is not repaired yet: ${why}`));
 });

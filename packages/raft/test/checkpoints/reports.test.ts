@@ -42,7 +42,7 @@ class World {
 describe('a report', () => {
   it('is sent to each leader once per term, and again over a new bond', () => {
     const world = new World();
-    const tell = (): number => world.reports.tell(0, NOTHING_CUT);
+    const tell = (): number => world.reports.sendIfDue(0, NOTHING_CUT);
     expect([tell(), tell()]).toEqual([Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]);
     expect(world.sent).toEqual([{ type: 'checkpoint-report', ...NOTHING_CUT }]);
     world.reports.bonded(key('n2'));
@@ -59,9 +59,9 @@ describe('a report', () => {
   it('is retried if it could not be sent', () => {
     const world = new World();
     world.connected = false;
-    expect(world.reports.tell(0, NOTHING_CUT)).toBe(REPEAT_MS);
+    expect(world.reports.sendIfDue(0, NOTHING_CUT)).toBe(REPEAT_MS);
     world.connected = true;
-    world.reports.tell(REPEAT_MS, NOTHING_CUT);
+    world.reports.sendIfDue(REPEAT_MS, NOTHING_CUT);
     expect(world.sent).toHaveLength(1);
   });
 

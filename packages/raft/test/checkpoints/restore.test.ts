@@ -66,7 +66,7 @@ class World {
   restore(): Restored {
     const { store, log, machine, notes, ports } = this;
     const note = (text: string) => notes.push(text);
-    const parts = { ...ports, store, log, machine, births: this.births, note };
+    const parts = { ...ports, store, log, machine, genesisFrames: this.births, note };
     return this.sim.call<Restored>((done) => restore(parts, done));
   }
 
@@ -95,7 +95,7 @@ describe('a loaded checkpoint', () => {
     for (const [at, state] of world.states.entries()) {
       const loaded = world.load(at) as Loaded;
       expect(loaded.anchor.at).toEqual(state.captured.at);
-      expect(loaded.born.genesis).toEqual(world.script.born.genesis);
+      expect(loaded.genesisEntry.genesis).toEqual(world.script.born.genesis);
       expect(loaded.configuration.index).toBe(1);
       expect(itemsOf(loaded.sessions)).toEqual(itemsOf(state.applier.sessions));
       world.machine.installSnapshot(loaded.machine);
@@ -277,7 +277,7 @@ describe('a restart', () => {
     const restored = world.restore();
     expect(restored).toMatchObject({
       type: 'needs-state',
-      born: { genesis: world.script.born.genesis },
+      genesisEntry: { genesis: world.script.born.genesis },
       anchor: { at: { index: 603 }, root: part },
       why: { code: 'STORAGE_CORRUPT', details: { part } },
     });
@@ -293,16 +293,19 @@ describe('a restart', () => {
     expect(world.log.configurations.map(({ index }) => index)).toEqual([changed.index]);
     // The newest checkpoint is readable, but is older than the log's base and so leaves a gap.
     const restored = world.restore();
-    expect(restored).toMatchObject({ type: 'needs-state', born: { genesis: world.script.born.genesis } });
+    expect(restored).toMatchObject({
+      type: 'needs-state',
+      genesisEntry: { genesis: world.script.born.genesis },
+    });
     world.damage(1);
-    expect(world.restore()).toMatchObject({ type: 'needs-state', born: { genesis: {} } });
+    expect(world.restore()).toMatchObject({ type: 'needs-state', genesisEntry: { genesis: {} } });
     world.damage(0);
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT' }));
     const strange = entriesOfAnother(world)[0]?.frame as Uint8Array;
     world.births = [strange];
     expect(() => world.restore()).toThrow(expect.objectContaining({ code: 'STORAGE_CORRUPT' }));
     world.births = [new Uint8Array([1, 2, 3]), strange, world.script.born.entry.frame];
-    expect(world.restore()).toMatchObject({ type: 'needs-state', born: { genesis: {} } });
+    expect(world.restore()).toMatchObject({ type: 'needs-state', genesisEntry: { genesis: {} } });
   });
 
   it('rebuilds the shared genesis part from the log', async () => {

@@ -104,7 +104,7 @@ describe('a diverged state', () => {
     for (const [name, bytes] of data.parts) node.store.data.parts.set(name, bytes);
     expect(node.checkpointer.refuseInstall(newestAgreed())).toBeNull();
     node.store.commit(data.manifests[0] as Manifest, () => {});
-    node.checkpointer.look();
+    node.checkpointer.poll();
     await world.sim.runFor(1_000);
     expect(roots()).toEqual([newestAgreed().root]);
   });

@@ -1,7 +1,7 @@
 import { type Entry, EntryKind, type Index, type Term } from '@smalti/core';
 import { SimRandom } from '@smalti/simulator';
 import { expect, it } from 'vitest';
-import { bytesOf, EntryWindow } from '../../src/engine/entry-window.ts';
+import { EntryWindow, entryMemoryBytes } from '../../src/engine/entry-window.ts';
 import { FrameQueue } from '../../src/engine/frame-queue.ts';
 import { framer } from './support/members.ts';
 
@@ -13,7 +13,8 @@ function sealed(first: number, term: number, lengths: readonly number[]): Entry[
   return framer.seal(drafts, first as Index, term as Term, first);
 }
 
-const sum = (entries: readonly Entry[]): number => entries.reduce((bytes, each) => bytes + bytesOf(each), 0);
+const sum = (entries: readonly Entry[]): number =>
+  entries.reduce((bytes, each) => bytes + entryMemoryBytes(each), 0);
 const shown = (entries: readonly (Entry | undefined)[]) =>
   entries.map((each) => each && `${each.index} ${each.term} ${each.kind} ${each.stamp} ${each.frame.join()}`);
 

@@ -256,10 +256,10 @@ describe('the tests find', () => {
 
   it('a follower that counts freshness from the receipt of a round, not from an earlier reply', async () => {
     const engine = await engineWith<FreshnessModule>('freshness', (original) => ({
-      hearRound(core: Core, message: Heartbeat): void {
+      recordRound(core: Core, message: Heartbeat): void {
         const { since } = core.freshness;
         if (message.round > (since.at(-1)?.round ?? 0)) since.push({ round: message.round, at: core.now });
-        original.hearRound(core, message);
+        original.recordRound(core, message);
       },
     }));
     expect(verdict(engine)).toMatch(/for all as of/);
@@ -267,8 +267,8 @@ describe('the tests find', () => {
 
   it('a follower that counts freshness from a later answer than its first', async () => {
     const engine = await engineWith<FreshnessModule>('freshness', (original) => ({
-      hearRound(core: Core, message: Heartbeat): void {
-        original.hearRound(core, message);
+      recordRound(core: Core, message: Heartbeat): void {
+        original.recordRound(core, message);
         const { freshness } = core;
         freshness.answered = freshness.answered.map((answer) =>
           answer.round === message.round ? { ...answer, at: core.now } : answer,
@@ -311,7 +311,7 @@ describe('the tests find', () => {
     const engine = await engineWith<CoreModule>('core', (original) => ({
       newCore(...given: Parameters<CoreModule['newCore']>): Core {
         const core = original.newCore(...given);
-        core.leaderHeardAt = Number.NEGATIVE_INFINITY;
+        core.leaderContactAt = Number.NEGATIVE_INFINITY;
         return core;
       },
     }));

@@ -45,7 +45,7 @@ describe('the leader of an idle group', () => {
     while (bench.now < since + 1_000) {
       bench.now = bench.engine.nextDeadline();
       for (const peer of ['b', 'c']) {
-        bench.step({ type: 'heard', peer: key(peer), at: bench.now - TIMING.heartbeatMs });
+        bench.step({ type: 'pulse', peer: key(peer), at: bench.now - TIMING.heartbeatMs });
       }
       done.push(...bench.step({ type: 'tick' }));
     }
@@ -88,7 +88,7 @@ describe('the leader of an idle group', () => {
     const asked = bench.step({ type: 'turn-end' });
     expect(messages(asked).map(({ type }) => type)).toEqual(['heartbeat', 'heartbeat']);
     bench.now += 1;
-    for (const peer of ['b', 'c']) bench.step({ type: 'heard', peer: key(peer), at: bench.now });
+    for (const peer of ['b', 'c']) bench.step({ type: 'pulse', peer: key(peer), at: bench.now });
     expect(kinds(bench.step({ type: 'tick' }), 'read-ready')).toEqual([]);
     const [question] = to(asked, 'b');
     if (question?.type !== 'heartbeat') throw new Error('no heartbeat');
@@ -100,11 +100,11 @@ describe('the leader of an idle group', () => {
     beats(bench, ['b', 'c']);
     const last = bench.now;
     bench.now += TIMING.electionMinMs - 1;
-    bench.step({ type: 'heard', peer: key('b'), at: last + 50 });
+    bench.step({ type: 'pulse', peer: key('b'), at: last + 50 });
     bench.step({ type: 'tick' });
     expect(bench.engine.role).toBe('leader');
     bench.now = last + 50 + TIMING.electionMinMs;
-    bench.step({ type: 'heard', peer: key('b'), at: last + 50 });
+    bench.step({ type: 'pulse', peer: key('b'), at: last + 50 });
     bench.step({ type: 'tick' });
     expect(bench.engine.role).toBe('follower');
   });
@@ -113,7 +113,7 @@ describe('the leader of an idle group', () => {
     const silent = leader();
     beats(silent, ['b', 'c']);
     silent.now += TIMING.electionMinMs / 2;
-    silent.step({ type: 'heard', peer: key('b'), at: silent.now });
+    silent.step({ type: 'pulse', peer: key('b'), at: silent.now });
     const asked = silent.step({ type: 'tick' });
     expect([to(asked, 'b').length, to(asked, 'c').length]).toEqual([0, 1]);
 
@@ -148,7 +148,7 @@ describe('a follower in an idle group', () => {
     for (let i = 0; i < 30; i++) {
       bench.now = bench.engine.nextDeadline();
       // The keepalive arrived some time ago, and is only reported now.
-      bench.step({ type: 'heard', peer: key('b'), at: bench.now - TIMING.heartbeatMs });
+      bench.step({ type: 'pulse', peer: key('b'), at: bench.now - TIMING.heartbeatMs });
       expect(messages(bench.step({ type: 'tick' }))).toEqual([]);
     }
     expect(bench.engine.view).toMatchObject({ role: 'follower', leader: key('b') });
@@ -163,7 +163,7 @@ describe('a follower in an idle group', () => {
     const bench = follower();
     bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
     bench.now += TIMING.electionMinMs;
-    bench.step({ type: 'heard', peer: key('b'), at: bench.now - 1 });
+    bench.step({ type: 'pulse', peer: key('b'), at: bench.now - 1 });
     const asked = { type: 'pre-vote', term: 3 as Term, last: at(9, 2) } as const;
     expect(messages(bench.hear('c', asked))).toMatchObject([{ type: 'pre-vote-reply', granted: false }]);
     expect(messages(bench.hear('c', { ...asked, type: 'vote', transfer: false }))).toEqual([]);
@@ -175,10 +175,10 @@ describe('a follower in an idle group', () => {
     bench.hear('b', restful(heartbeat(2, 2, 1, 2)));
     const due = bench.engine.nextDeadline();
     bench.now = due;
-    bench.step({ type: 'heard', peer: key('c'), at: due });
+    bench.step({ type: 'pulse', peer: key('c'), at: due });
     bench.step({ type: 'tick' });
     expect(bench.engine.role).toBe('pre-candidate');
-    bench.step({ type: 'heard', peer: key('b'), at: due });
+    bench.step({ type: 'pulse', peer: key('b'), at: due });
     expect(bench.engine.role).toBe('pre-candidate');
   });
 

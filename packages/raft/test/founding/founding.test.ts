@@ -93,7 +93,7 @@ describe('the node that bootstraps', () => {
     const cluster = 'c'.repeat(32) as ClusterId;
     const me = founder('n1', 'n1', { bootstrap: true });
     expect(foundingOf(me, []).type).toBe('founds');
-    expect(foundingOf(me, [met('n7', '', { cluster })]).type).toBe('born');
+    expect(foundingOf(me, [met('n7', '', { cluster })]).type).toBe('exists');
   });
 
   it('is never two nodes, for any peers and options of three nodes', () => {

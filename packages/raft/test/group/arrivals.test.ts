@@ -47,7 +47,7 @@ it('questions and their answers reach only the intended member', () => {
       open: (_: Bond, bytes: Uint8Array) => ({ type: bytes.length === 1 ? 'question' : 'question-reply' }),
     },
     greetings: { areOver: () => true },
-    questions: { heard: (_: Bond, body: unknown) => heard.push(body) },
+    questions: { receive: (_: Bond, body: unknown) => heard.push(body) },
     replica: null,
   };
   const arrivals = new Arrivals(parts as Partial<Record<keyof GroupComponents, unknown>> as GroupComponents);
@@ -80,12 +80,12 @@ it('calls that wait for a leader are retried as soon as a peer connects', () => 
     presences: { closeIfTooOld: () => false, bonded: nothing },
     proposals: { forget: nothing },
     platform: { logger: { info: nothing } },
-    marks: { tell: nothing },
+    marks: { sendMarks: nothing },
     topics: { bonded: nothing },
-    memory: { tell: nothing },
+    memory: { sendReport: nothing },
     membership: { bonded: nothing },
     events: { emit: nothing },
-    ownCluster: { tell: nothing, check: nothing },
+    ownCluster: { sendGenesisEntry: nothing, check: nothing },
     sync: null,
     replica: null,
     release: () => {

@@ -7,7 +7,7 @@ it('a clock far from group time is logged once, and checked once per second', ()
   let looks = 0;
   for (let now = 0; now < 6_000; now += 100) {
     const aheadMs = [0, 9_999, 10_000, 11_000, 0, -10_000][Math.floor(now / 1_000)] ?? null;
-    watch.look(now, () => {
+    watch.check(now, () => {
       looks += 1;
       return { groupTime: now, aheadMs };
     });

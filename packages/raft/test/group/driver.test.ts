@@ -55,7 +55,7 @@ class DriverBench {
       return event.type.startsWith('session') ? event.type : null;
     };
     return {
-      tell: (event) => {
+      emit: (event) => {
         const what = told(event);
         if (what !== null) this.told.push(what);
       },
@@ -196,7 +196,7 @@ describe('a disk that fails', () => {
 it('the sync port hides an ended session, and exposes the current log', () => {
   const { driver, log } = behind();
   const options = { log, identity: {}, timing: {}, transport: {}, checkpoints: null };
-  const port = syncPortOf({ options } as never, { driver, born: { genesis: {} } } as never);
+  const port = syncPortOf({ options } as never, { driver, genesisEntry: { genesis: {} } } as never);
   expect([1, 2].map((epoch) => port.engineSession(epoch)?.epoch)).toEqual([1, undefined]);
   expect(port.log.last).toEqual(at(5, 1));
 });

@@ -22,7 +22,7 @@ const bond = { peer: { id: 'b' }, close: (code: string) => ends.push(code) } as 
 
 function member(): PeerWire {
   const wire = new PeerWire(new Bonds());
-  wire.born(framer, simHasher);
+  wire.setCluster(framer, simHasher);
   return wire;
 }
 

@@ -19,15 +19,15 @@ describe('a quiescent group', () => {
     const early: number[] = [];
     for (let k = 1; k < 20_000; k++) {
       const due = (k * EVERY_MS) / 2 + 750;
-      if (rests.look(due) < due) early.push(k);
+      if (rests.wakeTime(due) < due) early.push(k);
     }
     expect(early).toEqual([]);
   });
 
   it('is checked together with others, except for deadlines before the next pulse', () => {
     const rests = resting();
-    expect(rests.look(1_001)).toBe(rests.look(1_080));
-    expect(rests.look(10)).toBe(10);
-    expect(rests.look(EVERY_MS - 1)).toBe(EVERY_MS - 1);
+    expect(rests.wakeTime(1_001)).toBe(rests.wakeTime(1_080));
+    expect(rests.wakeTime(10)).toBe(10);
+    expect(rests.wakeTime(EVERY_MS - 1)).toBe(EVERY_MS - 1);
   });
 });

@@ -46,7 +46,7 @@ function consensusOf(world: World): Consensus {
       return world.commit;
     },
     termAt: (index) => world.script.entries[index - 1]?.term,
-    peerOf: (member) => ({ heard: member !== key(world.unheard) }) as PeerView,
+    peerOf: (member) => ({ responsive: member !== key(world.unheard) }) as PeerView,
   };
 }
 

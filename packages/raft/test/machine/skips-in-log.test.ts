@@ -51,29 +51,29 @@ describe('a skip in the log', () => {
     world.skip({ ...name, term: (name.term + 1) as Term });
     world.skip({ ...name, checksum: name.checksum ^ 1 });
     world.skip({ ...name, index: (name.index + 1) as Index });
-    expect(world.skipsInLog.look(entry)).toBeNull();
+    expect(world.skipsInLog.find(entry)).toBeNull();
     const added = world.skip(name);
-    expect(world.skipsInLog.look(entry)).toMatchObject({ at: cursorOf(added), skip: { entry: name } });
+    expect(world.skipsInLog.find(entry)).toMatchObject({ at: cursorOf(added), skip: { entry: name } });
   });
 
   it('blocks applying until it is committed or truncated', () => {
     const world = new World();
     const entry = world.script.say('one');
     const added = world.skip(nameOfEntry(entry));
-    expect(world.skipsInLog.look(entry)).toBe('wait');
+    expect(world.skipsInLog.find(entry)).toBe('wait');
     expect(world.skipsInLog.isOpen).toBe(true);
     expect(world.skipsInLog.committed).toEqual([]);
     expect(world.skipsInLog.of(entry.index)).toMatchObject({ at: cursorOf(added) });
     // Another leader has written a different entry at that index, or none yet.
     for (const term of [3 as Term, undefined]) {
       world.terms.set(added.index, term);
-      expect(world.skipsInLog.look(entry)).toBeNull();
+      expect(world.skipsInLog.find(entry)).toBeNull();
       expect(world.skipsInLog.isOpen).toBe(false);
       expect(world.skipsInLog.of(entry.index)).toBeNull();
     }
     world.terms.delete(added.index);
     world.commit = added.index;
-    expect(world.skipsInLog.look(entry)).toMatchObject({ at: cursorOf(added) });
+    expect(world.skipsInLog.find(entry)).toMatchObject({ at: cursorOf(added) });
     expect(world.skipsInLog.isOpen).toBe(false);
     expect(world.skipsInLog.committed).toMatchObject([{ at: cursorOf(added) }]);
   });
@@ -110,7 +110,7 @@ describe('a skip in the log', () => {
     const first = world.skip(nameOfEntry(entry));
     world.skip(nameOfEntry(entry));
     world.commit = first.index;
-    expect(world.skipsInLog.look(entry)).toMatchObject({ at: cursorOf(first) });
+    expect(world.skipsInLog.find(entry)).toMatchObject({ at: cursorOf(first) });
   });
 
   it('is found in the initial log, even while more is written', async () => {

@@ -64,9 +64,9 @@ class World {
       send: () => true,
       propose: (drafts: readonly EntryDraft[]) => this.#propose(drafts),
       note: (_: string, text: string) => this.notes.push(text),
-      wake: () => this.raiser.look(),
+      wake: () => this.raiser.poll(),
     };
-    const again = new Retry(this.sim.node('n1').ports.clock, REPEAT_MS, () => this.raiser.look());
+    const again = new Retry(this.sim.node('n1').ports.clock, REPEAT_MS, () => this.raiser.poll());
     this.reports = new Reports(context, REPEAT_MS);
     this.raiser = new VersionRaiser(context, version, this.reports, again);
   }
@@ -101,11 +101,11 @@ describe('a leader', () => {
     world.hear('n2', 3);
     expect(world.written).toEqual([2]);
     [world.applied, world.inForce] = [cursor(2, 11), 2];
-    world.raiser.look();
-    world.raiser.look();
+    world.raiser.poll();
+    world.raiser.poll();
     expect(world.written).toEqual([2, 3]);
     [world.applied, world.inForce] = [cursor(2, 12), 3];
-    world.raiser.look();
+    world.raiser.poll();
     expect(world.written).toEqual([2, 3]);
   });
 
@@ -146,7 +146,7 @@ describe('a leader', () => {
     world.hear('n2', 2);
     expect(world.written).toEqual([]);
     world.applied = cursor(3, 11);
-    world.raiser.look();
+    world.raiser.poll();
     expect(world.written).toEqual([2]);
   });
 
@@ -155,7 +155,7 @@ describe('a leader', () => {
     world.leads = false;
     for (const name of ['n2', 'n3']) world.hear(name, 2);
     world.leads = true;
-    world.raiser.look();
+    world.raiser.poll();
     expect(world.written).toEqual([]);
   });
 

@@ -21,7 +21,7 @@ import {
   encodeMarks,
   type MarkRecord,
   wentBack,
-  withBirth,
+  withGenesisFrame,
 } from '../../src/marks/mark-record.ts';
 
 const N1 = `n1@${'2d'.repeat(16)}` as MemberKey;
@@ -155,7 +155,7 @@ describe('a group in a directory that was rolled back', () => {
   it('is also in doubt if another group detected it, through a peer that knows none of its terms', () => {
     const marks = directory();
     const [one, other] = GROUPS.map((id) => new OneGroup(marks, id)) as [OneGroup, OneGroup];
-    one.marks.heard(BOND, { ...OTHER, of: N1 } as Mark);
+    one.marks.receive(BOND, { ...OTHER, of: N1 } as Mark);
     const doubt = [{ type: 'distrust', witness: null, term: 0 }];
     expect([one.told, other.told]).toEqual([doubt, doubt]);
   });
@@ -215,7 +215,7 @@ describe('the marks of a directory', () => {
     expect(marks.lacks({ ...own, nonce: OTHER.nonce })).toBe(true);
     expect(marks.lacks(OTHER)).toBe(true);
     const kept = Array.from({ length: 1024 }, (_, i) => ({ number: i + 500, nonce: OTHER.nonce }));
-    nodeRecord.bytes = encodeMarks({ own: kept, known: new Map(), sure: null, births: [] });
+    nodeRecord.bytes = encodeMarks({ own: kept, known: new Map(), sure: null, genesisFrames: [] });
     expect(start(nodeRecord).marks.lacks(OTHER)).toBe(false);
   });
 
@@ -262,9 +262,9 @@ describe('the marks of a directory', () => {
     const group = new FakeGroup();
     const { marks } = start(nodeRecord, group);
     nodeRecord.settle();
-    marks.heard(N2, OTHER, N3);
-    marks.heard(N2, { ...OTHER, number: 5 }, N3);
-    marks.heard(N2, OTHER, N2);
+    marks.receive(N2, OTHER, N3);
+    marks.receive(N2, { ...OTHER, number: 5 }, N3);
+    marks.receive(N2, OTHER, N2);
     nodeRecord.settle();
     expect(start(nodeRecord).marks.knownOf(N2)).toEqual(OTHER);
     expect(group.told).toEqual(['own 1', 'n2 7']);
@@ -287,8 +287,8 @@ describe('the marks of a directory', () => {
     const nodeRecord = new FakeNodeRecord();
     const { marks } = start(nodeRecord);
     nodeRecord.settle();
-    marks.heard(N2, OTHER, N2);
-    marks.heard(N3, OTHER, N3);
+    marks.receive(N2, OTHER, N2);
+    marks.receive(N3, OTHER, N3);
     let closed = false;
     marks.close(() => {
       closed = true;
@@ -302,7 +302,7 @@ describe('the marks of a directory', () => {
   it('do not exist without a node record, so no rollback is reported', () => {
     const { marks, begun } = start(undefined);
     expect([begun(), marks.newest, marks.lacks(OTHER)]).toEqual([true, null, false]);
-    marks.heard(N2, OTHER, N2);
+    marks.receive(N2, OTHER, N2);
     expect(marks.knownOf(N2)).toEqual(OTHER);
   });
 
@@ -312,7 +312,7 @@ describe('the marks of a directory', () => {
         own: [],
         known: new Map(),
         sure: null,
-        births: [],
+        genesisFrames: [],
       });
     }
   });
@@ -320,7 +320,8 @@ describe('the marks of a directory', () => {
 
 it('a record shows which groups have not recovered from a rollback', () => {
   const [one, other] = GROUPS as [GroupId, GroupId];
-  const record = (sure: MarkRecord['sure']) => encodeMarks({ own: [], known: new Map(), sure, births: [] });
+  const record = (sure: MarkRecord['sure']) =>
+    encodeMarks({ own: [], known: new Map(), sure, genesisFrames: [] });
   expect(wentBack(new Uint8Array(0), one)).toBe(false);
   expect(wentBack(record(null), one)).toBe(false);
   expect([one, other].map((group) => wentBack(record([one]), group))).toEqual([false, true]);
@@ -328,12 +329,12 @@ it('a record shows which groups have not recovered from a rollback', () => {
 
 it('a record keeps the newest genesis entries that fit', () => {
   const births = Array.from({ length: 5 }, (_, i) => new Uint8Array(20_000).fill(i));
-  const kept = births.reduce<readonly Uint8Array[]>(withBirth, []);
+  const kept = births.reduce<readonly Uint8Array[]>(withGenesisFrame, []);
   expect(kept.map(([first]) => first)).toEqual([2, 3, 4]);
-  const record = { own: [], known: new Map(), sure: null, births: kept };
+  const record = { own: [], known: new Map(), sure: null, genesisFrames: kept };
   expect(decodeMarks(encodeMarks(record))).toEqual(record);
   // This is the record format from before genesis entries were stored.
-  const older = encodeMarks({ ...record, births: [] }).slice(0, -1);
-  expect(decodeMarks(older)).toEqual({ ...record, births: [] });
-  expect(withBirth(kept, new Uint8Array(100_000))).toHaveLength(1);
+  const older = encodeMarks({ ...record, genesisFrames: [] }).slice(0, -1);
+  expect(decodeMarks(older)).toEqual({ ...record, genesisFrames: [] });
+  expect(withGenesisFrame(kept, new Uint8Array(100_000))).toHaveLength(1);
 });

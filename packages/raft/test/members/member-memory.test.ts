@@ -61,7 +61,7 @@ class Nodes {
               const to = bond.peer.id as string as Name;
               if (this.stuck.has(to)) return false;
               this.sent.push(`${name} ${to}`);
-              this.of(to).heard(bondTo(name), body as Memory);
+              this.of(to).receive(bondTo(name), body as Memory);
               return true;
             },
           },
@@ -89,8 +89,8 @@ class Nodes {
   join(a: Name, b: Name): void {
     this.#cut.delete([a, b].sort().join());
     const bond = (to: Name) => ({ peer: member(to), protocol: 2 }) as unknown as Bond;
-    this.of(a).tell(bond(b));
-    this.of(b).tell(bond(a));
+    this.of(a).sendReport(bond(b));
+    this.of(b).sendReport(bond(a));
   }
 }
 

@@ -59,7 +59,7 @@ class Pair {
         sendControl: (bond, body) => {
           if (bond !== this.bonds[self]) return true;
           if (this.hasRoom)
-            this.#way.push(() => this[other].heard(this.bonds[other], body as QuestionMessage));
+            this.#way.push(() => this[other].receive(this.bonds[other], body as QuestionMessage));
           return this.hasRoom;
         },
       },

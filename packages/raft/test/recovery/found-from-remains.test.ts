@@ -27,7 +27,7 @@ import {
 } from '@smalti/core';
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
-import { openBirth } from '../../src/founding/birth.ts';
+import { openGenesisEntry } from '../../src/founding/bootstrap.ts';
 import { type Founder, findRemains, foundFromRemains, type Remains } from '../../src/index.ts';
 import { loadCheckpoint } from '../checkpoints/support/load-checkpoint.ts';
 import { Applying, CLUSTER, GROUP, Script } from '../group/support/applying.ts';
@@ -118,7 +118,7 @@ async function recover(old: Old, log: GroupLog, remains?: Remains) {
   // Place each entry at its index, as a script does. The entries that the checkpoint covers are never read.
   const placed: Entry[] = new Array(to.log.last.index).fill(birth);
   for (const entry of entries) placed[entry.index - 1] = entry;
-  const born = openBirth(birth.frame, simHasher);
+  const born = openGenesisEntry(birth.frame, simHasher);
   const script = Object.assign(Object.create(Script.prototype) as Script, { born, entries: placed });
   const [manifest] = to.checkpoints.list;
   const { sim } = old;

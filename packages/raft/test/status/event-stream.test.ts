@@ -54,7 +54,7 @@ describe('the events of a group, for one reader', () => {
     const waits = stream.next();
     events.close(closed);
     expect(await waits).toEqual({ done: true, value: undefined });
-    expect(events.heard).toBe(false);
+    expect(events.hasListeners).toBe(false);
   });
 
   it.each([1, 0, 1.5, Number.NaN])('cannot have a buffer size of %s', (buffer) => {

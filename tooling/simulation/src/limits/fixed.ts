@@ -107,7 +107,7 @@ export const FIXED: Readonly<Record<Reason, readonly string[]>> = {
   ],
   'bounds a discovery plugin, which no run has': ['core/discovery', 'raft/discovered-addresses'],
   'the wait for a restored node to add its peers, which the restore scenarios test': [
-    'raft/birth:INVITATION_MS',
+    'raft/bootstrap:INVITATION_MS',
   ],
   'paces the saving of diverged states, for which no run has a saver': ['raft/unsaved-states'],
   'bounds the preparation of commands, which only the scenarios of scripts have': [

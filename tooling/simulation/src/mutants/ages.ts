@@ -7,8 +7,8 @@ export const ages: readonly Mutant[] = [
     of: 'H18',
     what: 'A leader takes group time from its own clock only',
     file: 'packages/raft/src/engine/group-time.ts',
-    find: '    return told === null ? own : (told ?? Number.NEGATIVE_INFINITY);',
-    replace: '    return told === null ? own : own;',
+    find: '    return reported === null ? own : (reported ?? Number.NEGATIVE_INFINITY);',
+    replace: '    return reported === null ? own : own;',
   },
   {
     id: 'age-from-the-answer',

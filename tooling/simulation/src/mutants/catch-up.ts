@@ -62,7 +62,7 @@ export const catchUp: readonly Mutant[] = [
     of: 'H20',
     what: "A leader's entries during a session are sent and buffered without a limit",
     file: 'packages/raft/src/engine/session.ts',
-    find: '    if (kept.bytes + bytesOf(entry) > core.options.maxInflightBytes) break;\n',
+    find: '    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;\n',
     replace: '',
     also: [
       {

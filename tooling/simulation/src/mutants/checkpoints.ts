@@ -60,9 +60,9 @@ export const checkpoints: readonly Mutant[] = [
     of: 'H16',
     what: 'A state is captured a moment after its marker was applied',
     file: 'packages/raft/src/machine/applier.ts',
-    find: '      this.#parts.passed(entry);',
+    find: '      this.#deps.passed(entry);',
     replace:
-      '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#parts.passed(entry));\n      else this.#parts.passed(entry);',
+      '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.passed(entry));\n      else this.#deps.passed(entry);',
   },
   {
     id: 'sessions-left-out',
@@ -128,8 +128,8 @@ export const checkpoints: readonly Mutant[] = [
     of: 'H39',
     what: 'The log begins at a checkpoint before that is known to be on the disk',
     file: 'packages/raft/src/checkpoints/installer.ts',
-    find: '      yield* call<void>((done) => parts.store.commit(manifestOf(loaded), done));\n',
-    replace: '      parts.store.commit(manifestOf(loaded), () => {});\n',
+    find: '      yield* call<void>((done) => deps.store.commit(manifestOf(loaded), done));\n',
+    replace: '      deps.store.commit(manifestOf(loaded), () => {});\n',
   },
   {
     id: 'reset-drops-the-tail',
@@ -177,7 +177,7 @@ export const checkpoints: readonly Mutant[] = [
     of: 'H40',
     what: 'A diverged node does not start its own repair',
     file: 'packages/raft/src/checkpoints/quarantine.ts',
-    find: 'this.#parts.driver.repair(',
+    find: 'this.#deps.driver.repair(',
     replace: '((_: unknown): string | null => null)(',
   },
   {
@@ -193,17 +193,17 @@ export const checkpoints: readonly Mutant[] = [
     of: 'H46',
     what: 'A report is sent only once, even if it is lost or the leader changes',
     file: 'packages/raft/src/checkpoints/reports.ts',
-    find: '    if (leader !== this.#to || term !== this.#term) this.#said = null;\n',
+    find: '    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;\n',
     replace: '',
     also: [
       {
         file: 'packages/raft/src/checkpoints/reports.ts',
-        find: '    if (isSame(this.#said, report) && (!lasts || now < this.#next)) {\n      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;',
-        replace: '    if (isSame(this.#said, report)) {\n      return Number.POSITIVE_INFINITY;',
+        find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {\n      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;',
+        replace: '    if (isSame(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
       },
       {
         file: 'packages/raft/src/checkpoints/reports.ts',
-        find: '    if (member === this.#to) this.#said = null;',
+        find: '    if (member === this.#to) this.#lastSent = null;',
         replace: '    void member;',
       },
     ],

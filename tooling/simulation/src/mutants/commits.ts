@@ -46,7 +46,7 @@ export const commits: readonly Mutant[] = [
     of: 'H1',
     what: "A follower applies entries up to the commit index that may be a deposed leader's",
     file: 'packages/raft/src/engine/commit.ts',
-    find: '  const index = Math.min(core.told, core.verified, core.disk.durable) as Index;',
+    find: '  const index = Math.min(core.matchedCommit, core.verified, core.disk.durable) as Index;',
     replace: '  const index = Math.min(core.announced, core.log.last.index, core.disk.durable) as Index;',
   },
   {

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 const FOUNDING = 'packages/raft/src/founding/founding.ts';
 
 const LISTENING = {
-  file: 'packages/raft/src/founding/birth.ts',
+  file: 'packages/raft/src/founding/bootstrap.ts',
   find: '    if (leftMs <= 0) {',
   replace: '    if (leftMs <= listenMs) {',
 } as const;
@@ -28,9 +28,9 @@ export const founding: readonly Mutant[] = [
     also: [
       {
         file: LISTENING.file,
-        find: '    if (this.#writing) return;\n    let born',
+        find: '    if (this.#writing) return;\n    let genesisEntry',
         replace:
-          '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#parts.met().some(({ peer }) => peer.bootstrapping))) return;\n    let born',
+          '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.met().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
       },
     ],
   },

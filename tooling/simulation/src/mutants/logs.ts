@@ -23,9 +23,9 @@ export const logs: readonly Mutant[] = [
     of: 'H22',
     what: "A heartbeat truncates all entries beyond the leader's commit index",
     file: 'packages/raft/src/engine/follower.ts',
-    find: 'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  hear(core, from, message.term, message.logEnd);\n',
+    find: 'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  acceptLeader(core, from, message.term, message.logEnd);\n',
     replace:
-      'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  hear(core, from, message.term, message.logEnd);\n  const cut = (Math.max(core.commit, message.commit) + 1) as Index;\n  if (cut <= core.log.last.index && core.session === null) stageTruncation(core, cut);\n',
+      'export function handleHeartbeat(core: Core, from: MemberKey, message: Heartbeat): void {\n  acceptLeader(core, from, message.term, message.logEnd);\n  const cut = (Math.max(core.commit, message.commit) + 1) as Index;\n  if (cut <= core.log.last.index && core.session === null) stageTruncation(core, cut);\n',
   },
   {
     id: 'slabs-written-too-soon',

@@ -7,8 +7,8 @@ export const versions: readonly Mutant[] = [
     of: 'H43',
     what: 'A version comes into force when a majority supports it',
     file: 'packages/raft/src/machine/version-raiser.ts',
-    find: '    return Math.min(...told);',
-    replace: '    return told.sort((a, b) => b - a)[told.length >> 1] ?? 0;',
+    find: '    return Math.min(...versions);',
+    replace: '    return versions.sort((a, b) => b - a)[versions.length >> 1] ?? 0;',
   },
   {
     id: 'raised-by-who-has-not-told',

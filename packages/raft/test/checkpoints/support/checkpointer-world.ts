@@ -143,7 +143,7 @@ export class CheckpointerNode {
       quarantine: (why) => {
         this.quarantined = why?.at ?? null;
       },
-      tell: (news) => this.news.push(news),
+      emit: (news) => this.news.push(news),
     });
     for (const other of world.nodes) if (other !== this) this.#bond(other);
     this.wake();
@@ -202,7 +202,7 @@ export class CheckpointerNode {
     this.#due = true;
     this.node.ports.scheduler.endOfTurn(() => {
       this.#due = false;
-      this.checkpointer.look();
+      this.checkpointer.poll();
     });
   }
 

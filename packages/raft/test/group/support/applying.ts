@@ -31,7 +31,7 @@ import { limitsOf } from '../../../src/api/defaults.ts';
 import { Admission } from '../../../src/calls/admission.ts';
 import { Commands } from '../../../src/calls/commands.ts';
 import { type Captured, captureState } from '../../../src/checkpoints/capture.ts';
-import { type Born, openBirth } from '../../../src/founding/birth.ts';
+import { type GenesisEntry, openGenesisEntry } from '../../../src/founding/bootstrap.ts';
 import { type AppliedState, Applier } from '../../../src/machine/applier.ts';
 import { SkipsInLog } from '../../../src/machine/skips-in-log.ts';
 import { Watches } from '../../../src/machine/watches.ts';
@@ -41,7 +41,7 @@ export const CLUSTER = 'c'.repeat(32) as ClusterId;
 export const GROUP = 'e'.repeat(64) as GroupId;
 
 /** Entry 1 of a cluster of one node. */
-export function birthOf(hasher: Hasher, machineVersion = 1): Born {
+export function birthOf(hasher: Hasher, machineVersion = 1): GenesisEntry {
   const member = {
     id: 'n1' as PeerId,
     incarnation: toIncarnation('1'.repeat(32)),
@@ -52,7 +52,7 @@ export function birthOf(hasher: Hasher, machineVersion = 1): Born {
   const payload = encodeGenesis({ cluster: CLUSTER, group: GROUP, configuration, machineVersion });
   const draft = { kind: EntryKind.genesis, payload };
   const [entry] = new Framer(CLUSTER, hasher).seal([draft], 1 as Index, 1 as Term, 1_000);
-  return openBirth((entry as Entry).frame, hasher);
+  return openGenesisEntry((entry as Entry).frame, hasher);
 }
 
 export function keyNumber(n: number): SessionKey {
@@ -64,7 +64,7 @@ const DRAWN = fromHex((1_000).toString(16).padStart(32, '0'));
 
 /** A log without a leader, which turns drafts into entries. */
 export class Script {
-  readonly born: Born;
+  readonly born: GenesisEntry;
   readonly entries: Entry[];
   readonly #next = new Map<number, number>();
 
@@ -196,7 +196,7 @@ export class Applying {
     const { machine, script, applier } = this;
     const log = { configurations: [script.born.entry] };
     const { version, sessions } = applier;
-    const parts = { machine, version: version.now, sessions, born: script.born, log, hasher };
+    const parts = { machine, version: version.now, sessions, genesisEntry: script.born, log, hasher };
     return captureState(parts, decodeMarker(payloadOf(entry)), entry);
   }
 

@@ -16,7 +16,7 @@ import {
 import { Simulation, simHasher } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { listenMsOf } from '../../src/api/defaults.ts';
-import { Birth, type Born } from '../../src/founding/birth.ts';
+import { Bootstrap, type GenesisEntry } from '../../src/founding/bootstrap.ts';
 import type { Met } from '../../src/founding/founding.ts';
 import { StoredClusters } from '../../src/founding/stored-clusters.ts';
 
@@ -26,7 +26,7 @@ const LISTEN_MS = 5_000;
 /** Returns a node with an empty directory that will bootstrap its own cluster. */
 function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> = {}, peers: string[] = []) {
   const sim = new Simulation({ seed: id });
-  const born: Born[] = [];
+  const born: GenesisEntry[] = [];
   const faults: string[] = [];
   const write: GroupLog['write'] = (_, done) => done(null);
   const options = {
@@ -42,7 +42,7 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
     transport,
   };
   const self = `${id}@${toIncarnation('0'.repeat(32))}` as MemberKey;
-  const birth = new Birth(
+  const birth = new Bootstrap(
     options as never,
     { self, note: () => {}, fail: ({ code }) => void faults.push(code) },
     {
@@ -56,7 +56,7 @@ function blank(id: string, address = '', transport: Pick<Transport, 'isPlace'> =
             ({ peer: { id: peer, incarnation: '1'.repeat(32), cluster: null }, founders: null }) as Met,
         ),
       over: () => faults.length > 0,
-      born: (one) => born.push(one),
+      onBootstrapped: (one) => born.push(one),
     },
   );
   birth.check();
@@ -135,7 +135,7 @@ it('a directory is known to have the log of a cluster although the genesis entry
   const log = { configurations, close: (done: StoreCallback) => done(null) };
   const store = { groups: [GROUP], openGroup: (_: unknown, done: StoreCallback<unknown>) => done(null, log) };
   const clusters = new StoredClusters(store as unknown as LogStore, simHasher);
-  await clusters.look(() => false);
+  await clusters.scan(() => false);
   const other = toGroupId('cd'.repeat(32));
   expect(clusters.holds(cluster, other)).toBe(true);
   expect(clusters.holds(toClusterId('d'.repeat(32)), other)).toBe(false);

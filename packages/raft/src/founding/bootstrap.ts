@@ -32,20 +32,20 @@ import { isPlace } from '../members/members.ts';
 import { type Founding, foundingOf, type Met } from './founding.ts';
 
 /** The genesis entry (entry 1) and the values derived from it. */
-export interface Born {
+export interface GenesisEntry {
   readonly genesis: Genesis;
   readonly entry: Entry;
   readonly framer: Framer;
 }
 
 /** The delay before writing the genesis entry is retried on a full disk, in milliseconds. */
-const AGAIN_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 
 /** How long a node waits for a restored node to add it, before it reports that the cluster does not name it, in milliseconds. */
 const INVITATION_MS = 5_000;
 
-/** The dependencies of {@link Birth}, besides the group context. */
-export interface BirthDeps {
+/** The dependencies of {@link Bootstrap}, besides the group context. */
+export interface BootstrapDeps {
   /** True if this node may bootstrap a cluster. */
   readonly founds: boolean;
   /** The initial machine version of a cluster that this node bootstraps. */
@@ -58,11 +58,11 @@ export interface BirthDeps {
   met(): readonly Met[];
   /** Returns true once the group has ended. */
   over(): boolean;
-  born(born: Born): void;
+  onBootstrapped(genesisEntry: GenesisEntry): void;
 }
 
 /** Decodes and verifies a genesis entry. @throws DecodeError if the bytes are not one. */
-export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
+export function openGenesisEntry(bytes: Uint8Array, hasher: Hasher): GenesisEntry {
   const [entry, ...more] = readFrames(bytes);
   if (
     entry === undefined ||
@@ -87,17 +87,17 @@ export function openBirth(bytes: Uint8Array, hasher: Hasher): Born {
  * dial its address. Before it bootstraps, the node therefore listens long enough for those members to reach it. An existing cluster always
  * overrides the node's options.
  */
-export class Birth {
+export class Bootstrap {
   readonly #options: RuntimeOptions;
   readonly #context: Pick<GroupContext, 'self' | 'note' | 'fail'>;
-  readonly #parts: BirthDeps;
+  readonly #deps: BootstrapDeps;
   readonly #listensUntil: number;
   #timer: Timer | null = null;
   /** Runs while this node waits for a cluster that does not name it to add it. */
   #invitationTimer: Timer | null = null;
   #writing = false;
   /** The genesis entry received from a peer, until it is written. */
-  #told: Born | null = null;
+  #received: GenesisEntry | null = null;
   #founding: FoundingStatus | null = null;
   /** True once a cluster has been found that has no member with this node's id. */
   #isUnlisted = false;
@@ -105,11 +105,11 @@ export class Birth {
   constructor(
     options: RuntimeOptions,
     context: Pick<GroupContext, 'self' | 'note' | 'fail'>,
-    parts: BirthDeps,
+    deps: BootstrapDeps,
   ) {
     this.#options = options;
     this.#context = context;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#listensUntil = options.platform.clock.now() + options.listenMs;
   }
 
@@ -127,7 +127,7 @@ export class Birth {
   check(): void {
     const { preference, bootstrap, named, platform, listenMs } = this.#options;
     const { self } = this.#context;
-    if (!this.#parts.founds || this.#writing || this.#told !== null) return;
+    if (!this.#deps.founds || this.#writing || this.#received !== null) return;
     const founder = {
       id: memberId(self),
       incarnation: memberIncarnation(self),
@@ -135,7 +135,7 @@ export class Birth {
       bootstrap,
       named,
     };
-    const founding = this.#parts.discovered() ?? foundingOf(founder, this.#parts.met());
+    const founding = this.#deps.discovered() ?? foundingOf(founder, this.#deps.met());
     if (founding.type !== 'founds') {
       this.#waits(founding.why, founding.type === 'waits' ? founding.missing : null);
       return;
@@ -147,7 +147,7 @@ export class Birth {
       this.#found(founding.members);
       return;
     }
-    this.#parts.imminent();
+    this.#deps.imminent();
     const when = `${listenMs / 1_000} s after its start`;
     this.#waits(`bootstraps a cluster ${when}, unless a member of an existing cluster contacts it first`, []);
     this.#again(leftMs, () => this.check());
@@ -161,7 +161,7 @@ export class Birth {
   #again(afterMs: number, work: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#options.platform.clock.setTimer(afterMs, () => {
-      if (!this.#writing && !this.#parts.over()) work();
+      if (!this.#writing && !this.#deps.over()) work();
     });
   }
 
@@ -183,7 +183,7 @@ export class Birth {
       cluster,
       group: groups[0] as GroupId,
       configuration: { voters: members, outgoing: [], learners: [] },
-      machineVersion: this.#parts.machineVersion,
+      machineVersion: this.#deps.machineVersion,
     };
     const framer = new Framer(cluster, hasher);
     const draft = { kind: EntryKind.genesis, payload: encodeGenesis(genesis) };
@@ -199,14 +199,14 @@ export class Birth {
    */
   received(sender: PeerId, group: GroupId, bytes: Uint8Array, isMember: boolean): void {
     if (this.#writing) return;
-    let born: Born;
+    let genesisEntry: GenesisEntry;
     try {
-      born = openBirth(bytes, this.#options.platform.hasher);
+      genesisEntry = openGenesisEntry(bytes, this.#options.platform.hasher);
     } catch (error) {
       this.#context.note('warn', `rejected the genesis entry from ${sender}: ${(error as Error).message}`);
       return;
     }
-    const { genesis } = born;
+    const { genesis } = genesisEntry;
     const { self } = this.#context;
     const problem = this.#unwanted(genesis, group);
     if (problem !== null) {
@@ -233,7 +233,7 @@ export class Birth {
       if (/* mark: may-be-invited */ members.length === 1 && this.#options.named.size > 1) {
         this.#invitationTimer ??= this.#options.platform.clock.setTimer(INVITATION_MS, () => {
           this.#invitationTimer = null;
-          if (!this.#writing && !this.#parts.over()) this.#unlisted(sender, genesis.cluster);
+          if (!this.#writing && !this.#deps.over()) this.#unlisted(sender, genesis.cluster);
         });
       } else this.#unlisted(sender, genesis.cluster);
       return;
@@ -245,13 +245,13 @@ export class Birth {
       this.#context.note('warn', text);
     }
     this.#invitationTimer?.cancel();
-    this.#told = born;
-    this.#write(born);
+    this.#received = genesisEntry;
+    this.#write(genesisEntry);
   }
 
   #unlisted(sender: PeerId, cluster: ClusterId): void {
     if (this.#options.bootstrap) {
-      this.#context.fail(alreadyBorn(memberId(this.#context.self), sender, cluster));
+      this.#context.fail(alreadyBootstrappedError(memberId(this.#context.self), sender, cluster));
       return;
     }
     this.#isUnlisted = true;
@@ -271,12 +271,12 @@ export class Birth {
     return `it is for cluster ${genesis.cluster}, but this node is configured for ${cluster}`;
   }
 
-  #write(born: Born): void {
+  #write(genesisEntry: GenesisEntry): void {
     this.#writing = true;
     const hardState = { term: 1 as Term, vote: null, commit: 0 as Index, doubt: false };
-    this.#options.log.write({ entries: [born.entry], hardState }, (error) => {
+    this.#options.log.write({ entries: [genesisEntry.entry], hardState }, (error) => {
       if (error === null) {
-        this.#parts.born(born);
+        this.#deps.onBootstrapped(genesisEntry);
         return;
       }
       this.#writing = false;
@@ -288,14 +288,14 @@ export class Birth {
   /** Retries writing the genesis entry, because peers do not resend that entry on an existing connection. */
   #later(error: SmaltiError): void {
     this.#context.note('warn', `cannot write the genesis entry: ${error.message}`);
-    this.#again(AGAIN_MS, () => {
-      if (this.#told === null) this.check();
-      else this.#write(this.#told);
+    this.#again(RETRY_DELAY_MS, () => {
+      if (this.#received === null) this.check();
+      else this.#write(this.#received);
     });
   }
 }
 
-function alreadyBorn(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiError {
+function alreadyBootstrappedError(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiError {
   const text =
     `${self} was started to bootstrap, but ${peer} belongs to cluster ${cluster}, which has no member ` +
     `${self}: start it with --join and the address of a member to join that cluster, or clear the data of ` +
@@ -304,10 +304,10 @@ function alreadyBorn(self: PeerId, peer: PeerId, cluster: ClusterId): SmaltiErro
 }
 
 /** Returns the genesis entry of the log. @throws SmaltiError `STORAGE_CORRUPT` if the log does not hold it. */
-export function birthIn(options: {
+export function genesisEntryIn(options: {
   readonly log: Pick<GroupLog, 'base' | 'configurations'>;
   readonly platform: { readonly hasher: Hasher };
-}): Born {
+}): GenesisEntry {
   const { base, configurations } = options.log;
   if (base.index > 0) {
     const text =
@@ -319,7 +319,7 @@ export function birthIn(options: {
   if (first === undefined)
     throw new SmaltiError('STORAGE_CORRUPT', 'the log does not contain the genesis entry of its cluster');
   try {
-    return openBirth(first.frame, options.platform.hasher);
+    return openGenesisEntry(first.frame, options.platform.hasher);
   } catch (error) {
     const text = `entry 1 of the log is not a genesis entry: ${(error as Error).message}`;
     throw new SmaltiError('STORAGE_CORRUPT', text, { cause: error });
