@@ -11,6 +11,14 @@ const ASK = `
 const [program, url, ...commands] = process.argv.slice(1);
 // Disable process.exit, or the program would exit after printing the first help text.
 process.exit = () => {};
+// A launcher imports the command from another file, which must run again too.
+process.getBuiltinModule('node:module').registerHooks({
+  resolve(specifier, context, next) {
+    const found = next(specifier, context);
+    const isCommand = context.parentURL?.startsWith(url + '?') && found.url.endsWith('/chunk-main.js');
+    return isCommand ? { ...found, url: found.url + context.parentURL.slice(url.length) } : found;
+  },
+});
 for (const command of ['', ...commands]) {
   process.argv = [process.execPath, program, ...(command === '' ? [] : [command]), '--help'];
   await import(url + '?' + command);
