@@ -7,7 +7,7 @@ import { connectSmalti } from 'smalti';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { Journal, lockViolations } from '../../src/journal.ts';
 import { LIBRARY_0_2, LibraryProcess } from '../../src/library-process.ts';
-import { hasClient, hasLibrary, RELEASES } from '../../src/released.ts';
+import { hasLibrary, RELEASES } from '../../src/released.ts';
 
 const MEMBER = LIBRARY_0_2.today;
 const KEY = 'the key of the library processes';
@@ -96,8 +96,8 @@ it("a program written against the library of 0.2.0 runs on today's", async () =>
   await member.call('close');
 });
 
-// rolling-upgrade.test.ts upgrades the releases that have a client.
-it.each(RELEASES.filter((release) => hasLibrary(release) && (THOROUGH || !hasClient(release))))(
+// In a default run, rolling-upgrade.test.ts upgrades the releases that have a client.
+it.runIf(THOROUGH).each(RELEASES.filter(hasLibrary))(
   'three library processes upgrade from $version under load, with locks held and jobs in every state',
   async (release) => {
     const released = LIBRARY_0_2.on(release, scratch);

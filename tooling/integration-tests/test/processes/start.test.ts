@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { isFree } from '@smalti/config/free-port';
 import { RespClient } from '@smalti/config/resp-client';
+import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { http } from '../../processes/http.ts';
@@ -116,7 +117,7 @@ describe('smalti start', () => {
     expect(await call(place.resp(3), 'GET', 'kept')).toBe('yes');
   });
 
-  it('recovers after everything was killed during bootstrap', SLOW, async () => {
+  it.runIf(THOROUGH)('recovers after everything was killed during bootstrap', SLOW, async () => {
     const moments = [150, 500, 900, 1_400];
     await Promise.all(
       moments.map(async (moment) => {

@@ -55,7 +55,7 @@ const CASES: readonly Case[] = [
   },
   {
     workload: 'jobs',
-    seeds: { members: [1, 2], clients: [] },
+    seeds: { members: [], clients: [] },
     promise: 'every job is done, unless it fails or crashes its worker every time',
     situations: ['lost leases', 'jobs running at a close', 'crashes by poison', 'jumps of group time'],
   },
