@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 
-/** What `load-sources.ts` must not load from a build. All paths are absolute. */
+/** The stale outputs, which `load-sources.ts` must not load. All paths are absolute. */
 export interface StaleBuilds {
   /** The folders of packages whose sources changed after their last build. */
   readonly packages: readonly string[];

@@ -25,7 +25,7 @@ export interface ForkedReplica {
 
 /** A leader's copy of the state machine and the client sessions, as they will be at the end of its log. */
 export class LogEndFork {
-  /** What is computed on this fork is valid only at this position. */
+  /** Effects that are computed on this fork are valid only at this position. */
   readonly position: ProposalPosition;
   readonly machine: MachineFork<unknown>;
   readonly sessions: SessionPreview;

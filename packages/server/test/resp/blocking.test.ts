@@ -88,6 +88,13 @@ describe('a client blocked on an element', () => {
     expect(await last.take(POPPED.length + 3)).toBe(`${POPPED}a\r\n`);
   });
 
+  it('learns of an element that it moved after closing its sending side', async () => {
+    const client = await waiting();
+    const move = request('BLMOVE', 'from', 'to', 'LEFT', 'LEFT', '0');
+    client.socket.end(request('RPUSH', 'from', 'a') + move);
+    expect(await client.rest()).toBe('*-1\r\n:1\r\n$1\r\na\r\n');
+  });
+
   it('does not block in its next command once it has closed its sending side', async () => {
     const client = await waiting();
     client.socket.end(request('BLPOP', 'l', '0'));

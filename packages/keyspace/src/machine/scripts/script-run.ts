@@ -58,7 +58,7 @@ export interface ScriptLimits extends KvLimits {
   entryBytes: number;
 }
 
-/** What scripts ask the leader's process. */
+/** The services of the leader's process that scripts use. */
 export interface ScriptSurroundings {
   receiversOf(message: ScriptMessage): number;
   /** Returns the group time in microseconds: see {@link ScriptHost.microseconds}. */

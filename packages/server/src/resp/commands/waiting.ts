@@ -88,7 +88,8 @@ class Waiter {
     const refusal = send(call, command, (result, plain) => {
       if (isEmptyResult(result)) this.#block();
       else if (result.kind === 'error') this.#fail(plain(result));
-      else if (this.#isGone) this.#putBack(result);
+      // A client that has closed only its sending side still reads, so it must learn of a change that cannot be undone.
+      else if (this.#isGone && this.#taking.putBack(result) !== null) this.#putBack(result);
       else this.#finish(this.#taking.render(result, plain) ?? '');
       return null;
     });
