@@ -1,10 +1,12 @@
 /** The `pnpm bench` command: see docs/benchmarks.md. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { costTable, meterCosts } from './costs/meter.ts';
 import { type BenchOptions, NoRun, readOptions } from './options.ts';
-import { keepFigures } from './report/figures.ts';
+import { chart } from './report/chart.ts';
 import { aboutMachine, hasNoDisk } from './report/machine.ts';
-import { doubtsOf } from './report/result.ts';
+import { PUBLISHED_ROWS, type Run, withFigures } from './report/page.ts';
+import { doubtsOf, type Result } from './report/result.ts';
 import { textTable } from './report/table.ts';
 import { allRows } from './rows/index.ts';
 import { type Build, FULL, type Row, TINY } from './rows/row.ts';
@@ -13,14 +15,9 @@ import { SCRATCH } from './scratch.ts';
 import { ROOT } from './systems/smalti.ts';
 
 const THIS: Build = { name: 'smalti', about: '', root: ROOT };
-const ROWS = allRows([THIS]);
-const NAMES = ROWS.map(({ name }) => name);
-const APART = ROWS.flatMap(({ name, apart = false }) => (apart ? [name] : []));
-const FILES = {
-  figures: join(ROOT, 'tooling/benchmarks/figures.json'),
-  page: join(ROOT, 'docs/benchmarks.md'),
-  chart: join(ROOT, 'docs/benchmarks.svg'),
-};
+const NAMES = allRows([THIS]).map(({ name }) => name);
+const PAGE = join(ROOT, 'docs/benchmarks.md');
+const CHART = join(ROOT, 'docs/benchmarks.svg');
 
 function print(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -38,15 +35,15 @@ function buildsOf({ compare }: BenchOptions): Build[] {
 
 function chosen(options: BenchOptions): Row[] {
   const { only, list } = options;
-  return allRows(buildsOf(options)).filter(({ name, apart = false }) =>
-    only === null ? list || !apart : only.includes(name),
-  );
+  const names = only ?? (list ? NAMES : PUBLISHED_ROWS);
+  return allRows(buildsOf(options)).filter(({ name }) => names.includes(name));
 }
 
 function printRows(rows: readonly Row[]): void {
   const width = Math.max(...rows.map(({ name }) => name.length));
-  for (const { name, title, lines, contenders, apart = false } of rows) {
-    print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${apart ? ' (only on request)' : ''}`);
+  for (const { name, title, lines, contenders } of rows) {
+    const onRequest = PUBLISHED_ROWS.includes(name) ? '' : ' (only on request)';
+    print(`${name.padEnd(width)}  ${title}: ${lines.join('; ')}${onRequest}`);
     print(`${' '.repeat(width)}  ${contenders.map((each) => each.name).join(', ')}`);
   }
 }
@@ -63,6 +60,20 @@ function printMissing(rows: readonly Row[]): void {
   for (const line of new Set(lacking)) print(line);
 }
 
+/** Replaces the page's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
+function publish(rows: readonly Row[], run: Run): void {
+  const incomplete = rows.filter(({ contenders }, i) =>
+    run.results[i]?.lines.some(({ systems }) => systems[0]?.name !== contenders[0]?.name),
+  );
+  if (incomplete.length > 0) {
+    print(`\nnot written, because Smalti has no result in ${incomplete.map(({ name }) => name).join(', ')}`);
+    return;
+  }
+  writeFileSync(PAGE, withFigures(readFileSync(PAGE, 'utf8'), run));
+  writeFileSync(CHART, chart(run.results));
+  print(`\nwritten: ${PAGE} and ${CHART}`);
+}
+
 async function run(options: BenchOptions): Promise<void> {
   const rows = chosen(options);
   const machine = aboutMachine(new Date());
@@ -73,6 +84,7 @@ async function run(options: BenchOptions): Promise<void> {
     );
   if (options.tiny) print('tiny: a hundredth of the stated keys and entries, and very short runs');
   printMissing(rows);
+  const results: Result[] = [];
   for (const row of rows) {
     const began = performance.now();
     const { result, failures } = await runRow(row, options.rounds, options.tiny ? TINY : FULL, progress);
@@ -82,12 +94,9 @@ async function run(options: BenchOptions): Promise<void> {
     for (const doubt of doubtsOf(result)) print(`  ${doubt}`);
     for (const failure of failures) print(`  failed: ${failure}`);
     if (failures.length > 0) process.exitCode = 1;
-    // Save each benchmark's result immediately, because a half-hour run may be interrupted. A system that failed in one round keeps the
-    // figures of the other rounds.
-    const measured = result.lines.every(({ systems }) => systems[0]?.name === row.contenders[0]?.name);
-    if (options.write && measured) keepFigures(FILES, { ...result, machine }, NAMES);
+    results.push(result);
   }
-  if (options.write) print(`\nwritten: ${FILES.page} and ${FILES.chart}`);
+  if (options.write) publish(rows, { machine, rounds: options.rounds, results });
 }
 
 async function printCosts(options: BenchOptions): Promise<void> {
@@ -107,7 +116,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 process.once('SIGINT', () => process.exit(130));
 process.once('SIGTERM', () => process.exit(143));
 try {
-  const options = readOptions(process.argv.slice(2), NAMES, APART);
+  const options = readOptions(process.argv.slice(2), NAMES, PUBLISHED_ROWS);
   if (options.list) printRows(chosen(options));
   else if (options.costs) await printCosts(options);
   else await run(options);

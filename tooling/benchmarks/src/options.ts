@@ -5,7 +5,7 @@ import { programOf } from './systems/smalti.ts';
 
 /** The parsed options of a run. */
 export interface BenchOptions {
-  /** The benchmarks (rows) to run; null for all except the slow ones. */
+  /** The benchmarks (rows) to run; null for those that the documentation shows. */
   readonly only: readonly string[] | null;
   readonly rounds: number;
   readonly list: boolean;
@@ -32,19 +32,19 @@ const MAX_ROUNDS = 99;
 
 /**
  * @param rows the names of all benchmarks
- * @param apart the benchmarks that run only when named in `--only`
+ * @param defaults the benchmarks that run without `--only`
  * @throws NoRun for `--help`, and for invalid arguments, naming the argument and the expected value.
  */
 export function readOptions(
   args: readonly string[],
   rows: readonly string[],
-  apart: readonly string[] = [],
+  defaults: readonly string[] = rows,
 ): BenchOptions {
   let output = '';
   const say = (text: string): void => {
     output += text;
   };
-  const command = build(rows, apart)
+  const command = build(rows, defaults)
     .exitOverride()
     .configureOutput({
       writeOut: say,
@@ -65,8 +65,8 @@ export function readOptions(
       tiny = false,
       write = false,
     } = command.opts<Given>();
-    if (write && (compare !== null || tiny)) {
-      command.error('error: --write cannot be combined with --compare or --tiny');
+    if (write && (only !== null || compare !== null || tiny)) {
+      command.error('error: --write cannot be combined with --only, --compare or --tiny');
     }
     if (costs && (write || list || only !== null)) {
       command.error('error: --costs cannot be combined with --only, --list or --write');
@@ -80,14 +80,13 @@ export function readOptions(
 
 type Given = Partial<BenchOptions> & Pick<BenchOptions, 'rounds'>;
 
-function build(rows: readonly string[], apart: readonly string[]): Command {
-  const most = apart.length === 0 ? 'all' : `all but ${apart.join(', ')}`;
+function build(rows: readonly string[], defaults: readonly string[]): Command {
   return new Command('bench')
     .description(
       'Benchmarks Smalti against etcd, Redis and minimal baseline programs, in turns, on this machine. Needs Linux. ' +
         'A system that is not installed is skipped, with a hint on how to install it.',
     )
-    .option('--only <rows>', `the rows to measure, by default ${most}: ${rows.join(',')}`, (text) =>
+    .option('--only <rows>', `the rows to measure (see --list), by default ${defaults.join(',')}`, (text) =>
       rowsOf(text, rows),
     )
     .option('--rounds <n>', `the number of runs of each system, 1 to ${MAX_ROUNDS}`, roundsOf, 5)
@@ -97,9 +96,9 @@ function build(rows: readonly string[], apart: readonly string[]): Command {
       checkoutOf,
     )
     .option('--costs', 'instead of the rows, report the calls, bytes and CPU time of single commands')
-    .option('--list', 'list the rows and their systems')
+    .option('--list', 'list all rows and their systems')
     .option('--tiny', 'a smoke test that takes seconds; its figures are meaningless')
-    .option('--write', 'write the results into docs/benchmarks.md and its chart, row by row')
+    .option('--write', 'at the end, replace all figures of docs/benchmarks.md and its chart')
     .allowExcessArguments(false)
     .addHelpText(
       'after',

@@ -24,7 +24,7 @@ export interface RowRun {
  * others.
  */
 const TURN_TIMEOUT_MS = 240_000;
-const SEPARATE_TURN_TIMEOUT_MS = 1_800_000;
+const SLOW_TURN_TIMEOUT_MS = 1_800_000;
 
 /** Measures one system once. @throws Error if the measurement fails or times out. */
 async function turn(
@@ -52,7 +52,7 @@ export async function runRow(
   rounds: number,
   size: Size,
   report: (progress: string) => void,
-  timeoutMs = row.apart ? SEPARATE_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
+  timeoutMs = row.slow ? SLOW_TURN_TIMEOUT_MS : TURN_TIMEOUT_MS,
 ): Promise<RowRun> {
   const contenders = row.contenders.filter((contender) => missing(contender).length === 0);
   const given = new Map<string, ReadonlyMap<string, Measured>[]>(contenders.map(({ name }) => [name, []]));

@@ -12,7 +12,7 @@ function refusal(...args: readonly string[]): NoRun {
   throw new Error('it was taken');
 }
 
-test('without arguments everything is measured in five rounds', () => {
+test('without arguments the default rows are measured in five rounds', () => {
   expect(readOptions([], ROWS)).toEqual({
     only: null,
     rounds: 5,
@@ -34,6 +34,7 @@ test.each([
   [['--rounds', '1.5'], 'it must be a whole number from 1 to 99, such as 5'],
   [['--compare', '/nowhere'], "'/nowhere' is not a checkout of Smalti"],
   [['--write', '--tiny'], '--write cannot be combined'],
+  [['--write', '--only', 'set'], '--write cannot be combined'],
   [['--costs', '--only', 'set'], '--costs cannot be combined'],
   [['--fast'], "unknown option '--fast'"],
   [['set'], 'too many arguments'],
@@ -44,8 +45,8 @@ test.each([
   expect(message).toMatch(/^bench: .*; see --help\n$/s);
 });
 
-test('--help names the rows that are too slow to run by default', () => {
-  expect(() => readOptions(['--help'], [...ROWS, 'keys-10m'], ['keys-10m'])).toThrow(/all but\s+keys-10m/);
+test('--help names the rows that run by default', () => {
+  expect(() => readOptions(['--help'], [...ROWS, 'keys-10m'], ROWS)).toThrow(/by\s+default\s+set,get\s/);
 });
 
 test('--help is not an error', () => {

@@ -1,14 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { machineTicks, othersShare } from '../src/processor-time.ts';
 import { chart } from '../src/report/chart.ts';
-import { keepFigures } from '../src/report/figures.ts';
 import { fileSystemOf } from '../src/report/machine.ts';
-import { withFigures } from '../src/report/page.ts';
+import { PUBLISHED_ROWS, withFigures } from '../src/report/page.ts';
 import { doubtsOf, type Result, resultOf } from '../src/report/result.ts';
 import { markdownTable, textTable } from '../src/report/table.ts';
+import { allRows } from '../src/rows/index.ts';
 import { contender, measured, row } from './results.ts';
 
 function result(unit: Result['unit'], smalti: number, etcd: number): Result {
@@ -72,49 +69,49 @@ test('a chart escapes its text', () => {
   expect(chart([odd])).toContain('>a &lt; b &amp; c</text>');
 });
 
-describe('saved figures', () => {
-  const place = (content: string): string =>
-    `# Page\n\n<!-- What follows is written by pnpm bench --write. -->\n\n${content}\n\n` +
-    '<!-- What was written by pnpm bench --write ends here. -->\n\n## More\n';
-  const kept = (name: string, machine: string) => ({ ...result('ms', 1, 1), name, title: name, machine });
+describe('the page', () => {
+  const OLD_PAGE =
+    '# Page\n\n<!-- measured by pnpm bench --write -->\n\nold figures\n\n' +
+    '<!-- end of the measured figures -->\n\n## More\n';
+  const run = {
+    machine: 'A machine',
+    rounds: 3,
+    results: [
+      { ...result('a second', 300, 100), name: 'set', title: 'Writes' },
+      { ...result('a second', 100, 100), name: 'steady', title: 'A steady rate' },
+      { ...result('ms', 300, 150), name: 'join-small', title: 'A join' },
+    ],
+  };
 
-  test('replace the figures of a page, and nothing else', () => {
-    const page = withFigures(place('old figures'), [kept('set', 'A machine')]);
+  test('gets the figures of a run in place of its old ones, and keeps its other text', () => {
+    const page = withFigures(OLD_PAGE, run);
     expect(page).not.toContain('old figures');
-    expect(page).toContain(
-      'A machine. One round. Careful: the machine was busy: other work took 40 % of its cores meanwhile.',
-    );
-    expect(page).toMatch(/^# Page\n[\s\S]*### set\n\n[\s\S]*## More\n$/);
-    expect(withFigures(page, [kept('set', 'A machine')])).toBe(page);
-    expect(() => withFigures('# Page', [])).toThrow('has no place for figures');
+    expect(page.match(/^#.*$/gm)).toEqual([
+      '# Page',
+      '## Results',
+      '### Writes',
+      '### A steady rate',
+      '### A join',
+      '## More',
+    ]);
+    expect(page.match(/A machine\. Medians of 3 rounds\./g)).toHaveLength(1);
+    expect(page).toContain('Careful: the machine was busy: other work took 40 % of its cores meanwhile.');
+    expect(withFigures(page, run)).toBe(page);
+    expect(() => withFigures('# Page', run)).toThrow('has no place for figures');
   });
 
-  test('are kept while other rows are measured, and details common to rows appear once', () => {
-    const directory = mkdtempSync(join(tmpdir(), 'smalti-figures-'));
-    try {
-      const [figures, page, drawn] = [
-        join(directory, 'figures.json'),
-        join(directory, 'page.md'),
-        join(directory, 'chart.svg'),
-      ];
-      const files = { figures, page, chart: drawn };
-      writeFileSync(page, place(''));
-      for (const [name, machine] of [
-        ['get', 'old'],
-        ['load', 'new'],
-        ['set', 'new'],
-        ['get', 'new'],
-      ] as const) {
-        keepFigures(files, kept(name, machine), ['set', 'get', 'load']);
-      }
-      const written = readFileSync(page, 'utf8');
-      expect(written.match(/^### .*$/gm)).toEqual(['### set', '### get', '### load']);
-      expect(written.match(/new\. One round/g)).toHaveLength(1);
-      expect(written).not.toContain('old. One round');
-      expect(readFileSync(drawn, 'utf8')).toContain('>load</text>');
-    } finally {
-      rmSync(directory, { recursive: true });
-    }
+  test('opens with the ratios, in which more than 1 is faster for both rates and times', () => {
+    expect(withFigures(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
+      "| workload | compared with | case | Smalti's speed |
+      | --- | --- | --- | ---: |
+      | writes | etcd | line | 3.00 × |
+      | catch-up of a new member | etcd | line | 0.500 × |"
+    `);
+  });
+
+  test('shows only benchmarks that exist', () => {
+    const names = allRows([{ name: 'smalti', about: '', root: '.' }]).map(({ name }) => name);
+    expect(names).toEqual(expect.arrayContaining([...PUBLISHED_ROWS]));
   });
 });
 

@@ -1,33 +1,79 @@
-import type { KeptResult } from './figures.ts';
-import { doubtsOf } from './result.ts';
-import { markdownTable } from './table.ts';
+/** Writes the figures of docs/benchmarks.md, which all come from one run. */
+import { doubtsOf, type Result } from './result.ts';
+import { figure, markdownTable } from './table.ts';
 
-const BEGIN = '<!-- What follows is written by pnpm bench --write. -->';
-const END = '<!-- What was written by pnpm bench --write ends here. -->';
+const BEGIN = '<!-- measured by pnpm bench --write -->';
+const END = '<!-- end of the measured figures -->';
 
-function figures(results: readonly KeptResult[]): string {
-  const parts = ['![Speed of each system, relative to the fastest](benchmarks.svg)'];
-  let last = '';
-  for (const result of results) {
-    const { machine, rounds, title } = result;
-    const doubts = doubtsOf(result);
-    const medians = rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`;
-    const run = `${machine}. ${medians}.`;
-    // Print the description of a run only once, instead of above every benchmark from that run.
-    const about = [
-      ...(run === last ? [] : [run]),
-      ...(doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`]),
-    ];
-    parts.push(`### ${title}`, ...(about.length === 0 ? [] : [about.join(' ')]), markdownTable(result));
-    last = run;
-  }
-  return parts.join('\n\n');
+/** How a benchmark appears in the table of ratios. */
+interface Comparison {
+  readonly workload: string;
+  /** The name of the system that Smalti is compared with. */
+  readonly peer: string;
 }
 
-/** Returns the page with its figures replaced by `results`. @throws Error if the page has no markers for the figures. */
-export function withFigures(page: string, results: readonly KeptResult[]): string {
+/** The benchmarks that the page shows. Those with null have no ratio that a user would choose by. */
+const PUBLISHED: Readonly<Record<string, Comparison | null>> = {
+  set: { workload: 'writes', peer: 'etcd' },
+  pipeline: { workload: 'pipelined writes', peer: 'redis' },
+  bullmq: { workload: 'BullMQ', peer: 'redis' },
+  get: { workload: 'linearizable reads', peer: 'etcd' },
+  steady: null,
+  embedded: { workload: 'a custom state machine', peer: 'hashicorp/raft' },
+  jobs: { workload: "Smalti's own job queue", peer: 'BullMQ on redis' },
+  locks: { workload: 'locks', peer: 'etcd' },
+  keys: null,
+  'join-small': { workload: 'catch-up of a new member', peer: 'etcd' },
+  'join-link': { workload: 'catch-up with 90 MB of JSON', peer: 'etcd' },
+  checkpoint: null,
+};
+
+/** The names of the benchmarks that the page shows. They also run by default. */
+export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED);
+
+function ratioRows({ name, lines }: Result): string[] {
+  const comparison = PUBLISHED[name];
+  if (comparison == null) return [];
+  const { workload, peer } = comparison;
+  const ratios = lines.flatMap(({ line, systems }) =>
+    systems.flatMap((system) => (system.name === peer ? [`${line} | ${figure(system.firstIs)} ×`] : [])),
+  );
+  return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
+}
+
+function details(result: Result): string[] {
+  const doubts = doubtsOf(result);
+  const warning = doubts.length === 0 ? [] : [`Careful: ${doubts.join('; ')}.`];
+  return [`### ${result.title}`, ...warning, markdownTable(result)];
+}
+
+/** The results of one run. */
+export interface Run {
+  /** When, where and with what software the results were measured. */
+  readonly machine: string;
+  readonly rounds: number;
+  readonly results: readonly Result[];
+}
+
+function figures({ machine, rounds, results }: Run): string {
+  const ratios = [
+    "| workload | compared with | case | Smalti's speed |",
+    '| --- | --- | --- | ---: |',
+    ...results.flatMap(ratioRows),
+  ];
+  return [
+    ratios.join('\n'),
+    `${machine}. ${rounds === 1 ? 'One round' : `Medians of ${rounds} rounds`}.`,
+    '## Results',
+    '![Speed of each system, relative to the fastest](benchmarks.svg)',
+    ...results.flatMap(details),
+  ].join('\n\n');
+}
+
+/** Returns the page with its figures replaced by those of `run`. @throws Error if the page has no markers for the figures. */
+export function withFigures(page: string, run: Run): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (begin < 0 || end < begin)
     throw new Error(`the page has no place for figures, between ${BEGIN} and ${END}`);
-  return `${page.slice(0, begin + BEGIN.length)}\n\n${figures(results)}\n\n${page.slice(end)}`;
+  return `${page.slice(0, begin + BEGIN.length)}\n\n${figures(run)}\n\n${page.slice(end)}`;
 }

@@ -184,5 +184,5 @@ export function restartManyRow(builds: readonly Build[]): Row {
   const title = 'Restart after a kill, ten million keys';
   const row = restartOf(builds, 10_000_000);
   const withoutEtcd = row.contenders.filter(({ name }) => name !== ETCD.name);
-  return { name: 'restart-10m', title, apart: true, ...row, contenders: withoutEtcd };
+  return { name: 'restart-10m', title, slow: true, ...row, contenders: withoutEtcd };
 }

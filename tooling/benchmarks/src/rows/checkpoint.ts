@@ -76,5 +76,5 @@ export function checkpointRow(builds: readonly Build[]): Row {
 }
 
 export function checkpointManyRow(builds: readonly Build[]): Row {
-  return { ...rowOf(builds, 'checkpoint-10m', 1, 10_000_000), apart: true };
+  return { ...rowOf(builds, 'checkpoint-10m', 1, 10_000_000), slow: true };
 }

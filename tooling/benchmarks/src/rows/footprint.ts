@@ -79,6 +79,6 @@ export function footprintRow(builds: readonly Build[]): Row {
       needs: [],
       measure: async (size) => measure(build, size),
     })),
-    apart: true,
+    slow: true,
   };
 }

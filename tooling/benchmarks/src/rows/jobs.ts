@@ -103,6 +103,6 @@ export function jobBacklogRow(): Row {
     each: 'job',
     lines: Object.keys(SIZES),
     contenders: [member(SIZES)],
-    apart: true,
+    slow: true,
   };
 }

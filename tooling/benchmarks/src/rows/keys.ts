@@ -95,5 +95,5 @@ export function keysRow(builds: readonly Build[]): Row {
 /** This benchmark omits etcd, because three etcd members would need more than 20 GiB. */
 export function manyKeysRow(builds: readonly Build[]): Row {
   const title = `SET with ten million keys of ${BYTES} B`;
-  return { name: 'keys-10m', title, apart: true, ...rowOf(builds, [10 * KEY_COUNT], []) };
+  return { name: 'keys-10m', title, slow: true, ...rowOf(builds, [10 * KEY_COUNT], []) };
 }

@@ -51,5 +51,5 @@ export function loadRow(builds: readonly Build[]): Row {
 
 export function loadManyRow(builds: readonly Build[]): Row {
   const title = 'Bulk load of ten million keys';
-  return { name: 'load-10m', title, apart: true, ...rowOf(builds, 10_000_000) };
+  return { name: 'load-10m', title, slow: true, ...rowOf(builds, 10_000_000) };
 }

@@ -55,8 +55,8 @@ export interface Row {
   readonly each: string;
   readonly lines: readonly string[];
   readonly contenders: readonly Contender[];
-  /** If true, the benchmark is slow and runs only when named in `--only`. */
-  readonly apart?: boolean;
+  /** If true, one system needs minutes for one round, and so gets a longer timeout. */
+  readonly slow?: boolean;
 }
 
 /** A checkout of Smalti to measure. */
