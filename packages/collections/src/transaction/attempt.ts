@@ -74,8 +74,11 @@ export class Attempt implements Transaction {
     const source = sourceOf(collection, this.#client);
     return new Proxy(collection, {
       get: (_, name) => {
-        if (typeof Reflect.get(collection, name) !== 'function') return undefined;
-        return (...given: readonly unknown[]) => this.#call(source, name, given);
+        const member: unknown = Reflect.get(collection, name);
+        if (typeof member === 'function')
+          return (...given: readonly unknown[]) => this.#call(source, name, given);
+        if (member !== undefined && isUnfit(name)) throw unfit(`${String(name)} of ${source.where}`);
+        return undefined;
       },
     }) as unknown as InTransaction<C>;
   }
@@ -123,6 +126,8 @@ export class Attempt implements Transaction {
   #call({ where, make }: Source, name: PropertyKey, given: readonly unknown[]): unknown {
     const what = `${typeof name === 'symbol' ? 'iteration' : String(name)} of ${where}`;
     if (this.#over) throw tooLate(what);
+    if (name === 'update' || name === 'compareExchange')
+      throw unfit(what, 'read the current value, and write the new one');
     if (isUnfit(name)) throw unfit(what);
     const call = (client: Backend): unknown => {
       const collection = make(client) as Record<PropertyKey, (...given: readonly unknown[]) => unknown>;
@@ -248,8 +253,8 @@ function only<T extends object>(what: string, allowed: Partial<T>): T {
   });
 }
 
-function unfit(what: string): SmaltiError {
-  return bad(`${what} is not supported in a transaction: read the current value, and write the new one`);
+function unfit(what: string, remedy = 'use it before or after the transaction'): SmaltiError {
+  return bad(`${what} is not supported in a transaction: ${remedy}`);
 }
 
 function tooLate(what: string): SmaltiError {

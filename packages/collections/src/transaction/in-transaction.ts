@@ -28,7 +28,7 @@ const WRITES = [
 
 type Write = (typeof WRITES)[number];
 
-/** The methods that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
+/** The members that cannot be used in a transaction, because they wait, are transactions themselves, or concern a queue as a whole. */
 const UNFIT = [
   'compareExchange',
   'configure',
@@ -41,6 +41,7 @@ const UNFIT = [
   'pause',
   'result',
   'resume',
+  'schedules',
   'stats',
   'status',
   'take',

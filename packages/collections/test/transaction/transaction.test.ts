@@ -291,7 +291,7 @@ describe('a transaction', () => {
     const wrong: readonly (readonly [Parameters<Collections['transaction']>[0], string])[] = [
       [
         (tx) => (tx.on(map) as never as typeof map).compareExchange('a', 1, 2),
-        'compareExchange of map m is not supported in a transaction',
+        'compareExchange of map m is not supported in a transaction: read the current value',
       ],
       [
         (tx) => (tx.on(once) as never as typeof once).wait(),
@@ -303,7 +303,18 @@ describe('a transaction', () => {
         },
         'watch of map m is not supported in a transaction',
       ],
-      [(tx) => tx.on(collections.queue('q')).size(), 'size of queue q is not supported in a transaction'],
+      [
+        (tx) => tx.on(collections.queue('q')).size(),
+        'size of queue q is not supported in a transaction: use it before or after',
+      ],
+      [
+        (tx) => Reflect.get(tx.on(collections.queue('q')), 'dead'),
+        'dead of queue q is not supported in a transaction',
+      ],
+      [
+        (tx) => Reflect.get(tx.on(collections.queue('q')), 'schedules'),
+        'schedules of queue q is not supported in a transaction',
+      ],
       [
         async (tx) => {
           tx.on(map).set('a', 1);
