@@ -51,6 +51,6 @@ function noKeyspace(address: string, signature: unknown): Failure {
 }
 
 function unknownPlace(address: string): Failure {
-  const message = `${address}: does not report its Redis address; give it with --resp`;
+  const message = `${address}: does not report a Redis address; start the node with --resp, or if it serves one, pass that to this command's --resp`;
   return { code: 'NOT_READY', message, outcome: null, reason: null };
 }

@@ -70,7 +70,7 @@ export class TopicBroker {
   #versionWait: Promise<void> | null = null;
   /** The subscribed names that keyspace notifications can match. While this set is empty, the state machine generates no notifications. */
   readonly #keyspaceNames = new Set<string>();
-  /** What the state machine passes to this broker. */
+  /** Which events the state machine delivers to this broker: none, published messages, or those and keyspace notifications. */
   #followed: 'nothing' | 'messages' | 'all' = 'nothing';
 
   constructor(deps: BrokerDeps) {

@@ -28,7 +28,7 @@ export class ClockWatch {
     if (far === this.#far) return;
     this.#far = far;
     if (far) this.#note('warn', farText(aheadMs));
-    else this.#note('info', "this node's clock agrees with group time again");
+    else this.#note('info', "this node's clock agrees with the group's calendar time again");
   }
 }
 
@@ -40,6 +40,6 @@ function leadText(leadMs: number): string {
 function farText(aheadMs: number): string {
   const seconds = Math.round(Math.abs(aheadMs) / 1_000);
   return aheadMs > 0
-    ? `this node's clock is ${seconds} s ahead of group time, which a majority agrees on: correct the clock`
-    : `this node's clock is ${seconds} s behind group time: correct the clock, unless it is right and most members' clocks were once ahead`;
+    ? `this node's clock is ${seconds} s ahead of the group's calendar time, which a majority agrees on: correct the clock`
+    : `this node's clock is ${seconds} s behind the group's calendar time: correct the clock, unless it is right and most members' clocks were once ahead`;
 }

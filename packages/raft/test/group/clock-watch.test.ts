@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { ClockWatch } from '../../src/group/clock-watch.ts';
 
-it('a clock far from group time is logged once, and checked once per second', () => {
+it('a clock far from calendar time is logged once, and checked once per second', () => {
   const notes: string[] = [];
   const watch = new ClockWatch((level, text) => notes.push(`${level}: ${text}`));
   let looks = 0;
@@ -14,8 +14,8 @@ it('a clock far from group time is logged once, and checked once per second', ()
   }
   expect(looks).toBe(6);
   expect(notes).toEqual([
-    expect.stringMatching(/^warn: .* is 10 s ahead of group time/),
-    expect.stringMatching(/^info: .* agrees with group time again$/),
-    expect.stringMatching(/^warn: .* is 10 s behind group time/),
+    expect.stringMatching(/^warn: .* is 10 s ahead of the group's calendar time/),
+    expect.stringMatching(/^info: .* agrees with the group's calendar time again$/),
+    expect.stringMatching(/^warn: .* is 10 s behind the group's calendar time/),
   ]);
 });
