@@ -1,5 +1,5 @@
 /** Applies every check to this repository. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
@@ -19,6 +19,13 @@ describe('this repository', () => {
   it('is actually scanned', () => {
     expect(repository.packages.map(({ folder }) => folder)).toContain('packages/core');
     expect(repository.files.map(({ path }) => path)).toContain('packages/core/src/index.ts');
+  });
+
+  it('has no changeset that takes @smalti/core out of the range that plugins accept', () => {
+    const beyondPatch = globSync('.changeset/*.md', { cwd: repositoryRoot }).filter((path) =>
+      /^['"]@smalti\/core['"]: *(minor|major)/m.test(readFileSync(join(repositoryRoot, path), 'utf8')),
+    );
+    expect(beyondPatch).toEqual([]);
   });
 
   it('has examples that compile, and run if they are marked to', { timeout: 120_000 }, () => {
