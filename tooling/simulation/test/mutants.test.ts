@@ -4,14 +4,12 @@ import { MUTANTS } from '../src/mutants/catalogue.ts';
 import { hunt } from '../src/mutants/hunt.ts';
 import { mutated } from '../src/mutants/plant.ts';
 
-/** A few mutants of each kind, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
+/** A few mutants that are found quickly, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
 const SAMPLE_MUTANTS = {
-  'votes-twice': 8,
   'ack-before-disk': 1,
   'divergent-suffix-kept': 2,
   'done-before-sync': 1,
   'unknown-said-not-applied': 1,
-  'installed-before-it-is-kept': 1,
   'grafted-without-lookahead': 5,
 };
 

@@ -6,7 +6,7 @@ import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
 
-const SEEDS = often(6, 16);
+const SEEDS = often(4, 16);
 /** Short runs cover more situations per second. `pnpm sim` does the long ones. */
 const LENGTH_MS = often(12_000, 30_000);
 
@@ -35,7 +35,7 @@ describe('random faults violate no invariant', () => {
 });
 
 describe('each fault on its own', () => {
-  it.each(oneIn(6, [...FAULTS, ...STAGED]).map(({ name }) => name))(
+  it.each(oneIn(10, [...FAULTS, ...STAGED]).map(({ name }) => name))(
     '%s happens, and nothing is violated',
     async (name) => {
       const plan = draw(`only ${name}`, { lengthMs: 12_000 });

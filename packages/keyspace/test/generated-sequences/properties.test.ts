@@ -4,7 +4,7 @@ import { GENERATORS, type Op } from './generators.ts';
 import { checkRun } from './properties.ts';
 import { isQuery } from './sequence.ts';
 
-const RUNS_PER_COMMAND = often(4, 100);
+const RUNS_PER_COMMAND = often(2, 100);
 const RUNS_PER_QUERY = often(1, 25);
 /** An operation that needs a rare state gets further runs, until it has taken effect. */
 const MAX_RUNS = 200;

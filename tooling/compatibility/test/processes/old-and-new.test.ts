@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
-import { releasedProgram, SAMPLED_RELEASES } from '../../src/released.ts';
+import { RELEASES, releasedProgram } from '../../src/released.ts';
 
 type Five = readonly [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode];
 
@@ -16,8 +17,8 @@ beforeAll(() => {
 
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-// `pnpm old-beside-new` runs the slower upgrade of a whole group.
-it.each(SAMPLED_RELEASES)(
+// The default run takes only the oldest release, because rolling-upgrade.test.ts mixes the newest with today's.
+it.each(THOROUGH ? RELEASES : RELEASES.slice(0, 1))(
   "nodes of $version and today's form one group, with either as leader or joiner",
   async (release) => {
     const released = releasedProgram(release, scratch);
