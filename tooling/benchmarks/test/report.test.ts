@@ -104,8 +104,8 @@ describe('the page', () => {
     expect(withFigures(OLD_PAGE, run).split('\n\n')[2]).toMatchInlineSnapshot(`
       "| workload | compared with | case | Smalti's speed |
       | --- | --- | --- | ---: |
-      | writes | etcd | line | 3.00 × |
-      | catch-up of a new member | etcd | line | 0.500 × |"
+      | writes | etcd | line | 3.0 × |
+      | catch-up of a new member | etcd | line | 0.50 × |"
     `);
   });
 

@@ -31,6 +31,9 @@ describe('the length of a page', () => {
       '<!-- generated: second -->',
       'skipped',
       '<!-- end of second -->',
+      '<!-- measured by pnpm bench --write -->',
+      'skipped',
+      '<!-- end of the measured figures -->',
     ];
     expect(countWords(page.join('\n'))).toBe(6);
   });

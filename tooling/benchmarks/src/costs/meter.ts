@@ -1,4 +1,4 @@
-/** The cost meter, `pnpm bench --costs`: see docs/benchmarks.md. */
+/** The cost meter, `pnpm bench --costs`: see this package's README. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';

@@ -1,6 +1,6 @@
 /** Writes the figures of docs/benchmarks.md, which all come from one run. */
 import { doubtsOf, type Result } from './result.ts';
-import { figure, markdownTable } from './table.ts';
+import { markdownTable } from './table.ts';
 
 const BEGIN = '<!-- measured by pnpm bench --write -->';
 const END = '<!-- end of the measured figures -->';
@@ -31,12 +31,15 @@ const PUBLISHED: Readonly<Record<string, Comparison | null>> = {
 /** The names of the benchmarks that the page shows. They also run by default. */
 export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED);
 
+/** A ratio has two digits here, because runs differ by about a tenth. */
 function ratioRows({ name, lines }: Result): string[] {
   const comparison = PUBLISHED[name];
   if (comparison == null) return [];
   const { workload, peer } = comparison;
   const ratios = lines.flatMap(({ line, systems }) =>
-    systems.flatMap((system) => (system.name === peer ? [`${line} | ${figure(system.firstIs)} ×`] : [])),
+    systems.flatMap((system) =>
+      system.name === peer ? [`${line} | ${system.firstIs.toPrecision(2)} ×`] : [],
+    ),
   );
   return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
 }
