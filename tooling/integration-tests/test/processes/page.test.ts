@@ -60,10 +60,12 @@ describe('the dashboard of a node', needs('chromium'), () => {
     expect(await barriersIn(page)).toEqual([]);
     await picture(page, 'killed');
     await write(place.resp(1), MISSED_BYTES);
+    // Let the pause of the election leave the latency figures.
+    await forPictures(page, 15_000);
     await hand.press(`Heal ${struck}`);
     const bar = hand.node(struck).getByRole('progressbar');
     await bar.waitFor();
-    await forPictures(page, 3_000);
+    await forPictures(page, 1_500);
     await picture(page, 'catches-up');
     // Stop the writes: they take priority over state sync, and would slow the node that is catching up.
     if (THOROUGH) await hand.press('Stop writing');
