@@ -1,16 +1,18 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
 import { describe, expect, it } from 'vitest';
 import { MUTANTS } from '../src/mutants/catalogue.ts';
 import { hunt } from '../src/mutants/hunt.ts';
 import { mutated } from '../src/mutants/plant.ts';
 
-/** A few mutants that are found quickly, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
+/** A few mutants of each kind, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
 const SAMPLE_MUTANTS = {
   'ack-before-disk': 1,
   'divergent-suffix-kept': 2,
   'done-before-sync': 1,
   'unknown-said-not-applied': 1,
   'grafted-without-lookahead': 5,
+  ...(THOROUGH && { 'votes-twice': 8, 'installed-before-it-is-kept': 1 }),
 };
 
 it('every bug matches the source, and has a unique name', () => {

@@ -2,7 +2,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
 import { type ClusterNode, PROGRAM, QUICK } from '@smalti/integration-tests/processes';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
@@ -36,47 +35,44 @@ async function leadership({ http }: ClusterNode): Promise<{ leader: string; term
   return { leader, term };
 }
 
-it.runIf(THOROUGH)(
-  'scripts and pub/sub are refused during an upgrade from 0.2.0; after it they work on every node, and a runaway causes no election',
-  async () => {
-    const scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
-    onTestFinished(() => rmSync(scratch, { recursive: true }));
-    const release = findRelease('0.2.0');
-    const released = releasedProgram(release, scratch);
-    const timing = { ...QUICK, electionMinMs: 1_000, electionMaxMs: 2_000 };
-    await using group = await MixedGroup.plan(release, released, 3, 1, timing);
-    const [n1, n2, n3] = group.nodes as [ClusterNode, ClusterNode, ClusterNode];
-    await Promise.all([group.start(n1, PROGRAM), group.start(n2, PROGRAM), group.start(n3, released)]);
-    const count = `EVAL "return redis.call('incr', KEYS[1])" 1 scripted`;
-    expect(await ask(n1, count)).toMatch(/^-ERR EVAL .*version 4/);
-    const pubsub = ['SUBSCRIBE news', 'PUBLISH news early', 'CONFIG SET notify-keyspace-events KA'];
-    for (const reply of await Promise.all(pubsub.map((line) => ask(n1, line))))
-      expect(reply).toMatch(/^-ERR .*version 4.*upgrade all members first/);
-    expect(await ask(n3, 'INCR scripted')).toBe(':1');
+it('scripts and pub/sub are refused during an upgrade from 0.2.0; after it they work on every node, and a runaway causes no election', async () => {
+  const scratch = mkdtempSync(join(tmpdir(), 'smalti-released-'));
+  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const release = findRelease('0.2.0');
+  const released = releasedProgram(release, scratch);
+  const timing = { ...QUICK, electionMinMs: 1_000, electionMaxMs: 2_000 };
+  await using group = await MixedGroup.plan(release, released, 3, 1, timing);
+  const [n1, n2, n3] = group.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  await Promise.all([group.start(n1, PROGRAM), group.start(n2, PROGRAM), group.start(n3, released)]);
+  const count = `EVAL "return redis.call('incr', KEYS[1])" 1 scripted`;
+  expect(await ask(n1, count)).toMatch(/^-ERR EVAL .*version 4/);
+  const pubsub = ['SUBSCRIBE news', 'PUBLISH news early', 'CONFIG SET notify-keyspace-events KA'];
+  for (const reply of await Promise.all(pubsub.map((line) => ask(n1, line))))
+    expect(reply).toMatch(/^-ERR .*version 4.*upgrade all members first/);
+  expect(await ask(n3, 'INCR scripted')).toBe(':1');
 
-    await group.start(n3, PROGRAM);
-    for (const node of group.nodes)
-      await vi.waitFor(async () => expect(await ask(node, 'EVAL "return 1" 0')).toBe(':1'), 30_000);
-    for (const [at, node] of group.nodes.entries()) expect(await ask(node, count)).toBe(`:${at + 2}`);
+  await group.start(n3, PROGRAM);
+  for (const node of group.nodes)
+    await vi.waitFor(async () => expect(await ask(node, 'EVAL "return 1" 0')).toBe(':1'), 30_000);
+  for (const [at, node] of group.nodes.entries()) expect(await ask(node, count)).toBe(`:${at + 2}`);
 
-    const subscriber = open(n3).setEncoding('latin1');
-    let received = '';
-    subscriber.on('data', (text) => {
-      received += text;
-    });
-    subscriber.write('SUBSCRIBE news\r\n');
-    await vi.waitFor(() => expect(received).toContain(':1'), 10_000);
-    expect(await ask(n1, 'PUBLISH news upgraded')).toBe(':1');
-    await vi.waitFor(() => expect(received).toContain('upgraded'), 10_000);
-    subscriber.destroy();
+  const subscriber = open(n3).setEncoding('latin1');
+  let received = '';
+  subscriber.on('data', (text) => {
+    received += text;
+  });
+  subscriber.write('SUBSCRIBE news\r\n');
+  await vi.waitFor(() => expect(received).toContain(':1'), 10_000);
+  expect(await ask(n1, 'PUBLISH news upgraded')).toBe(':1');
+  await vi.waitFor(() => expect(received).toContain('upgraded'), 10_000);
+  subscriber.destroy();
 
-    const before = await leadership(n1);
-    const follower = before.leader === n1.id ? n2 : n1;
-    for (const source of RUNAWAY_SCRIPTS) {
-      const reply = await ask(follower, `EVAL "redis.call('del', 'scripted') ${source}" 0`);
-      expect(reply, source).toMatch(/^-ERR the script was stopped and has no effect/);
-    }
-    expect(await ask(follower, count)).toBe(':5');
-    expect(await leadership(n1)).toEqual(before);
-  },
-);
+  const before = await leadership(n1);
+  const follower = before.leader === n1.id ? n2 : n1;
+  for (const source of RUNAWAY_SCRIPTS) {
+    const reply = await ask(follower, `EVAL "redis.call('del', 'scripted') ${source}" 0`);
+    expect(reply, source).toMatch(/^-ERR the script was stopped and has no effect/);
+  }
+  expect(await ask(follower, count)).toBe(':5');
+  expect(await leadership(n1)).toEqual(before);
+});

@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net';
 import { RespClient } from '@smalti/config/resp-client';
-import { THOROUGH } from '@smalti/config/thorough';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import type { NodeStatus } from '../../processes/cluster-node.ts';
@@ -71,30 +70,24 @@ describe('garbage', () => {
     },
   );
 
-  it.runIf(THOROUGH)(
-    'that arrives slowly or never: is disconnected on ports that allow no waiting',
-    {
-      timeout: 40_000,
-    },
-    async () => {
-      const [node] = cluster.nodes;
-      if (node === undefined) throw new Error('there are three');
-      for (let i = 0; i < 100; i++) sockets.push(open(node.resp), open(node.http));
-      for (let i = 0; i < 40; i++) sockets.push(open(node.listen));
-      for (const socket of sockets) socket.write('*2\r\n$3\r\nGE');
-      const group = [
-        dribble(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
-        dribble(node.listen, '', 2 * WAIT_TIMEOUT_MS),
-      ];
-      const http = [
-        dribble(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * WAIT_TIMEOUT_MS),
-      ];
-      await nothingHappened();
-      for (const after of await Promise.all(group)) expect(after).toBeLessThan(WAIT_TIMEOUT_MS);
-      for (const after of await Promise.all(http)) expect(after).toBeLessThan(2 * WAIT_TIMEOUT_MS);
-      await nothingHappened();
-    },
-  );
+  it('that arrives slowly or never: is disconnected on ports that allow no waiting', {
+    timeout: 40_000,
+  }, async () => {
+    const [node] = cluster.nodes;
+    if (node === undefined) throw new Error('there are three');
+    for (let i = 0; i < 100; i++) sockets.push(open(node.resp), open(node.http));
+    for (let i = 0; i < 40; i++) sockets.push(open(node.listen));
+    for (const socket of sockets) socket.write('*2\r\n$3\r\nGE');
+    const group = [
+      dribble(node.listen, 'GET / HTTP/1.1\r\nx-a: b\r\n', 2 * WAIT_TIMEOUT_MS),
+      dribble(node.listen, '', 2 * WAIT_TIMEOUT_MS),
+    ];
+    const http = [dribble(node.http, 'GET / HTTP/1.1\r\nx-a: b\r\n'.padEnd(5_000, 'y'), 2 * WAIT_TIMEOUT_MS)];
+    await nothingHappened();
+    for (const after of await Promise.all(group)) expect(after).toBeLessThan(WAIT_TIMEOUT_MS);
+    for (const after of await Promise.all(http)) expect(after).toBeLessThan(2 * WAIT_TIMEOUT_MS);
+    await nothingHappened();
+  });
 
   it('queued ahead of a member: does not keep that member out', { timeout: 60_000 }, async () => {
     const leader = await cluster.leader();

@@ -127,7 +127,7 @@ describe('a node with TLS and a password', () => {
   });
 });
 
-describe.runIf(THOROUGH)('a group that enables TLS', () => {
+describe('a group that enables TLS', () => {
   it('keeps running while its nodes change one by one', {
     timeout: 120_000,
   }, async () => {
