@@ -48,8 +48,8 @@ function printRows(rows: readonly Row[]): void {
   }
 }
 
-/** Reports comparison systems that are not installed. That is not a failure. */
-function printMissing(rows: readonly Row[]): void {
+/** Returns a line for each system that cannot be measured, because a program is not installed. */
+function describeMissing(rows: readonly Row[]): string[] {
   const lacking = rows.flatMap(({ contenders }) =>
     contenders.flatMap((each) =>
       missing(each).map(
@@ -57,7 +57,7 @@ function printMissing(rows: readonly Row[]): void {
       ),
     ),
   );
-  for (const line of new Set(lacking)) print(line);
+  return [...new Set(lacking)];
 }
 
 /** Replaces the page's figures, unless a failure has left a test case without Smalti's result, to which the ratios refer. */
@@ -83,7 +83,10 @@ async function run(options: BenchOptions): Promise<void> {
       `warning: ${SCRATCH} is in memory, so nothing waits for a disk; set SMALTI_BENCH_DIR to another directory`,
     );
   if (options.tiny) print('tiny: a hundredth of the stated keys and entries, and very short runs');
-  printMissing(rows);
+  const skipped = describeMissing(rows);
+  for (const line of skipped) print(line);
+  if (options.write && skipped.length > 0)
+    throw new NoRun(2, 'bench: --write needs every system, because it replaces all figures\n');
   const results: Result[] = [];
   for (const row of rows) {
     const began = performance.now();

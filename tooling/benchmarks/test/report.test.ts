@@ -109,6 +109,18 @@ describe('the page', () => {
     `);
   });
 
+  test("compares BullMQ's worker with a worker that is a client too", () => {
+    const rates = { openSmalti: 400, connectSmalti: 300, 'BullMQ on redis': 200 };
+    const jobs = resultOf(
+      row('a second', ...Object.keys(rates).map((name) => contender(name))),
+      new Map(Object.entries(rates).map(([name, rate]) => [name, [new Map([['line', measured(rate)]])]])),
+      0,
+    );
+    expect(withFigures(OLD_PAGE, { ...run, results: [{ ...jobs, name: 'jobs' }] })).toContain(
+      '| BullMQ on redis | line | 1.5 × |',
+    );
+  });
+
   test('shows only benchmarks that exist', () => {
     const names = allRows([{ name: 'smalti', about: '', root: '.' }]).map(({ name }) => name);
     expect(names).toEqual(expect.arrayContaining([...PUBLISHED_ROWS]));

@@ -10,6 +10,8 @@ interface Comparison {
   readonly workload: string;
   /** The name of the system that Smalti is compared with. */
   readonly peer: string;
+  /** The variant of Smalti that does the same work as the peer, if that is not the first system. */
+  readonly variant?: string;
 }
 
 /** The benchmarks that the page shows. Those with null have no ratio that a user would choose by. */
@@ -20,7 +22,7 @@ const PUBLISHED: Readonly<Record<string, Comparison | null>> = {
   get: { workload: 'linearizable reads', peer: 'etcd' },
   steady: null,
   embedded: { workload: 'a custom state machine', peer: 'hashicorp/raft' },
-  jobs: { workload: "Smalti's own job queue", peer: 'BullMQ on redis' },
+  jobs: { workload: "Smalti's own job queue", peer: 'BullMQ on redis', variant: 'connectSmalti' },
   locks: { workload: 'locks', peer: 'etcd' },
   keys: null,
   'join-small': { workload: 'catch-up of a new member', peer: 'etcd' },
@@ -35,12 +37,13 @@ export const PUBLISHED_ROWS: readonly string[] = Object.keys(PUBLISHED);
 function ratioRows({ name, lines }: Result): string[] {
   const comparison = PUBLISHED[name];
   if (comparison == null) return [];
-  const { workload, peer } = comparison;
-  const ratios = lines.flatMap(({ line, systems }) =>
-    systems.flatMap((system) =>
-      system.name === peer ? [`${line} | ${system.firstIs.toPrecision(2)} ×`] : [],
-    ),
-  );
+  const { workload, peer, variant } = comparison;
+  const ratios = lines.flatMap(({ line, systems }) => {
+    const ours = variant === undefined ? systems[0] : systems.find(({ name }) => name === variant);
+    const theirs = systems.find(({ name }) => name === peer);
+    if (ours === undefined || theirs === undefined) return [];
+    return [`${line} | ${(theirs.firstIs / ours.firstIs).toPrecision(2)} ×`];
+  });
   return ratios.map((ratio, i) => (i === 0 ? `| ${workload} | ${peer} | ${ratio} |` : `|  |  | ${ratio} |`));
 }
 
