@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Collections } from '../../src/index.ts';
+import { isUnfit, isWrite } from '../../src/transaction/in-transaction.ts';
 import { backend } from '../backend.ts';
 import { bench } from '../typed/support.ts';
 
@@ -282,6 +283,24 @@ describe('a transaction', () => {
       tx.on(map).clear();
     });
     expect([applied, tries]).toEqual([true, 2]);
+  });
+
+  it('knows for each method of a collection whether it reads, writes or cannot take part', () => {
+    const { collections } = bench();
+    const all = [
+      collections.cell('a'),
+      collections.once('b'),
+      collections.map('c'),
+      collections.set('d'),
+      collections.vec('e'),
+      collections.priorityQueue('f'),
+      collections.queue('g'),
+    ];
+    const methods = all.flatMap((each) => Object.getOwnPropertyNames(Object.getPrototypeOf(each)));
+    const others = methods.filter((name) => name !== 'constructor' && !isWrite(name) && !isUnfit(name));
+    expect([...new Set(others)].sort(), 'add a method to WRITES or UNFIT, or here if it only reads').toEqual(
+      'entries get has indexOf isSubsetOf max min peek see size unchanged values'.split(' '),
+    );
   });
 
   it('reports calls that cannot be part of it', async () => {

@@ -6,20 +6,14 @@ import { FakeGroup, fakeService } from '../support/fake-group.ts';
 import { RawClient, request } from '../support/raw-client.ts';
 import { portOf, type RedisServer, startRedis } from '../support/redis-server.ts';
 import { readReplies, sorted } from '../support/replies.ts';
-import {
-  blockingCalls,
-  commonCalls,
-  edgeCalls,
-  generalCalls,
-  hashCalls,
-  largeCalls,
-  listCalls,
-  setCalls,
-  sortedSetCalls,
-  stringCalls,
-} from './calls-of-redis.ts';
-import { bitCalls, databaseCalls, inspectionCalls, sortCalls, streamCalls } from './calls-of-version-4.ts';
-import { drawnCalls } from './drawn-calls.ts';
+import * as calls from './calls-of-redis.ts';
+import * as callsOfVersion4 from './calls-of-version-4.ts';
+import { drawnCalls, FURTHER_TYPES } from './drawn-calls.ts';
+
+/** Every exported list of calls with its name, so that a new list runs without being registered. */
+const LISTS = Object.entries({ ...calls, ...callsOfVersion4 }).flatMap(([name, lines]) =>
+  typeof lines === 'function' ? [] : [{ name, lines }],
+);
 
 let redis: RedisServer | null;
 let server: RespServer;
@@ -84,24 +78,10 @@ async function compare(lines: readonly string[]): Promise<void> {
 }
 
 describe('replies match those of Redis', needs('redisServer'), () => {
-  it('for strings', () => compare(stringCalls));
-  it('for hashes', () => compare(hashCalls));
-  it('for lists', () => compare(listCalls));
-  it('for sets', () => compare(setCalls));
-  it('for sorted sets', () => compare(sortedSetCalls));
-  it('for databases', () => compare(databaseCalls));
-  it('for bits', () => compare([...bitCalls, ...drawnCalls(1, 1_500, ['bits'])]));
-  it('for the server and its clients', () => compare(inspectionCalls));
-  it('for sorting', () => compare(sortCalls));
-  it('for streams', () => compare(streamCalls));
-  it.for([1, 2, 3])('for random stream commands: seed %i', (seed) =>
-    compare(drawnCalls(seed, 1_000, ['stream'])),
-  );
-  it('for blocking commands', () => compare(blockingCalls));
-  it('for the commands that applications use most', () => compare(commonCalls));
-  it('for keys of all types', () => compare(generalCalls));
-  it('for unusual arguments', () => compare(edgeCalls));
-  it('for large reads', () => compare(largeCalls));
+  it.for(LISTS)('for $name', ({ lines }) => compare(lines));
+  it.for(FURTHER_TYPES)('for random commands of the type %s', async (type) => {
+    for (const seed of [1, 2, 3]) await compare(drawnCalls(seed, 1_000, [type]));
+  });
   it.for([1, 2, 3, 4, 5])('for random commands: seed %i', (seed) => compare(drawnCalls(seed, 1_000)));
 });
 
@@ -124,18 +104,9 @@ describe('replies inside MULTI match those of Redis', needs('redisServer'), () =
   }
 
   it.each([2, 3] as const)('in RESP%i', async (protocol) => {
-    const types = [stringCalls, hashCalls, listCalls, setCalls, sortedSetCalls, bitCalls, streamCalls];
-    for (const calls of [
-      ...types,
-      databaseCalls,
-      sortCalls,
-      blockingCalls,
-      generalCalls,
-      edgeCalls,
-      commonCalls,
-      inspectionCalls,
-    ]) {
-      const lines = calls.filter((line) => !LEFT_OUT.test(line));
+    // A transaction limits the size of its replies.
+    for (const list of LISTS.filter(({ name }) => name !== 'largeCalls')) {
+      const lines = list.lines.filter((line) => !LEFT_OUT.test(line));
       expect(await queued(port, protocol, lines)).toEqual(await queued(portOf(redis), protocol, lines));
     }
   });
