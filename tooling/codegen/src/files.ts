@@ -19,12 +19,17 @@ export function readGenerated(packageDirectory: string): GeneratedCode | undefin
   };
 }
 
+/** Rewriting an unchanged file would make the package's build look stale. */
+function writeIfChanged(path: string, text: string): void {
+  if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
+}
+
 export function writeGenerated(packageDirectory: string, generated: GeneratedCode): void {
   const directory = directoryOf(packageDirectory);
   mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, codeFile), generated.code);
-  writeFileSync(join(directory, declarationsFile), generated.declarations);
-  if (generated.types !== null) writeFileSync(join(directory, typesFile), generated.types);
+  writeIfChanged(join(directory, codeFile), generated.code);
+  writeIfChanged(join(directory, declarationsFile), generated.declarations);
+  if (generated.types !== null) writeIfChanged(join(directory, typesFile), generated.types);
 }
 
 /** Copies the generated code beside the compiled code, because the compiler does not copy `.js` and `.d.ts` sources to its output. */

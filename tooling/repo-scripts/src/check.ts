@@ -39,14 +39,14 @@ function check(): number {
     '--output-logs=errors-only',
     '--continue=dependencies-successful',
   ];
-  const isSound = [
-    step('lint', lint()),
-    step('rules', run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' })),
-    step('types', turbo(['run', 'build', 'typecheck', ...filters], { output: 'inherit' })),
-  ].every(Boolean);
+  const failed = [
+    failureOf('lint', lint()),
+    failureOf('rules', run(process.execPath, ['tooling/repo-checks/src/main.ts'], { output: 'inherit' })),
+    failureOf('types', turbo(['run', 'build', 'typecheck', ...filters], { output: 'inherit' })),
+  ].flat();
   const tests = test();
-  const { line, exitCode } = checkVerdict({ ...tests, isPassed: tests.isPassed && isSound });
-  console.log(`\n${line}`);
+  const { text, exitCode } = checkVerdict({ ...tests, failed: [...failed, ...tests.failed] });
+  console.log(`\n${text}`);
   return exitCode;
 }
 
@@ -55,19 +55,20 @@ function test(): CheckResult {
   const touched = touchedTests(repository, changed);
   const chosen = choose(touched);
   const packages = new Set(chosen.map(({ path }) => (packageOf(repository, path) as Package).folder));
-  let done = 0;
-  const passed = [...packages].map((folder) => {
+  const finished = new Set<string>();
+  const failed = [...packages].flatMap((folder) => {
     const files = chosen.flatMap(({ path }) =>
       path.startsWith(`${folder}/`) ? [path.slice(folder.length + 1)] : [],
     );
     const result = runTests(folder, files);
     // The run was interrupted, so it is unknown how many files completed.
-    if (result === null) return true;
-    done += files.length;
-    return step(`tests of ${folder}`, result);
+    if (result === null) return [];
+    for (const file of files) finished.add(`${folder}/${file}`);
+    return failureOf(`tests of ${folder}`, result);
   });
   const seconds = Math.round((performance.now() - began) / 1_000);
-  return { isPassed: passed.every(Boolean), ran: done, affected: touched.length, seconds };
+  const unfinished = touched.map(({ path }) => path).filter((path) => !finished.has(path));
+  return { failed, unfinished, affected: touched.length, seconds };
 }
 
 /** @returns null if there was not enough time. */
@@ -114,13 +115,14 @@ function lastDurations(): ReadonlyMap<string, number> {
   return durations;
 }
 
-function step(
+/** Returns the step's name if it failed, and otherwise nothing. */
+function failureOf(
   name: string,
   { status, error }: { readonly status: number | null; readonly error?: Error },
-): boolean {
-  if (status === 0) return true;
+): string[] {
+  if (status === 0) return [];
   console.log(`\n${name} failed${error === undefined ? '' : `: ${error.message}`}`);
-  return false;
+  return [name];
 }
 
 /** Returns the merge base with `main`. On `main` itself, returns the last pushed commit. */

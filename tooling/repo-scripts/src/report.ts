@@ -141,23 +141,35 @@ export function timesOf(phases: readonly Timing[], files: readonly Timing[]): st
 
 /** What the `check` command did. */
 export interface CheckResult {
-  /** False if lint, the type check or a test failed. */
-  readonly isPassed: boolean;
-  /** The number of test files that ran to their end. */
-  readonly ran: number;
+  /** The names of the steps that failed, such as `lint` or `types`. */
+  readonly failed: readonly string[];
+  /** The affected test files that did not run to their end, nearest to the change first. */
+  readonly unfinished: readonly string[];
   readonly affected: number;
   readonly seconds: number;
 }
 
-/** Returns the last line and the exit code of the `check` command. A test that did not run is never a success. */
-export function checkVerdict({ isPassed, ran, affected, seconds }: CheckResult): {
-  readonly line: string;
+const LISTED_FILES = 8;
+
+/** Returns the closing text and the exit code of the `check` command. A test that did not run is never a success. */
+export function checkVerdict({ failed, unfinished, affected, seconds }: CheckResult): {
+  readonly text: string;
   readonly exitCode: number;
 } {
-  const done = `ran ${ran} of ${affected} affected test files in ${seconds} s`;
-  const rest = ran === affected ? '' : `; there was no time for the other ${affected - ran}: run pnpm test`;
-  if (!isPassed) return { line: `check failed: ${done}${rest}`, exitCode: 1 };
-  return ran === affected
-    ? { line: `check passed: ${done}`, exitCode: 0 }
-    : { line: `check failed, because it is incomplete: ${done}${rest}`, exitCode: 2 };
+  const done = `ran ${affected - unfinished.length} of ${affected} affected test files in ${seconds} s`;
+  const rest =
+    unfinished.length === 0
+      ? []
+      : [
+          `There was no time for ${unfinished.length} test files. Run pnpm test, or at least the nearest:`,
+          ...unfinished.slice(0, LISTED_FILES).map((path) => `  ${path}`),
+        ];
+  const verdict = (line: string, exitCode: number) => ({
+    text: [...rest, `${line}: ${done}`].join('\n'),
+    exitCode,
+  });
+  if (failed.length > 0) return verdict(`check failed (${failed.join(', ')})`, 1);
+  return unfinished.length === 0
+    ? verdict('check passed', 0)
+    : verdict('check failed, because it is incomplete', 2);
 }

@@ -140,16 +140,23 @@ describe('tests that lack a requirement', () => {
 });
 
 it.each([
-  [true, 4, 0, 'check passed'],
-  [true, 0, 2, 'no time for the other 4'],
-  [true, 3, 2, 'no time for the other 1'],
-  [false, 4, 1, 'check failed'],
-])('a check that passed (%s) with %i of 4 test files exits with %i', (isPassed, ran, exitCode, text) => {
-  expect(checkVerdict({ isPassed, ran, affected: 4, seconds: 9 })).toEqual({
-    exitCode,
-    line: expect.stringContaining(text),
-  });
-});
+  [[], [], 0, /^check passed: ran 4 of 4/],
+  [
+    [],
+    ['a.test.ts'],
+    2,
+    /no time for 1 test .*\n {2}a\.test\.ts\ncheck failed, because it is incomplete: ran 3 of 4/,
+  ],
+  [['types'], ['a.test.ts'], 1, /\ncheck failed \(types\)/],
+])(
+  'a check with the failures %j and the unfinished files %j exits with %i',
+  (failed, unfinished, exitCode, text) => {
+    expect(checkVerdict({ failed, unfinished, affected: 4, seconds: 9 })).toEqual({
+      exitCode,
+      text: expect.stringMatching(text),
+    });
+  },
+);
 
 it('lists the time of each phase, and the 15 slowest files', () => {
   const testResults = Array.from({ length: 20 }, (_, i) => ({

@@ -48,7 +48,9 @@ export function redisCommands(): string {
   const commands = redisCommandWords();
   const unknown = commands.find(({ group }) => GROUPS[group] === undefined);
   if (unknown !== undefined)
-    throw new Error(`${unknown.name} belongs to a group without a title: ${unknown.group}`);
+    throw new Error(
+      `${unknown.name} belongs to the group ${unknown.group}, which needs a title in GROUPS of ${import.meta.filename}`,
+    );
   return Object.entries(GROUPS)
     .map(([group, title]) => {
       const rows = commands
