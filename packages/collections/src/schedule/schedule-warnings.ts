@@ -60,6 +60,8 @@ export class ScheduleWarnings {
   #piledAt = Number.NEGATIVE_INFINITY;
   #overlappedAt = Number.NEGATIVE_INFINITY;
   #isOverlapping = false;
+  /** True if the last firing left an occurrence that was already due. */
+  #wasBehind = false;
   #lacksVersion = false;
   /** The group time since which a newer declaration applies. It is infinite once that was logged. */
   #supersededAt: number | null = null;
@@ -105,7 +107,11 @@ export class ScheduleWarnings {
     const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
     const missed = isReported ? (fired?.missed ?? 0) : expected;
     if (missed > 0) this.#warn(missedText(plan, missed));
-    if (fired !== undefined) this.#fired(fired, time);
+    const isBehind = plan.next !== null && plan.next[0] <= time;
+    // A schedule that catches up enqueues its runs at once, so they pile up although the workers are fine.
+    const isCatchingUp = isBehind || this.#wasBehind;
+    this.#wasBehind = isBehind;
+    if (fired !== undefined) this.#fired(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);
   }
 
   #fired({ overlapped, unfinished }: Fired, time: number): void {

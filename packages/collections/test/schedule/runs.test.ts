@@ -85,6 +85,22 @@ describe('the option overlap', () => {
     expect(await group.pass(0.1)).toEqual([expect.closeTo(3.5), 4]);
   });
 
+  it('logs no pile while a schedule that was down catches up', async () => {
+    const group = new Group();
+    const first = group.start('*/5 * * * * *');
+    await group.until(1.01);
+    first.node.kill();
+    await group.pass(0.75);
+    await group.sim.complete(group.process('operator').collections.queue(QUEUE).pause());
+    const process = group.start('*/5 * * * * *');
+    await group.pass(0.01);
+    expect(await group.sim.complete(process.collections.queue(QUEUE).size())).toBe(9);
+    expect(warningsOf(process)).toBe('');
+    // The first run that is on time finds the pile still there.
+    await group.pass(0.1);
+    expect(warningsOf(process)).toContain('runs pile up: 10 have not ended');
+  });
+
   it('takes effect with machine version 5, and warns until then', async () => {
     const group = new Group();
     group.version = 4;
