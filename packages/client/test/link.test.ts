@@ -17,6 +17,16 @@ it('a client dials its only address again until it reaches a node with a leader'
   expect([nodes.state, nodes.sockets.length]).toEqual(['connected', 3]);
 });
 
+it('a call that times out on a node without a leader says so', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.hasLeader = () => false;
+  await nodes.open();
+  nodes.isSilent = true;
+  const failure = nodes.client.cell('a').get({ timeoutMs: 100 }).catch(String);
+  await advance(200);
+  expect(await failure).toContain('which has no leader');
+});
+
 it('a client leaves a silent node although each of its calls times out before a ping is due', async () => {
   const nodes = new ScriptedNodes();
   await nodes.open();

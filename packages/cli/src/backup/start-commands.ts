@@ -53,7 +53,7 @@ export function startCommands(node: MadeNode): string {
 
   const pinned =
     usual.cluster === undefined
-      ? ''
+      ? `if the nodes are started with --cluster, first change its value to ${cluster}\n`
       : `first change the setting cluster of all nodes from ${usual.cluster} to ${cluster}\n`;
   const otherNetwork =
     usual.network === undefined || usual.network === network

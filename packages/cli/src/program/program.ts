@@ -158,7 +158,7 @@ interface Runs {
 
 /** Builds the program with all its commands and flags. */
 export function build(args: readonly string[], output: Output, run: Runs): Command {
-  const program = new Command('smalti')
+  const program: Command = new Command('smalti')
     .description('A replicated key-value server that speaks the Redis protocol and HTTP.')
     .version(VERSION)
     .showSuggestionAfterError(true)
@@ -170,11 +170,13 @@ export function build(args: readonly string[], output: Output, run: Runs): Comma
           .reduce((shown, arg) => shown.split(arg).join(withoutSecrets(arg)), text)
           .trim()
           .replace(/^error: /, '')
+          .replace(/\.$/, '')
           .replace(/\s*\n\s*/g, ' ');
         // "Unknown option" does not help a user whose flag looks right, so point out any hard-to-see characters.
         const odd = oddWordIn(args);
         const hint = odd === null ? '' : `; in ${JSON.stringify(odd.word)}: ${odd.why}`;
-        write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti --help\n`);
+        const command = program.commands.some((each) => each.name() === args[0]) ? `${args[0]} ` : '';
+        write(`smalti: BAD_OPTION ${line.replaceAll('\r', '')}${hint}; see smalti ${command}--help\n`);
       },
     })
     .exitOverride();

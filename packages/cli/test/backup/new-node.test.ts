@@ -37,6 +37,12 @@ describe('the printed commands', () => {
     return startCommands({ ...settings, cluster: 'new', fromArchive: '/backups' });
   }
 
+  it('come with the new value of --cluster, whether or not the old one is known', async () => {
+    expect(await printed({})).toContain('started with --cluster, first change its value to new');
+    const cluster = 'a'.repeat(32);
+    expect(await printed({ cluster })).toContain(`from ${cluster} to new`);
+  });
+
   it('add the archive and the client addresses only if the config file lacks them', async () => {
     const own = async (values: object) => /smalti node --id.*/.exec(await printed(values))?.[0];
     expect(await own({})).toMatch(/--archive \/backups .*--resp .*--http /);

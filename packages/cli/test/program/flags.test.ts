@@ -457,8 +457,8 @@ describe('smalti', () => {
     [['node', '--nope'], /unknown option '--nope'/],
     [['node', '--lissten', 'x'], /Did you mean --listen\?/],
     [['start', '--nodes'], /argument missing/],
-    [['stat'], /unknown command 'stat'/],
-    [['start', 'extra'], /too many arguments/],
+    [['stat'], /unknown command 'stat'.*; see smalti --help/],
+    [['start', 'extra'], /too many arguments.*extra; see smalti start --help/],
   ])('refuses %j', async (args, rule) => {
     const { code, error } = await run(...args);
     expect(code).toBe(2);

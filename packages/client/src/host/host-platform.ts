@@ -84,10 +84,15 @@ export async function hostPlatform(
     bytes: (length) => host.crypto.getRandomValues(new Uint8Array(length)),
   };
   const sink = logger ?? host.console;
+  // The console prints every argument, even `undefined` or an empty object.
+  const warn: Logger['warn'] = (message, fields) =>
+    logger === undefined && Object.keys(fields ?? {}).length === 0
+      ? sink.warn?.(message)
+      : sink.warn?.(message, fields);
   return {
     clock: new WakefulClock(host),
     random,
-    logger: { ...silentLogger, warn: (message, fields) => sink.warn?.(message, fields) },
+    logger: { ...silentLogger, warn },
     dial: dial ?? globalDialer(host),
   };
 }

@@ -101,10 +101,12 @@ function troubleOf(group: GroupComponents, machineFailure: MachineFailureStatus 
 }
 
 /** Describes what an uninitialized node is waiting for, when the node will not bootstrap a cluster itself. */
-function unmetText({ joins, contacts }: GroupComponents['options']): string {
+function unmetText({ joins, contacts, cluster }: GroupComponents['options']): string {
   const text = 'does not belong to a cluster yet';
   const places = contacts.join(', ');
-  return joins && places !== '' ? `${text}: no member has responded at ${places}` : text;
+  if (joins && places !== '') return `${text}: no member has responded at ${places}`;
+  if (cluster === null) return text;
+  return `${text}: it waits for a member of cluster ${cluster}. If all of them have lost their data, restore a backup into an empty directory`;
 }
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */

@@ -56,9 +56,13 @@ export class ClientRights {
       throw new SmaltiError('DENIED', text);
     }
     if (!access.needsPassword || access.isPassword(Buffer.from(password).toString('latin1'))) return;
-    const why = password === '' ? 'is missing' : 'is wrong';
+    if (password !== '')
+      throw new SmaltiError(
+        'DENIED',
+        "the password is wrong: give connectSmalti one of the nodes' passwords",
+      );
     const options = access.tickets === null ? 'password' : 'password or ticket';
-    throw new SmaltiError('DENIED', `the password ${why}: pass the option ${options} to connectSmalti`);
+    throw new SmaltiError('DENIED', `the password is missing: pass the option ${options} to connectSmalti`);
   }
 
   /**

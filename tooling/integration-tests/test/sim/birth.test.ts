@@ -31,6 +31,16 @@ async function joined(
 }
 
 describe('bootstrapping a group', () => {
+  it('is not done by empty nodes that are configured for a cluster, which say what they wait for', async () => {
+    const cluster = counterCluster();
+    const lost = 'ab'.repeat(16) as ClusterId;
+    for (const id of ['n1', 'n2', 'n3']) await cluster.boot(id, { cluster: lost });
+    await cluster.sim.runFor(20_000);
+    expect(cluster.running.map(({ group }) => group.status().trouble)).toEqual(
+      Array(3).fill(expect.stringMatching(`^blank: .* member of cluster ${lost}.* restore a backup`)),
+    );
+  });
+
   it('waits for every listed node', async () => {
     const cluster = counterCluster();
     await cluster.boot('n1', { bootstrap: true });
