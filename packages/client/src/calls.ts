@@ -410,7 +410,9 @@ export class Calls {
     }
     const outcome = outcomeOf(call);
     const after = `timed out after ${Math.round(clock.now() - call.calledAt)} ms`;
-    const hint = link.hasLeader ? '' : ', which has no leader: check that a majority of the nodes is running';
+    const hint = link.hasLeader
+      ? ''
+      : ', which has no leader or is catching up: check that a majority of the nodes is running';
     const cause = link.isUp ? `waiting for ${link.url}${hint}` : `without a connection (${link.trouble})`;
     const code = outcome === 'unknown' ? 'UNKNOWN_OUTCOME' : link.isUp ? 'TIMEOUT' : 'OFFLINE';
     const text = `${after} ${cause}${outcome === 'unknown' ? '; the write may still be applied' : ''}`;

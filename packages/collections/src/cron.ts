@@ -5,6 +5,7 @@ import { provideCron } from './schedule/with-cron.ts';
 export { planChange, planFiring, planStored, type StoredPlan } from './schedule/plans.ts';
 export {
   correctionText,
+  leavesDue,
   missedText,
   overlapText,
   PILED_UP_RUNS,

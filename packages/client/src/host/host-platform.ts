@@ -86,7 +86,7 @@ export async function hostPlatform(
   const sink = logger ?? host.console;
   // The console prints every argument, even `undefined` or an empty object.
   const warn: Logger['warn'] = (message, fields) =>
-    logger === undefined && Object.keys(fields ?? {}).length === 0
+    sink === host.console && Object.keys(fields ?? {}).length === 0
       ? sink.warn?.(message)
       : sink.warn?.(message, fields);
   return {

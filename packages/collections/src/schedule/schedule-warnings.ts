@@ -31,6 +31,14 @@ export function overlapText(overlap: Spec['overlap']): string {
   return `occurrences are skipped while an earlier run has not ended, because overlap is '${overlap}'`;
 }
 
+/**
+ * Returns true if the occurrence after a firing is due already. The schedule then enqueues its runs at once, so this firing and the next
+ * find a pile although the workers are fine. `now` is calendar time.
+ */
+export function leavesDue({ next }: FiringPlan, now: number): boolean {
+  return next !== null && next[0] <= now;
+}
+
 export function pileUpText(unfinished: number): string {
   return `runs pile up: ${unfinished} have not ended. Check that a worker takes them and that none hangs, or set overlap to 'skip' or 'latest'`;
 }
@@ -99,7 +107,7 @@ export class ScheduleWarnings {
   }
 
   /** Receives the result of each command. */
-  answered({ record, time, fired }: ScheduleView): void {
+  answered({ record, time, leadMs = 0, fired }: ScheduleView): void {
     if (this.#firing === null) return;
     const { plan, isReported } = this.#firing;
     this.#firing = null;
@@ -107,8 +115,7 @@ export class ScheduleWarnings {
     const expected = record?.last === plan.at ? Number(isLate) + (plan.missed?.[2] ?? 0) : 0;
     const missed = isReported ? (fired?.missed ?? 0) : expected;
     if (missed > 0) this.#warn(missedText(plan, missed));
-    const isBehind = plan.next !== null && plan.next[0] <= time;
-    // A schedule that catches up enqueues its runs at once, so they pile up although the workers are fine.
+    const isBehind = leavesDue(plan, time - leadMs);
     const isCatchingUp = isBehind || this.#wasBehind;
     this.#wasBehind = isBehind;
     if (fired !== undefined) this.#fired(isCatchingUp ? { ...fired, unfinished: 0 } : fired, time);

@@ -101,6 +101,15 @@ describe('the option overlap', () => {
     expect(warningsOf(process)).toContain('runs pile up: 10 have not ended');
   });
 
+  it('logs a pile while group time is ahead of the calendar', async () => {
+    const group = new Group(HOUR_MS);
+    group.setClocks(0);
+    const process = group.start();
+    await group.sim.complete(process.collections.queue(QUEUE).pause());
+    await group.until(5.5);
+    expect(warningsOf(process)).toContain('runs pile up');
+  });
+
   it('takes effect with machine version 5, and warns until then', async () => {
     const group = new Group();
     group.version = 4;

@@ -1,5 +1,6 @@
 import {
   correctionText,
+  leavesDue,
   missedText,
   overlapText,
   PILED_UP_RUNS,
@@ -64,6 +65,8 @@ export class ScheduleService {
   #batchSchedules = MAX_BATCH_SCHEDULES;
   /** For each kind of warning, the time until which it is held back, and how often it was. */
   readonly #warnings = new Map<string, { readonly until: number; held: number }>();
+  /** The schedules whose last firing left an occurrence that was already due. */
+  readonly #behind = new Set<string>();
 
   constructor(deps: ScheduleServiceDeps) {
     this.#deps = deps;
@@ -118,6 +121,7 @@ export class ScheduleService {
     if (exactTime === null) return RETRY_MS;
     const [time, { leadMs }] = [Math.floor(exactTime), machine];
     const { due, nextAt, isSweeping } = machine.dueSchedules(time - leadMs, this.#batchSchedules);
+    if (due.length === 0) this.#behind.clear();
     if (due.length === 0 && !isSweeping)
       return nextAt === Number.POSITIVE_INFINITY ? null : Math.min(nextAt + leadMs - exactTime, MAX_SLEEP_MS);
     const { batch, plans } = this.#plan(due, leadMs, time);
@@ -134,7 +138,12 @@ export class ScheduleService {
     const fired: readonly (Fired | null)[] = JSON.parse(result.value ?? '[]');
     for (const [place, each] of fired.entries())
       if (each !== null)
-        this.#report(batch.firings[place] as Batch['firings'][number], plans[place] as Firing, each);
+        this.#report(
+          batch.firings[place] as Batch['firings'][number],
+          plans[place] as Firing,
+          each,
+          time - leadMs,
+        );
     const hasMore = nextAt <= time - leadMs || sizeOf(batch) < due.length;
     return hasMore ? 0 : BATCH_PAUSE_MS;
   }
@@ -208,10 +217,15 @@ export class ScheduleService {
     schedule: Pick<DueSchedule, 'name' | 'id'>,
     plan: Firing,
     { missed, overlapped, unfinished }: Fired,
+    now: number,
   ): void {
+    const key = `${schedule.name.length}:${schedule.name}${schedule.id}`;
+    const wasBehind = this.#behind.delete(key);
+    const isBehind = leavesDue(plan, now);
+    if (isBehind) this.#behind.add(key);
     if (missed > 0) this.#warn('missed', `${whereOf(schedule)}: ${missedText(plan, missed)}`);
     if (overlapped > 0) this.#warn('overlap', `${whereOf(schedule)}: ${overlapText(plan.overlap)}`);
-    if (unfinished >= PILED_UP_RUNS && plan.overlap === 'queue')
+    if (unfinished >= PILED_UP_RUNS && plan.overlap === 'queue' && !isBehind && !wasBehind)
       this.#warn('pile', `${whereOf(schedule)}: ${pileUpText(unfinished)}`);
   }
 

@@ -94,6 +94,19 @@ const AT_1 = { expression: '1 0 * * *' };
 const idsOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `user ${i}`);
 
 describe('the service of stored schedules', () => {
+  it('logs no pile while it catches up after an outage, but does if the pile stays', async () => {
+    const leader = new Leader();
+    leader.set(['a'], { expression: '*/5 * * * * *' });
+    await leader.pass(0.01);
+    leader.setLeader(false);
+    await leader.pass(0.75);
+    leader.setLeader(true);
+    await leader.pass(0.01);
+    expect([leader.waiting, leader.warnings]).toEqual([9, []]);
+    await leader.pass(0.1);
+    expect(leader.warnings).toEqual([expect.stringContaining('runs pile up: 10 have not ended')]);
+  });
+
   it('sets no timer without schedules, as a follower, or after it was closed', async () => {
     const leader = new Leader();
     const isIdle = async (): Promise<boolean> => {

@@ -106,7 +106,7 @@ function unmetText({ joins, contacts, cluster }: GroupComponents['options']): st
   const places = contacts.join(', ');
   if (joins && places !== '') return `${text}: no member has responded at ${places}`;
   if (cluster === null) return text;
-  return `${text}: it waits for a member of cluster ${cluster}. If all of them have lost their data, restore a backup into an empty directory`;
+  return `${text}: it waits for a member of cluster ${cluster}; check that one with data is running and reachable, and that the id is current, because a restore changes it`;
 }
 
 /** Returns why this node is not counted as a member; null if it is one, or belongs to no cluster yet. */

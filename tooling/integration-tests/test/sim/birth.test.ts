@@ -37,7 +37,7 @@ describe('bootstrapping a group', () => {
     for (const id of ['n1', 'n2', 'n3']) await cluster.boot(id, { cluster: lost });
     await cluster.sim.runFor(20_000);
     expect(cluster.running.map(({ group }) => group.status().trouble)).toEqual(
-      Array(3).fill(expect.stringMatching(`^blank: .* member of cluster ${lost}.* restore a backup`)),
+      Array(3).fill(expect.stringMatching(`^blank: .* member of cluster ${lost}; check that one`)),
     );
   });
 
