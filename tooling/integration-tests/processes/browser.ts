@@ -45,8 +45,18 @@ export class TestBrowser implements AsyncDisposable {
         message.text().includes('net::ERR') || message.text().includes('Failed to load resource');
       if (message.type() === 'error' && !isExpected) this.complaints.push(message.text());
     });
-    await page.goto(url);
-    return page;
+    // Chromium aborts its requests when an address of the machine changes, as it does when a parallel test creates network namespaces.
+    let wasAborted = false;
+    page.on('requestfailed', (request) => {
+      wasAborted ||= request.failure()?.errorText === 'net::ERR_NETWORK_CHANGED';
+    });
+    await page.goto(url).catch((error: Error) => {
+      wasAborted ||= error.message.includes('net::ERR_NETWORK_CHANGED');
+      if (!wasAborted) throw error;
+    });
+    if (!wasAborted) return page;
+    await context.close();
+    return await this.page(url, options);
   }
 
   async usageOf(page: Page): Promise<PageUsage> {
