@@ -206,9 +206,9 @@ export const BUGS: readonly Bug[] = [
   },
   {
     id: 'slow-scripts-back-to-back',
-    what: 'The next slow script starts before the queued renewals are proposed',
+    what: 'The next slow script starts at once, and leaves other writes no time',
     run: scenario('a lock with the default TTL outlasts a queue of endless scripts, and no election follows'),
-    symptom: /a renewal waited/,
+    symptom: /the leader did not rest/,
     marks: { 'slow-command-waits': 'false' },
   },
   {

@@ -167,6 +167,11 @@ export const SLOW_SCENARIOS = {
       const renewal = await group.execute({ ...lock, when: 'held' }).catch(() => null);
       const tookMs = Math.round(cluster.sim.now - sentAt);
       check(renewal?.result.kind === 'integer' && tookMs < 2_500, `a renewal waited for ${tookMs} ms`);
+      if (tookMs < 500) continue;
+      // The renewal has waited for a script, so the leader is now resting before the next one.
+      await group.execute({ ...lock, when: 'held' });
+      const nextMs = Math.round(cluster.sim.now - sentAt) - tookMs;
+      check(nextMs < 500, `the leader did not rest after a script: the next write waited for ${nextMs} ms`);
     }
     isOver = true;
     await Promise.all(workers);
