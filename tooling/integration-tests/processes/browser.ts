@@ -35,7 +35,7 @@ export class TestBrowser implements AsyncDisposable {
     return new TestBrowser(await chromium.launch(options));
   }
 
-  async page(url: string, options: BrowserContextOptions = {}): Promise<Page> {
+  async page(url: string, options: BrowserContextOptions = {}, attempts = 5): Promise<Page> {
     const context = await this.#browser.newContext({ viewport: { width: 1_180, height: 860 }, ...options });
     const page = await context.newPage();
     page.on('pageerror', (error) => this.complaints.push(error.message));
@@ -56,7 +56,8 @@ export class TestBrowser implements AsyncDisposable {
     });
     if (!wasAborted) return page;
     await context.close();
-    return await this.page(url, options);
+    if (attempts === 1) throw new Error(`every attempt to load ${url} ended with ERR_NETWORK_CHANGED`);
+    return await this.page(url, options, attempts - 1);
   }
 
   async usageOf(page: Page): Promise<PageUsage> {

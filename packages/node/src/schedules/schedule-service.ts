@@ -78,6 +78,7 @@ export class ScheduleService {
   heard({ type }: GroupEvent): void {
     if (type !== 'role' && type !== 'leader' && type !== 'online' && type !== 'missed') return;
     this.#isLeader = this.#deps.isLeader();
+    if (type === 'role') this.#behind.clear();
     this.#wakeIfStored();
   }
 

@@ -107,6 +107,17 @@ describe('the service of stored schedules', () => {
     expect(leader.warnings).toEqual([expect.stringContaining('runs pile up: 10 have not ended')]);
   });
 
+  it('logs a pile while group time is ahead of the calendar', async () => {
+    const leader = new Leader();
+    leader.machine.setCalendarLead(60 * MINUTE_MS, { time: leader.time, version: 5 });
+    leader.set(['a'], { expression: '*/5 * * * * *' });
+    await leader.pass(0.3);
+    expect([leader.machine.leadMs, leader.warnings]).toEqual([
+      60 * MINUTE_MS,
+      [expect.stringContaining('runs pile up')],
+    ]);
+  });
+
   it('sets no timer without schedules, as a follower, or after it was closed', async () => {
     const leader = new Leader();
     const isIdle = async (): Promise<boolean> => {
