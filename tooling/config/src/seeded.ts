@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { FIRST_SEED } from './thorough.ts';
 
-// Property tests use the same values in every run, unless a test sets its own seed.
-fc.configureGlobal({ seed: 1 });
+// Property tests use the same values in every default run, unless a test sets its own seed.
+fc.configureGlobal({ seed: FIRST_SEED });

@@ -20,7 +20,11 @@ const which = process.env.SMALTI_TESTS;
 const processes = 'test/processes/**/*.test.ts';
 
 const include = [which === 'processes' ? processes : 'test/**/*.test.ts'];
-const exclude = which === 'others' ? [...configDefaults.exclude, processes] : configDefaults.exclude;
+const exclude = [
+  ...configDefaults.exclude,
+  ...(which === 'others' ? [processes] : []),
+  ...(THOROUGH ? [] : ['**/*.thorough.test.ts']),
+];
 
 const usual: Settings = {
   // Two process tests can run in parallel, because they spend most of their time waiting for elections and for other processes.
