@@ -44,7 +44,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   'sim:mutants': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/mutants-main.ts'] },
   'sim:bugs': {
     build: ['@smalti/integration-tests...'],
-    args: ['--no-warnings', 'tooling/integration-tests/src/find-bugs.ts'],
+    args: ['--no-warnings', 'tooling/simulation/src/bugs-main.ts'],
   },
   'sim:drawn': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/drawn-main.ts'] },
   model: { build: ['@smalti/voting-model'], args: ['tooling/voting-model/src/main.ts'] },

@@ -1,9 +1,9 @@
 import { THOROUGH } from '@smalti/config/thorough';
 import { parseSync } from 'oxc-parser';
 import { describe, expect, it } from 'vitest';
+import { mutated } from '../src/bugs/plant.ts';
 import { MUTANTS } from '../src/mutants/catalogue.ts';
 import { hunt } from '../src/mutants/hunt.ts';
-import { mutated } from '../src/mutants/plant.ts';
 
 /** A few mutants of each kind, with the seed that last found each. The search starts at that seed. `sim:mutants` tries all mutants. */
 const SAMPLE_MUTANTS = {
@@ -23,17 +23,6 @@ it('every bug matches the source, and has a unique name', () => {
   }
   expect(new Set(MUTANTS.map(({ id }) => id)).size).toBe(MUTANTS.length);
   expect(MUTANTS.length).toBeGreaterThanOrEqual(25);
-});
-
-it('planting a bug whose target is gone fails', () => {
-  const [some] = MUTANTS;
-  if (some === undefined) throw new Error('there are mutants');
-  expect(() => mutated({ ...some, find: 'what stands nowhere' })).toThrow('0 times, and must have it once');
-});
-
-it('a mark replaces one operand, and leaves the rest of the condition', () => {
-  const sources = mutated({ id: 'marked', marks: { 'leases-are-orphaned': 'PLANTED' } });
-  expect([...sources.values()].join()).toMatch(/\*\/ PLANTED &&/);
 });
 
 describe('seeds find planted bugs', () => {

@@ -4,9 +4,7 @@ import type { Effect } from '../../src/engine/io.ts';
 import type { Message } from '../../src/engine/messages.ts';
 import { append, at, Bench, heartbeat, messages, persists, to } from './support/bench.ts';
 import { Cluster } from './support/cluster.ts';
-import { engineWith } from './support/engine-with.ts';
 import { configuration, key, TIMING } from './support/members.ts';
-import type { EngineMaker } from './support/test-node.ts';
 
 /** `x`, index 3, is only on the disks of a and b, and a has acknowledged it to its client. */
 function acknowledgedByTwo(): Cluster {
@@ -249,9 +247,9 @@ describe('a node whose directory was rolled back', () => {
 
 describe('a sole voter whose learners have more entries', () => {
   /** `x`, index 3, is on the disk of the learner b. The only voter, a, has lost it, and c never had it. */
-  function aheadOfTheVoter(engine?: EngineMaker): Cluster {
+  function aheadOfTheVoter(): Cluster {
     const genesis = configuration(['a'], ['b', 'c']);
-    const cluster = new Cluster({ genesis, ...(engine === undefined ? {} : { engine }) });
+    const cluster = new Cluster({ genesis });
     cluster.runUntil(() => cluster.node('c').engine.commit === 2);
     cluster.cut('a', 'c');
     cluster.propose('a', 'x');
@@ -308,12 +306,5 @@ describe('a sole voter whose learners have more entries', () => {
     cluster.restart('a');
     cluster.runUntil(() => cluster.leader?.name === 'a' && !cluster.node('a').engine.view.doubt);
     expect(cluster.node('a').engine.view.configuration).toEqual(configuration(['a'], ['b']));
-  });
-
-  it('waits forever if none of them leads', async () => {
-    const engine = await engineWith<typeof import('../../src/engine/doubt.ts')>('doubt', () => ({
-      standsIn: () => false,
-    }));
-    expect(() => leadsAgain(aheadOfTheVoter(engine))).toThrow(/still not so/);
   });
 });

@@ -7,7 +7,6 @@ import { Chaos } from './support/chaos.ts';
 import { Cluster } from './support/cluster.ts';
 import { restartedVoter, slowAnswers } from './support/lease-stories.ts';
 import { TIMING } from './support/members.ts';
-import { realEngine } from './support/test-node.ts';
 
 const LEASE = { tune: { leaseMs: 90 } } as const;
 
@@ -119,7 +118,7 @@ describe('leases (Thesis §6.4.1)', () => {
   });
 
   it.each([restartedVoter, slowAnswers])('H9: are not trusted for too long: $name', (story) => {
-    for (let seed = 1; seed <= often(15, 50); seed++) story(realEngine, seed);
+    for (let seed = 1; seed <= often(15, 50); seed++) story(seed);
   });
 
   it('never allow a stale read while the clocks run at the same rate', () => {

@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 
 const UPLOADER = 'packages/backup/src/archive/archive-uploader.ts';
 /** An uploader without a log leaves newer checkpoints alone, which would hide some bugs. One whose log confirms them adopts them. */

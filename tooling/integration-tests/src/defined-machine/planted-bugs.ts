@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 
 const bank = async (seed: number) => void (await (await import('./run.ts')).runBank(seed));
 

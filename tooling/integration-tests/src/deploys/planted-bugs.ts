@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const BOOTSTRAP = 'packages/raft/src/founding/discovery-bootstrap.ts';
@@ -38,24 +37,26 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'change-drops-the-extension',
-    what: 'A membership change forgets the target',
-    run: scenario("a leader's own option does not override the stored target"),
-    symptom: /the target was lost/,
-    file: 'packages/raft/src/engine/membership.ts',
-    find: '  let { extension } = from;',
-    replace: '  let extension = changes.length === 0 ? from.extension : undefined;',
-  },
-  {
-    id: 'leaves-without-a-replacement',
-    what: 'The second of two leaving voters goes alone',
-    run: scenario('of two voters that leave at once with one reserve, one stays and says why'),
-    symptom: /has 2 voters|the calls ended with $/,
-    file: 'packages/raft/src/members/change-planner.ts',
-    find: 'if (force && !isLast) return this.#startRetirement',
-    replace: 'if (force || count > 2) return this.#startRetirement',
-  },
+  ...foundBy(scenario("a leader's own option does not override the stored target"), /the target was lost/, {
+    'change-drops-the-extension': {
+      what: 'A membership change forgets the target',
+      file: 'packages/raft/src/engine/membership.ts',
+      find: '  let { extension } = from;',
+      replace: '  let extension = changes.length === 0 ? from.extension : undefined;',
+    },
+  }),
+  ...foundBy(
+    scenario('of two voters that leave at once with one reserve, one stays and says why'),
+    /has 2 voters|the calls ended with $/,
+    {
+      'leaves-without-a-replacement': {
+        what: 'The second of two leaving voters goes alone',
+        file: 'packages/raft/src/members/change-planner.ts',
+        find: 'if (force && !isLast) return this.#startRetirement',
+        replace: 'if (force || count > 2) return this.#startRetirement',
+      },
+    },
+  ),
   ...foundBy(scenario('a reserve that is leaving gets no vote'), /a leaving node was promoted/, {
     'leaving-node-takes-a-vote': {
       what: 'A closing voter hands its vote to a learner that is leaving too',
@@ -66,109 +67,132 @@ export const BUGS: readonly Bug[] = [
       marks: { 'learner-is-staying': 'true' },
     },
   }),
-  {
-    id: 'exits-while-joint',
-    what: 'A leaving voter stops as soon as the joint configuration exists',
-    run: scenario(
-      'a voter that leaves while another is down stays until the final configuration is committed',
-    ),
-    symptom: /is blocked|is a member/,
-    file: 'packages/raft/src/members/member-requests.ts',
-    find: '    if (this.#isDone(request, answer)) {',
-    replace: "    if (request.type === 'retire' || this.#isDone(request, answer)) {",
-  },
-  {
-    id: 'ready-while-joint',
-    what: 'A node that lost its disk is ready once the joint configuration names it',
-    run: scenario('a replica that lost its disk is ready only when the next one can be stopped'),
-    symptom: /ready before its vote was final|is blocked/,
-    file: 'packages/raft/src/members/readiness.ts',
-    find: '    if (consensus.changing) return',
-    replace: '    if (isVoter(configuration, self)) return null;\n    if (consensus.changing) return',
-  },
-  {
-    id: 'reserve-is-ready-at-once',
-    what: 'A reserve is ready although a voter is down',
-    run: scenario('a reserve is not ready while a voter is unreachable, and stays ready once it has been'),
-    symptom: /ready beside a dead voter/,
-    marks: { 'tolerated-silent-voters': '1' },
-  },
-  {
-    id: 'grows-beside-a-silent-voter',
-    what: 'The autopilot enlarges the voter set while a voter is unreachable',
-    run: scenario('the autopilot swaps a silent voter before it grows'),
-    symptom: /has 5 voters/,
-    file: 'packages/raft/src/members/policy.ts',
-    find: 'silentMs > 0 || leaving)',
-    replace: 'silentMs < 0 || leaving)',
-    also: [
-      {
-        file: 'packages/raft/src/members/policy.ts',
-        find: 'growth(view, settings).length > 0)',
-        replace: 'false)',
+  ...foundBy(
+    scenario('a voter that leaves while another is down stays until the final configuration is committed'),
+    /is blocked|is a member/,
+    {
+      'exits-while-joint': {
+        what: 'A leaving voter stops as soon as the joint configuration exists',
+        file: 'packages/raft/src/members/member-requests.ts',
+        find: '    if (this.#isDone(request, answer)) {',
+        replace: "    if (request.type === 'retire' || this.#isDone(request, answer)) {",
       },
-    ],
-  },
-  {
-    id: 'shrinks-running-voters',
-    what: 'Lowering the target demotes running voters',
-    run: scenario('a group of one moves to a new replica, and shrinks back to one from three'),
-    symptom: /a running voter was demoted/,
-    marks: { 'surplus-voters': 'votersOf(view)' },
-  },
-  {
-    id: 'eviction-takes-a-voter',
-    what: 'A full group evicts its longest-silent member, even a voter',
-    run: scenario('a full group evicts its longest-silent learner for a new member'),
-    symptom: /a voter was evicted/,
-    file: 'packages/raft/src/members/change-planner.ts',
-    find: 'const [evicted] = configuration.learners',
-    replace: 'const [evicted] = membersOf(configuration)',
-  },
-  {
-    id: 'refusal-counts-as-blank',
-    what: 'Nodes bootstrap without an address that refuses them',
-    run: scenario('init needs enough nodes, a working lookup, and an answer from every address'),
-    symptom: /bootstrapped that must not be/,
-    file: BOOTSTRAP,
-    find: '      const key = this.#deps.nodeAt(address);\n',
-    replace:
-      '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#refused.has(address)) continue;\n',
-  },
-  {
-    id: 'init-survives-a-change',
-    what: 'A permission moves to other nodes',
-    run: scenario('init ends when the discovered nodes change'),
-    symptom: /bootstrapped that must not be/,
-    file: BOOTSTRAP,
-    find: 'if (agree) permission.nodes ??= nodes;',
-    replace: 'permission.nodes = agree ? nodes : null;',
-  },
-  {
-    id: 'every-permitted-node-bootstraps',
-    what: 'Each node that receives init writes a genesis entry',
-    run: scenario('discovered nodes wait for init, and create one cluster if each of them receives it'),
-    symptom: /second cluster|init timed out/,
-    file: BOOTSTRAP,
-    find: 'if (founder !== self) return',
-    replace: 'if (founder !== self && !voters.includes(self)) return',
-  },
-  {
-    id: 'first-cluster-wins',
-    what: 'A node joins the first of two discovered clusters',
-    run: scenario('a node that discovers two clusters joins neither, unless one is pinned'),
-    symptom: /chose one of two clusters/,
-    marks: { 'discovered-clusters': '1' },
-  },
-  {
-    id: 'inbound-refusal-suspends',
-    what: 'Any node of another cluster that dials in suspends a sole voter',
-    run: scenario(
+    },
+  ),
+  ...foundBy(
+    scenario('a replica that lost its disk is ready only when the next one can be stopped'),
+    /ready before its vote was final|is blocked/,
+    {
+      'ready-while-joint': {
+        what: 'A node that lost its disk is ready once the joint configuration names it',
+        file: 'packages/raft/src/members/readiness.ts',
+        find: '    if (consensus.changing) return',
+        replace: '    if (isVoter(configuration, self)) return null;\n    if (consensus.changing) return',
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('a reserve is not ready while a voter is unreachable, and stays ready once it has been'),
+    /ready beside a dead voter/,
+    {
+      'reserve-is-ready-at-once': {
+        what: 'A reserve is ready although a voter is down',
+        marks: { 'tolerated-silent-voters': '1' },
+      },
+    },
+  ),
+  ...foundBy(scenario('the autopilot swaps a silent voter before it grows'), /has 5 voters/, {
+    'grows-beside-a-silent-voter': {
+      what: 'The autopilot enlarges the voter set while a voter is unreachable',
+      file: 'packages/raft/src/members/policy.ts',
+      find: 'silentMs > 0 || leaving)',
+      replace: 'silentMs < 0 || leaving)',
+      also: [
+        {
+          file: 'packages/raft/src/members/policy.ts',
+          find: 'growth(view, settings).length > 0)',
+          replace: 'false)',
+        },
+      ],
+    },
+  }),
+  ...foundBy(
+    scenario('a group of one moves to a new replica, and shrinks back to one from three'),
+    /a running voter was demoted/,
+    {
+      'shrinks-running-voters': {
+        what: 'Lowering the target demotes running voters',
+        marks: { 'surplus-voters': 'votersOf(view)' },
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('a full group evicts its longest-silent learner for a new member'),
+    /a voter was evicted/,
+    {
+      'eviction-takes-a-voter': {
+        what: 'A full group evicts its longest-silent member, even a voter',
+        file: 'packages/raft/src/members/change-planner.ts',
+        find: 'const [evicted] = configuration.learners',
+        replace: 'const [evicted] = membersOf(configuration)',
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('init needs enough nodes, a working lookup, and an answer from every address'),
+    /bootstrapped that must not be/,
+    {
+      'refusal-counts-as-blank': {
+        what: 'Nodes bootstrap without an address that refuses them',
+        file: BOOTSTRAP,
+        find: '      const key = this.#deps.nodeAt(address);\n',
+        replace:
+          '      const key = this.#deps.nodeAt(address);\n      if (key === null && this.#refused.has(address)) continue;\n',
+      },
+    },
+  ),
+  ...foundBy(scenario('init ends when the discovered nodes change'), /bootstrapped that must not be/, {
+    'init-survives-a-change': {
+      what: 'A permission moves to other nodes',
+      file: BOOTSTRAP,
+      find: 'if (agree) permission.nodes ??= nodes;',
+      replace: 'permission.nodes = agree ? nodes : null;',
+    },
+  }),
+  ...foundBy(
+    scenario('discovered nodes wait for init, and create one cluster if each of them receives it'),
+    /second cluster|init timed out/,
+    {
+      'every-permitted-node-bootstraps': {
+        what: 'Each node that receives init writes a genesis entry',
+        file: BOOTSTRAP,
+        find: 'if (founder !== self) return',
+        replace: 'if (founder !== self && !voters.includes(self)) return',
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('a node that discovers two clusters joins neither, unless one is pinned'),
+    /chose one of two clusters/,
+    {
+      'first-cluster-wins': {
+        what: 'A node joins the first of two discovered clusters',
+        marks: { 'discovered-clusters': '1' },
+      },
+    },
+  ),
+  ...foundBy(
+    scenario(
       'a sole voter is suspended while a configured peer is foreign, but not by a stranger that dials in',
     ),
-    symptom: /a stranger suspended the cluster/,
-    file: 'packages/raft/src/founding/foreign-peers.ts',
-    find: '    if (!this.#addresses.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
-    replace: "    this.#refusals.set(this.#addresses[0] ?? '', refusal);",
-  },
+    /a stranger suspended the cluster/,
+    {
+      'inbound-refusal-suspends': {
+        what: 'Any node of another cluster that dials in suspends a sole voter',
+        file: 'packages/raft/src/founding/foreign-peers.ts',
+        find: '    if (!this.#addresses.includes(refusal.address)) return;\n    this.#refusals.set(refusal.address, refusal);',
+        replace: "    this.#refusals.set(this.#addresses[0] ?? '', refusal);",
+      },
+    },
+  ),
 ];

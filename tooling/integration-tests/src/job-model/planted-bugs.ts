@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 
 const QUEUE = 'packages/keyspace/src/types/jobs/stored-queue.ts';
 

@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
@@ -23,13 +22,16 @@ export const BUGS: readonly Bug[] = [
       symptom: /a stranger was let in/,
     },
   }),
-  {
-    id: 'invitee-gives-up',
-    what: 'A peer with bootstrap stops as soon as it meets the restored cluster',
-    run: scenario('a peer with bootstrap waits for its invitation, even if another member reaches it first'),
-    symptom: /has not formed/,
-    marks: { 'may-be-invited': '0' },
-  },
+  ...foundBy(
+    scenario('a peer with bootstrap waits for its invitation, even if another member reaches it first'),
+    /has not formed/,
+    {
+      'invitee-gives-up': {
+        what: 'A peer with bootstrap stops as soon as it meets the restored cluster',
+        marks: { 'may-be-invited': '0' },
+      },
+    },
+  ),
   ...foundBy(
     scenario('a restored node with discovery does not lead beside the old cluster'),
     /two clusters lead at once/,

@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 
 /** The models report a difference with a failed assertion. No other error counts. */
 const ASSERTION = /^AssertionError/;

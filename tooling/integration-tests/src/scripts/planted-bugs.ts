@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const RUN = 'packages/keyspace/src/machine/scripts/script-run.ts';
@@ -95,13 +94,16 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'ticks-skipped',
-    what: 'The fork skips the ticks that are in the log, but not applied',
-    run: scenario('a script runs behind a tick that is not applied yet'),
-    symptom: /the fork differs|two commands counted/,
-    marks: { 'unapplied-ticks': '[]' },
-  },
+  ...foundBy(
+    scenario('a script runs behind a tick that is not applied yet'),
+    /the fork differs|two commands counted/,
+    {
+      'ticks-skipped': {
+        what: 'The fork skips the ticks that are in the log, but not applied',
+        marks: { 'unapplied-ticks': '[]' },
+      },
+    },
+  ),
   ...foundBy(
     scenario('the script cache is bounded, and a loaded script outlives evictions and its leader'),
     /the cache holds/,
@@ -119,29 +121,34 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'no-round-limit',
-    what: 'A round runs all waiting scripts, however long they take together',
-    run: scenario('a burst of slow scripts is spread over several rounds'),
-    symptom: /a round ran/,
-    marks: { 'round-has-time': 'true' },
-  },
-  {
-    id: 'leader-killer-resent',
-    what: 'A script is resent to every new leader',
-    run: scenario('a script that two leaders were lost to is not sent to a third'),
-    symptom: /brought down 3 leaders/,
-    marks: { 'lost-leaders-limit': 'Infinity' },
-  },
-  {
-    id: 'logged-script-given-up',
-    what: 'A script that two leaders were lost to fails at once, although it may be in the log',
-    run: scenario('a script that was logged gets its reply, although two leaders were lost'),
-    symptom: /the outcome is unknown/,
-    file: 'packages/raft/src/calls/commands.ts',
-    find: 'if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome',
-    replace: 'this.#giveUp(request, unknownOutcome',
-  },
+  ...foundBy(scenario('a burst of slow scripts is spread over several rounds'), /a round ran/, {
+    'no-round-limit': {
+      what: 'A round runs all waiting scripts, however long they take together',
+      marks: { 'round-has-time': 'true' },
+    },
+  }),
+  ...foundBy(
+    scenario('a script that two leaders were lost to is not sent to a third'),
+    /brought down 3 leaders/,
+    {
+      'leader-killer-resent': {
+        what: 'A script is resent to every new leader',
+        marks: { 'lost-leaders-limit': 'Infinity' },
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('a script that was logged gets its reply, although two leaders were lost'),
+    /the outcome is unknown/,
+    {
+      'logged-script-given-up': {
+        what: 'A script that two leaders were lost to fails at once, although it may be in the log',
+        file: 'packages/raft/src/calls/commands.ts',
+        find: 'if (!this.#replaceWithFill(request)) this.fail(request, unknownOutcome',
+        replace: 'this.#giveUp(request, unknownOutcome',
+      },
+    },
+  ),
   ...foundBy(
     scenario('slow scripts, large transactions and plain writes form one history, and none starts over'),
     /the fork differs|another log entry/,
@@ -167,55 +174,59 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'interrupted-effects-kept',
-    what: "The first entries of a crashed leader's effects are joined with those of the next leader",
-    run: scenario(
-      'effects whose leader crashes after some of their entries are applied once, by the next leader',
-    ),
-    symptom: /the outcome is|was applied|the fork differs|MACHINE_FAILED/,
-    file: 'packages/raft/src/machine/run-assembly.ts',
-    find: 'if (goesOn) return null;',
-    replace: 'return null;',
-  },
-  {
-    id: 'effects-after-the-log-moved',
-    what: 'The effects of a slow script are appended although the log has grown meanwhile',
-    run: scenario('a slow script starts over if the members change meanwhile'),
-    symptom: /another log entry/,
-    marks: { 'fork-is-useless': 'false' },
-    also: [
-      { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
-    ],
-  },
-  {
-    id: 'slow-script-skips-ticks',
-    what: 'A slow script runs without the ticks that are in the log, but not applied',
-    run: scenario('a slow script runs behind a tick that is not applied yet'),
-    symptom: /the fork differs/,
-    file: 'packages/raft/src/calls/slow-commands.ts',
-    find: 'fork.applyTicks();',
-    replace: '',
-  },
-  {
-    id: 'other-session-overtakes',
-    what: "A handle's command in another session overtakes its slow script",
-    run: scenario('the commands of one handle keep their order behind a slow script, in any session'),
-    symptom: /were reordered/,
-    marks: { 'other-session-waits': 'false' },
-  },
-  {
-    id: 'slow-scripts-back-to-back',
-    what: 'The next slow script starts at once, and leaves other writes no time',
-    run: scenario('a lock with the default TTL outlasts a queue of endless scripts, and no election follows'),
-    symptom: /the leader did not rest/,
-    marks: { 'slow-command-waits': 'false' },
-  },
-  {
-    id: 'renewal-behind-scripts',
-    what: 'A renewal waits until each script ahead of it has had a round',
-    run: scenario('a renewal overtakes scripts that have yet to be found slow'),
-    symptom: /a renewal waited/,
-    marks: { 'queue-waits-for-round': 'true' },
-  },
+  ...foundBy(
+    scenario('effects whose leader crashes after some of their entries are applied once, by the next leader'),
+    /the outcome is|was applied|the fork differs|MACHINE_FAILED/,
+    {
+      'interrupted-effects-kept': {
+        what: "The first entries of a crashed leader's effects are joined with those of the next leader",
+        file: 'packages/raft/src/machine/run-assembly.ts',
+        find: 'if (goesOn) return null;',
+        replace: 'return null;',
+      },
+    },
+  ),
+  ...foundBy(scenario('a slow script starts over if the members change meanwhile'), /another log entry/, {
+    'effects-after-the-log-moved': {
+      what: 'The effects of a slow script are appended although the log has grown meanwhile',
+      marks: { 'fork-is-useless': 'false' },
+      also: [
+        { file: 'packages/raft/src/engine/engine.ts', find: ' || isPast(core, input.position)', replace: '' },
+      ],
+    },
+  }),
+  ...foundBy(scenario('a slow script runs behind a tick that is not applied yet'), /the fork differs/, {
+    'slow-script-skips-ticks': {
+      what: 'A slow script runs without the ticks that are in the log, but not applied',
+      file: 'packages/raft/src/calls/slow-commands.ts',
+      find: 'fork.applyTicks();',
+      replace: '',
+    },
+  }),
+  ...foundBy(
+    scenario('the commands of one handle keep their order behind a slow script, in any session'),
+    /were reordered/,
+    {
+      'other-session-overtakes': {
+        what: "A handle's command in another session overtakes its slow script",
+        marks: { 'other-session-waits': 'false' },
+      },
+    },
+  ),
+  ...foundBy(
+    scenario('a lock with the default TTL outlasts a queue of endless scripts, and no election follows'),
+    /the leader did not rest/,
+    {
+      'slow-scripts-back-to-back': {
+        what: 'The next slow script starts at once, and leaves other writes no time',
+        marks: { 'slow-command-waits': 'false' },
+      },
+    },
+  ),
+  ...foundBy(scenario('a renewal overtakes scripts that have yet to be found slow'), /a renewal waited/, {
+    'renewal-behind-scripts': {
+      what: 'A renewal waits until each script ahead of it has had a round',
+      marks: { 'queue-waits-for-round': 'true' },
+    },
+  }),
 ];

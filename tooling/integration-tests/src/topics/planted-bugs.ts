@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { ScenarioName } from './scenarios.ts';
 
 const scenario = (name: ScenarioName) => async (seed: number) =>
@@ -45,13 +44,16 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'interest-not-repeated',
-    what: 'A new bond is not sent the existing subscriptions',
-    run: scenario('messages arrive at most once and in order while links and nodes fail'),
-    symptom: /missed a message/,
-    marks: { 'existing-topics': '[]' },
-  },
+  ...foundBy(
+    scenario('messages arrive at most once and in order while links and nodes fail'),
+    /missed a message/,
+    {
+      'interest-not-repeated': {
+        what: 'A new bond is not sent the existing subscriptions',
+        marks: { 'existing-topics': '[]' },
+      },
+    },
+  ),
   ...foundBy(
     scenario('a flood delays no write, and is dropped with a lagged event'),
     /delayed a write|caused an election/,
@@ -106,13 +108,12 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'success-at-the-timeout',
-    what: 'A subscription succeeds at its timeout',
-    run: scenario('a subscription that a member does not acknowledge fails'),
-    symptom: /ended with success/,
-    marks: { 'unacknowledged-peers': '0' },
-  },
+  ...foundBy(scenario('a subscription that a member does not acknowledge fails'), /ended with success/, {
+    'success-at-the-timeout': {
+      what: 'A subscription succeeds at its timeout',
+      marks: { 'unacknowledged-peers': '0' },
+    },
+  }),
   ...foundBy(scenario('keyspace notifications are delivered once, and never on replay'), /replayed entries/, {
     'notified-while-catching-up': {
       what: 'A restarted node accepts subscribers before it has caught up',
@@ -169,20 +170,22 @@ export const BUGS: readonly Bug[] = [
       },
     },
   ),
-  {
-    id: 'logged-under-version-4',
-    what: 'A script logs a step that members of version 4 cannot decode',
-    run: scenario('no message of a script is lost or repeated when version 5 becomes active'),
-    symptom: /logged under version 4/,
-    marks: { 'logged-messages-version': '4' },
-  },
-  {
-    id: 'logged-message-forwarded',
-    what: 'Every node sends the logged messages to the others',
-    run: scenario('the messages of scripts reach every subscriber in log order'),
-    symptom: /differ from the log/,
-    marks: { 'delivers-logged-message': 'this.publish(kind, channel, payload)' },
-  },
+  ...foundBy(
+    scenario('no message of a script is lost or repeated when version 5 becomes active'),
+    /logged under version 4/,
+    {
+      'logged-under-version-4': {
+        what: 'A script logs a step that members of version 4 cannot decode',
+        marks: { 'logged-messages-version': '4' },
+      },
+    },
+  ),
+  ...foundBy(scenario('the messages of scripts reach every subscriber in log order'), /differ from the log/, {
+    'logged-message-forwarded': {
+      what: 'Every node sends the logged messages to the others',
+      marks: { 'delivers-logged-message': 'this.publish(kind, channel, payload)' },
+    },
+  }),
   ...foundBy(scenario('direct and logged messages of one sender stay in order'), /overtook the other/, {
     'no-fence': {
       what: 'A direct message overtakes the script before it',

@@ -1,5 +1,4 @@
-import type { Bug } from '@smalti/simulation/plant';
-import { foundBy } from '../found-by.ts';
+import { type Bug, foundBy } from '@smalti/simulation/bug';
 import type { BackendName } from './app-cluster.ts';
 import type { WorkloadName } from './rounds.ts';
 

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
+import type { Change, Planted } from '../bugs/bug.ts';
+import { mutated } from '../bugs/plant.ts';
 import { readSource } from '../files.ts';
-import type { Change, Planted } from '../mutants/mutant.ts';
-import { mutated } from '../mutants/plant.ts';
 import { branchAt, branchesOf, type Span } from '../reach/branches.ts';
 import type { Marks } from '../reach/marks.ts';
 import { Cache, hashOf, scratch } from './cache.ts';

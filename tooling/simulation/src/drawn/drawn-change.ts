@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { globSync } from 'node:fs';
+import type { Change } from '../bugs/bug.ts';
 import { ROOT, readSource } from '../files.ts';
-import type { Change } from '../mutants/mutant.ts';
 import { type Edit, editsOf, type Kind } from './edits.ts';
 
 /** The folders to mutate, sampled evenly. */

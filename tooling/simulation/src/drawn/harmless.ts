@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Change } from '../mutants/mutant.ts';
+import type { Change } from '../bugs/bug.ts';
 
 /** A mutation that is known to break nothing, and the reason why it is harmless. */
 export interface Harmless extends Change {

@@ -4,7 +4,7 @@
  */
 import { json } from 'node:stream/consumers';
 import '../limits/load.ts';
-import { plant } from '../mutants/plant.ts';
+import { plant } from '../bugs/plant.ts';
 import { takeMarks } from '../reach/marks.ts';
 import { loadMarked, measuredSources } from '../reach/sources.ts';
 import type { SeedAnswer, SeedJob } from './seed-runner.ts';

@@ -70,11 +70,12 @@ function invalidate(file: string): void {
   vitest.invalidateFile(join(ROOT, file.replace('/src/', '/dist/').replace(/\.ts$/, '.js')));
 }
 
-async function run({ tests: files, sources }: TestRequest): Promise<void> {
+async function run({ tests: files, sources, names = '' }: TestRequest): Promise<void> {
   const before = replaced;
   replaced = sources;
   for (const file of new Set([...Object.keys(before), ...Object.keys(sources)]))
     if (before[file] !== sources[file]) invalidate(file);
+  vitest.setGlobalTestNamePattern(names);
   const began = performance.now();
   const worked = process.cpuUsage();
   let timer: NodeJS.Timeout | undefined;
@@ -89,7 +90,7 @@ async function run({ tests: files, sources }: TestRequest): Promise<void> {
   const watch = ({ test, limitMs }: TestFile): void => {
     current = test;
     clearTimeout(timer);
-    timer = setTimeout(() => end({ test, how: 'it does not end', hangs: true }), limitMs);
+    timer = setTimeout(() => end({ test, how: 'it does not end', hangs: true, isInTest: false }), limitMs);
   };
   onBegin = (test) => files.filter((file) => file.test === test).forEach(watch);
   files.slice(0, 1).forEach(watch);
@@ -99,17 +100,19 @@ async function run({ tests: files, sources }: TestRequest): Promise<void> {
   const { testModules, unhandledErrors } = await vitest.runTestSpecifications(specifications);
   // Stop at the first failed file, because the files after it may still hold the results of an earlier run.
   for (const { test } of files) {
-    const how = failureOf(testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test));
-    if (how !== null) return end({ test, how, hangs: how.includes('timed out') });
+    const module = testModules.find(({ moduleId }) => relative(ROOT, moduleId) === test);
+    const inTest = failedTestOf(module);
+    const how = inTest ?? (module === undefined ? 'no such test' : messageOf(module.errors()[0]));
+    if (how !== null) return end({ test, how, hangs: how.includes('timed out'), isInTest: inTest !== null });
   }
   const how = messageOf(unhandledErrors[0]);
-  end(how === null ? null : { test: current, how, hangs: false });
+  end(how === null ? null : { test: current, how, hangs: false, isInTest: false });
 }
 
-function failureOf(module: TestModule | undefined): string | null {
+function failedTestOf(module: TestModule | undefined): string | null {
   for (const test of module?.children.allTests('failed') ?? [])
     return `${test.fullName}: ${messageOf(test.result().errors?.[0])}`;
-  return module === undefined ? 'no such test' : messageOf(module.errors()[0]);
+  return null;
 }
 
 function messageOf(error: unknown): string | null {

@@ -14,6 +14,8 @@ export interface TestRequest {
   readonly tests: readonly TestFile[];
   /** Replacement sources by file path. */
   readonly sources: Readonly<Record<string, string>>;
+  /** Only the tests whose names match this regular expression run. Default: all. */
+  readonly names?: string;
 }
 
 export interface TestAnswer {
@@ -31,22 +33,27 @@ export interface TestFailure {
   readonly how: string;
   /** True if the file timed out. */
   readonly hangs: boolean;
+  /** True if a test failed; false if the file did not load or end, or an error was thrown outside its tests. */
+  readonly isInTest: boolean;
 }
 
 /** Runs a package's tests in a child process, which is killed if a test hangs. */
 export class TestRunner {
   readonly #folder: string;
   readonly #entered: string | null;
+  readonly #env: NodeJS.ProcessEnv;
   #child: ChildProcess | null = null;
   #tests: readonly string[] = [];
 
   /**
    * @param folder the package's folder.
    * @param entered the output file for each test file's coverage, or null to record none.
+   * @param env additional environment variables.
    */
-  constructor(folder: string, entered: string | null = null) {
+  constructor(folder: string, entered: string | null = null, env: NodeJS.ProcessEnv = {}) {
     this.#folder = folder;
     this.#entered = entered;
+    this.#env = { ...process.env, ...env };
   }
 
   /** Lists the package's test files. */
@@ -74,7 +81,12 @@ export class TestRunner {
     const child = fork(
       join(import.meta.dirname, 'test-process.ts'),
       [this.#folder, ...(this.#entered === null ? [] : [this.#entered])],
-      { detached: true, execArgv: ['--no-warnings'], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] },
+      {
+        detached: true,
+        env: this.#env,
+        execArgv: ['--no-warnings'],
+        stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
+      },
     );
     const { pid } = child;
     const end = (): void => {

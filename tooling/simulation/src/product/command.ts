@@ -1,6 +1,4 @@
-import { commandOf, SEED_FLAGS, SWITCH, seedsOf, TEXT, valuesOf, whole } from '../command/flags.ts';
-import { plant } from '../mutants/plant.ts';
-import { BUGS } from './planted-bugs.ts';
+import { commandOf, SEED_FLAGS, SWITCH, seedsOf, valuesOf, whole } from '../command/flags.ts';
 import { PROMISES } from './promises.ts';
 import type { World } from './world.ts';
 
@@ -14,13 +12,11 @@ const USAGE = `sim --product: simulates the whole product, with real nodes, serv
   --first N      the first seed (default 1)
   --hours H      run seeds for H hours of real time
   --seed N       run one seed, and print its whole timeline
-  --plant BUG    plant a bug of product/planted-bugs.ts first
 
 Every fourth seed runs in liveness mode. Exits with 0 if every promise held, with 1 if not, and with 2 if a flag is invalid.`;
 
-/** The command `sim --product`. With `--plant`, no module of the product may be loaded yet. */
-export const simulateProduct = commandOf(USAGE, flagsOf, async ({ selected, bug, isSingle }, print) => {
-  if (bug !== undefined) plant(bug);
+/** The command `sim --product`. */
+export const simulateProduct = commandOf(USAGE, flagsOf, async ({ selected, isSingle }, print) => {
   const { drawPlan } = await import('./plan.ts');
   const { runPlan } = await import('./run.ts');
   const counts = new Map<string, number>();
@@ -60,15 +56,11 @@ function reportOf({ plan, timeline, violation, sim }: World, maxLines: number): 
 
 /** @throws Error that names the invalid flag. */
 function flagsOf(args: readonly string[]) {
-  const values = valuesOf(args, { ...SEED_FLAGS, product: SWITCH, plant: TEXT });
+  const values = valuesOf(args, { ...SEED_FLAGS, product: SWITCH });
   const seeds = seedsOf(values, DEFAULT_SEEDS);
-  const bug = BUGS.find(({ id }) => id === values.plant);
-  if (values.plant !== undefined && bug === undefined)
-    throw new RangeError(`--plant: no bug is called "${values.plant}"`);
   const { seed } = values;
   return {
     selected: seed === undefined ? seeds : [whole('--seed', seed)],
-    bug,
     isSingle: seed !== undefined,
   };
 }

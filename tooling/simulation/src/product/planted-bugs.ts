@@ -1,4 +1,4 @@
-import type { Bug } from '../mutants/mutant.ts';
+import type { Bug } from '../bugs/bug.ts';
 import type { Plan } from './plan.ts';
 import type { PromiseName } from './promises.ts';
 

@@ -1,12 +1,11 @@
 import { SimRandom } from '@smalti/simulator';
 import { Cluster } from './cluster.ts';
 import { TIMING } from './members.ts';
-import { type EngineMaker, realEngine, type TestNode } from './test-node.ts';
+import type { TestNode } from './test-node.ts';
 
 export interface ChaosOptions {
   readonly size: number;
   readonly seed: number;
-  readonly engine?: EngineMaker;
   /** The number of events before all faults heal. */
   readonly events?: number;
   /** Adds heavy loss, duplication, delay and reordering, with small windows and slow sync sessions. Default: on for some seeds. */
@@ -38,7 +37,6 @@ export class Chaos {
     this.cluster = new Cluster({
       size: options.size,
       seed: options.seed,
-      engine: options.engine ?? realEngine,
       // Use small limits, so that logs are read from disk, replication streams pause, and sync sessions open.
       tune: {
         maxAppendBytes: 200,

@@ -19,7 +19,7 @@ import {
   TIMING,
 } from './members.ts';
 import { TestDisk, type Write } from './test-disk.ts';
-import { type EngineMaker, realEngine, TestNode } from './test-node.ts';
+import { TestNode } from './test-node.ts';
 import { Timeline } from './timeline.ts';
 
 export interface ClusterOptions {
@@ -29,7 +29,6 @@ export interface ClusterOptions {
   readonly seed?: number;
   /** The terms of the commands after entry 1, by node. A node's hard state is derived from them. */
   readonly logs?: Readonly<Record<string, readonly number[]>>;
-  readonly engine?: EngineMaker;
   readonly tune?: Partial<EngineOptions>;
 }
 
@@ -69,7 +68,7 @@ export class Cluster {
       const seed = (options.seed ?? 1) * 1000 + i;
       const tuned = (self: MemberKey, boot: number): EngineOptions =>
         optionsOf(self, seed + boot * 101, options.tune);
-      this.nodes.set(name, new TestNode(name, disk, tuned, options.engine ?? realEngine));
+      this.nodes.set(name, new TestNode(name, disk, tuned));
     }
     this.checker = new Checker(this.nodes);
     for (const [i, a] of names.entries()) for (const b of names.slice(i + 1)) this.bond(a, b);

@@ -1,16 +1,14 @@
 import type { Index } from '@smalti/core';
 import { Cluster } from './cluster.ts';
 import { hardState } from './members.ts';
-import { type EngineMaker, realEngine } from './test-node.ts';
 
 /**
  * Reproduces Raft figure 8. The leader of term 4 replicates an entry of term 2 to a majority, but no entry of its own term. It then
  * crashes, and a node with an entry of term 3 at that index becomes leader.
  */
-export function figure8(engine: EngineMaker = realEngine): { afterCopying: Index; cluster: Cluster } {
+export function figure8(): { afterCopying: Index; cluster: Cluster } {
   const cluster = new Cluster({
     size: 5,
-    engine,
     logs: { a: [2], b: [2], e: [3] },
     // One entry per message.
     tune: { maxAppendBytes: 1 },

@@ -1,5 +1,4 @@
 import { Cluster } from './cluster.ts';
-import type { EngineMaker } from './test-node.ts';
 
 const LEASE_MS = 90;
 
@@ -17,8 +16,8 @@ function readMeanwhile(cluster: Cluster): void {
   }
 }
 
-function led(engine: EngineMaker, seed: number): Cluster {
-  const cluster = new Cluster({ engine, seed, tune: { leaseMs: LEASE_MS } });
+function led(seed: number): Cluster {
+  const cluster = new Cluster({ seed, tune: { leaseMs: LEASE_MS } });
   cluster.elect('a');
   cluster.propose('a', 'x');
   cluster.run(100);
@@ -26,8 +25,8 @@ function led(engine: EngineMaker, seed: number): Cluster {
 }
 
 /** The voter that a's lease depends on restarts and is cut off from a. Then c, which has never received a message from a, campaigns. */
-export function restartedVoter(engine: EngineMaker, seed: number): void {
-  const cluster = led(engine, seed);
+export function restartedVoter(seed: number): void {
+  const cluster = led(seed);
   cluster.isolate('c');
   cluster.run(400);
   cluster.partition(['a'], ['b', 'c']);
@@ -36,8 +35,8 @@ export function restartedVoter(engine: EngineMaker, seed: number): void {
 }
 
 /** Replies to node a take most of an election timeout, and then all messages from a are lost. */
-export function slowAnswers(engine: EngineMaker, seed: number): void {
-  const cluster = led(engine, seed);
+export function slowAnswers(seed: number): void {
+  const cluster = led(seed);
   cluster.fate = (_, to) => [to === 'a' ? 75 : 1];
   cluster.run(300);
   cluster.cut('a', 'b');

@@ -6,10 +6,6 @@ import type { Fetcher } from './fetcher.ts';
 import { key } from './members.ts';
 import type { TestDisk } from './test-disk.ts';
 
-export type EngineMaker = (options: EngineOptions, recovered: Recovered, now: number) => Engine;
-
-export const realEngine: EngineMaker = (options, recovered, now) => new Engine(options, recovered, now);
-
 /** An engine's inputs and outputs, sufficient to replay it. */
 export interface Recording {
   readonly options: EngineOptions;
@@ -47,19 +43,12 @@ export class TestNode {
   readonly waiting: (() => void)[] = [];
   refused = 0;
   reads = 0;
-  readonly #make: EngineMaker;
   readonly #options: (key: MemberKey, boot: number) => EngineOptions;
 
-  constructor(
-    name: string,
-    disk: TestDisk,
-    options: (key: MemberKey, boot: number) => EngineOptions,
-    make: EngineMaker,
-  ) {
+  constructor(name: string, disk: TestDisk, options: (key: MemberKey, boot: number) => EngineOptions) {
     this.name = name;
     this.disk = disk;
     this.key = key(name);
-    this.#make = make;
     this.#options = options;
     this.recording = this.#begin();
     this.engine = this.#start();
@@ -89,6 +78,6 @@ export class TestNode {
 
   #start(): Engine {
     const { options, recovered, begun } = this.recording;
-    return this.#make(options, recovered, begun);
+    return new Engine(options, recovered, begun);
   }
 }

@@ -13,7 +13,7 @@ import {
   optionsOf,
 } from '../../engine/support/members.ts';
 import { TestDisk } from '../../engine/support/test-disk.ts';
-import { realEngine, TestNode } from '../../engine/support/test-node.ts';
+import { TestNode } from '../../engine/support/test-node.ts';
 import {
   effect as describeEffect,
   message as describeMessage,
@@ -64,7 +64,7 @@ export class World {
       const disk = new TestDisk(hardState(term, null, 1), log);
       const tuned = (self: MemberKey, boot: number): EngineOptions =>
         optionsOf(self, i + boot * 101, options.tune);
-      const node = new TestNode(name, disk, tuned, realEngine);
+      const node = new TestNode(name, disk, tuned);
       this.nodes.set(name, node);
       if (options.quick) this.#quick.add(node);
     }

@@ -3,11 +3,8 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { loadFromSource, ROOT, readSource } from '../files.ts';
 import { adjustable } from '../limits/adjustable.ts';
+import type { Marked, Planted } from './bug.ts';
 import { findMarks, replaceAtMark } from './marks.ts';
-import type { Marked, Planted } from './mutant.ts';
-
-export { findMarks } from './marks.ts';
-export type { Bug, Mutant } from './mutant.ts';
 
 /**
  * Returns the mutated sources by file.
@@ -20,23 +17,23 @@ export function mutated(bug: Planted | Marked): ReadonlyMap<string, string> {
   const read = (file: string) => sources.get(file) ?? readSource(file);
   for (const [name, replacement] of Object.entries('marks' in bug ? bug.marks : {})) {
     const file = findMarks().get(name);
-    if (file === undefined) throw new Error(`mutant ${id}: the mark ${name} is not in the product's source`);
+    if (file === undefined) throw new Error(`bug ${id}: the mark ${name} is not in the product's source`);
     sources.set(file, replaceAtMark(read(file), name, replacement));
   }
   for (const { file, find, replace } of 'marks' in bug ? also : [bug, ...also]) {
     const pieces = read(file).split(find);
     if (pieces.length !== 2)
       throw new Error(
-        `mutant ${id}: ${file} has what it replaces ${pieces.length - 1} times, and must have it once`,
+        `bug ${id}: ${file} has what it replaces ${pieces.length - 1} times, and must have it once`,
       );
     sources.set(file, pieces.join(replace));
   }
   return sources;
 }
 
-/** Loads the mutant's packages from source from now on, with the bug planted. None of their modules may be imported yet. */
-export function plant(mutant: Planted | Marked): void {
-  const sources = mutated(mutant);
+/** Loads the bug's packages from source from now on, with the bug planted. None of their modules may be imported yet. */
+export function plant(bug: Planted | Marked): void {
+  const sources = mutated(bug);
   const byUrl = new Map([...sources].map(([file, source]) => [pathToFileURL(join(ROOT, file)).href, source]));
   loadFromSource([...byUrl.keys()]);
   registerHooks({

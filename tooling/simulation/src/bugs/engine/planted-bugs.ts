@@ -1,0 +1,263 @@
+import { type Bug, foundBy, type SeededRun } from '../bug.ts';
+
+const ENGINE = 'packages/raft/src/engine';
+const PERSISTENCE = `${ENGINE}/persistence.ts`;
+const FOLLOWER = `${ENGINE}/follower.ts`;
+const ELECTION = `${ENGINE}/election.ts`;
+const FRESHNESS = `${ENGINE}/freshness.ts`;
+const SESSION_REQUESTS = `${ENGINE}/session-requests.ts`;
+const SESSION_STATE = `${ENGINE}/session-state.ts`;
+
+/** The Raft package cannot depend on this one, and does not export its test support. */
+const loadSupport = (file: string) =>
+  import(new URL(`../../../../../packages/raft/test/engine/support/${file}`, import.meta.url).href);
+
+/** Runs a seed's random history with three nodes, and then with five. */
+function historiesWith(options: object): SeededRun {
+  return async (seed) => {
+    const { Chaos } = await loadSupport('chaos.ts');
+    for (const size of [3, 5]) new Chaos({ size, seed, ...options });
+  };
+}
+
+function scenario(file: string, name: string): SeededRun {
+  return async (seed) => void (await loadSupport(file))[name](seed);
+}
+
+const histories = historiesWith({});
+/** These histories have heavy network faults, for bugs that need many faults during a sync session. */
+const roughHistories = historiesWith({ rough: true, events: 200 });
+const checkpointHistories = historiesWith({ checkpoints: true });
+
+/** Bugs in the Raft engine that the checker of its own tests must find, without any node around the engine. */
+export const BUGS: readonly Bug[] = [
+  ...foundBy(histories, /on its disk/, {
+    'vote-not-written': {
+      what: 'H5: No write contains the vote',
+      file: PERSISTENCE,
+      find: 'vote: core.vote, commit: core.commit,',
+      replace: 'vote: null, commit: core.commit,',
+      symptom: /on its disk it votes null/,
+    },
+    'outbox-does-not-wait': {
+      what: 'H5: A message is sent before its term and vote are on disk',
+      file: PERSISTENCE,
+      find: 'letter.needs > disk.durableSeq',
+      replace: 'false',
+    },
+    'unwritten-entries-acknowledged': {
+      what: 'H23: Entries are acknowledged before they are on disk',
+      file: FOLLOWER,
+      find: 'core.disk.durable) as Index;\n  const answered',
+      replace: 'core.log.last.index) as Index;\n  const answered',
+      symptom: /on its disk are/,
+    },
+    'completion-vouches-for-truncated': {
+      what: 'H38, H45: A completion vouches for entries that were truncated in the meantime',
+      seed: 79,
+      file: PERSISTENCE,
+      find: 'Math.min(write.last, write.vouches)',
+      replace: 'write.last',
+      symptom: /takes \d+ for durable|on its disk|holds another entry/,
+    },
+    'commit-by-a-minority': {
+      what: 'H4: One voter is enough for a commit',
+      file: `${ENGINE}/quorum.ts`,
+      find: 'quorumValue(configuration, matchOf)',
+      replace: 'Math.max(...configuration.voters.map((voter) => matchOf(keyOf(voter))))',
+      symptom: /no majority has on disk/,
+    },
+  }),
+  ...foundBy(histories, /misses what was committed/, {
+    'read-without-a-round': {
+      what: 'H9: A strong read is answered without a round of heartbeats',
+      seed: 42,
+      file: `${ENGINE}/reads.ts`,
+      find: 'core.reads.waiting.push({ from: core.options.self, id });',
+      replace: "core.effects.push({ type: 'read-ready', id, index: core.commit, stamp: 0 });",
+    },
+  }),
+  ...foundBy(histories, /holds another entry|was committed of term|received|committed/, {
+    'vote-for-a-shorter-log': {
+      what: 'A node votes for a candidate whose log lacks one of its entries',
+      seed: 39,
+      file: ELECTION,
+      find: 'last.index >= ours.index',
+      replace: 'last.index + 1 >= ours.index',
+      symptom: /leads term \d+ without|committed/,
+    },
+    'probe-truncates': {
+      what: 'H1: An append that matches the log truncates the entries after it',
+      seed: 12,
+      file: FOLLOWER,
+      find: '  else refuse(core, from, message.prev.index, join);\n',
+      replace: `  else refuse(core, from, message.prev.index, join);
+  const end = message.prev.index + message.entries.length;
+  const cuts = core.disk.staged.entries.length === 0 && end < core.log.last.index && end > core.commit;
+  if (cuts && end >= core.log.base.index) stageTruncation(core, (end + 1) as Index);
+`,
+      symptom: /no majority has on disk|leads term \d+ without/,
+    },
+    'match-outlives-its-leader': {
+      what: 'H1: A match with one leader is assumed for the next',
+      seed: 23,
+      file: ELECTION,
+      find: 'Math.max(core.commit, core.log.base.index, fetched)',
+      replace: 'Math.max(core.verified, core.commit, core.log.base.index, fetched)',
+    },
+  }),
+  ...foundBy(histories, /holds another entry|was committed of term|what precedes|for committed/, {
+    'session-accepts-any-term': {
+      what: 'H44: A session accepts entries of any term',
+      seed: 19,
+      file: SESSION_REQUESTS,
+      find: 'session.table.termAt(entry.index)',
+      replace: 'entry.term',
+    },
+    'session-trusts-its-log': {
+      what: 'H1: A session treats its whole log as committed',
+      seed: 4,
+      file: `${ENGINE}/session.ts`,
+      find: '  const session = core.session as Session;\n  const { entries } = message;\n',
+      replace:
+        '  const session = core.session as Session;\n  session.end = core.log.last;\n  const { entries } = message;\n',
+      symptom: /holds another entry|was committed of term|what precedes|cuts what|contradicts|for committed/,
+    },
+    'ended-session-writes': {
+      what: 'H17: A session may write after its end',
+      seed: 3,
+      file: SESSION_REQUESTS,
+      find: 'readonly Entry[]): string | null {\n  const session = openUnder(core, epoch);',
+      replace:
+        'readonly Entry[]): string | null {\n  const session = openUnder(core, core.session?.epoch ?? 0);',
+      symptom: /is over, and still writes/,
+    },
+    'session-done-before-disk': {
+      what: 'A session finishes before its fetched entries are on disk',
+      seed: 2,
+      file: SESSION_REQUESTS,
+      find: 'session.end.index}`;\n  if (disk.durable < at.index)',
+      replace: 'session.end.index}`;\n  if (false)',
+      symptom: /finished before|which is not on its disk|on its disk is/,
+    },
+    'any-leader-raises-the-ceiling': {
+      what: "A leader of another term raises a session's ceiling",
+      seed: 6,
+      file: SESSION_STATE,
+      find: 'session.term !== term || !session.table.isOpen',
+      replace: '!session.table.isOpen',
+      symptom: /the table of/,
+    },
+  }),
+  ...foundBy(roughHistories, /is open, and it leads/, {
+    'leader-keeps-its-session': {
+      what: 'A session stays open in a node that leads',
+      seed: 82,
+      file: ELECTION,
+      find: "  endSession(core, 'elected');\n",
+      replace: '',
+    },
+  }),
+  ...foundBy(histories, /for all as of/, {
+    'fresh-from-the-receipt': {
+      what: 'A follower counts freshness from the receipt of a round, not from an earlier reply',
+      seed: 2,
+      file: FRESHNESS,
+      find: 'answered.find(({ round }) => round === message.heard)',
+      replace: '{ at: core.now }',
+    },
+    'fresh-before-own-commit': {
+      what: 'A leader counts freshness before it has committed an entry of its term',
+      file: FRESHNESS,
+      find: '  if (core.commit < core.termStart) return;\n',
+      replace: '',
+    },
+  }),
+  ...foundBy(roughHistories, /for all as of/, {
+    'fresh-from-a-later-reply': {
+      what: 'A follower counts freshness from its last reply to a round, not from its first',
+      seed: 35,
+      file: FRESHNESS,
+      find: 'keep(answered, { round: message.round, at: core.now });\n',
+      replace: `keep(answered, { round: message.round, at: core.now });
+  freshness.answered = answered.map((each) => (each.round === message.round ? { ...each, at: core.now } : each));
+`,
+    },
+    'campaign-forgets-replies': {
+      what: 'A follower forgets its replies when it loses contact with its leader',
+      seed: 82,
+      file: ELECTION,
+      find: 'export function campaign(core: Core): void {\n',
+      replace: 'export function campaign(core: Core): void {\n  core.freshness.answered = [];\n',
+    },
+  }),
+  ...foundBy(checkpointHistories, /for durable|on its disk/, {
+    'reset-forgets-what-follows': {
+      what: 'H36: A reset drops the entries after its checkpoint',
+      seed: 2,
+      file: PERSISTENCE,
+      find: '  if (!core.log.resetTo(base, inForce)) {\n',
+      replace: `  if (core.log.last.index > base.index && core.log.termAt(base.index) === base.term)
+    core.log.truncateFrom((base.index + 1) as Index);
+  if (!core.log.resetTo(base, inForce)) {
+`,
+      symptom: /has a log to/,
+    },
+    'write-vouches-across-a-reset': {
+      what: 'H38: A write vouches for entries that a reset truncated',
+      seed: 15,
+      file: PERSISTENCE,
+      find: '!core.log.resetTo(base, inForce)',
+      replace: '!core.log.resetTo(base, inForce) && false',
+      symptom: /holds another entry|for durable/,
+    },
+    'install-durable-at-once': {
+      what: 'H39: An install is committed before it is on disk',
+      file: PERSISTENCE,
+      find: '  const { index } = base;\n',
+      replace: '  const { index } = base;\n  if (disk.durable < index) disk.durable = index;\n',
+    },
+    'reset-loses-the-vote': {
+      what: 'H39: A reset writes no vote',
+      file: PERSISTENCE,
+      find: 'vote: core.vote, commit, doubt',
+      replace: 'vote: null, commit, doubt',
+      symptom: /votes for null|on its disk it votes null/,
+    },
+  }),
+  // Random histories rarely reach the remaining bugs.
+  ...foundBy(scenario('figure-8.ts', 'figure8'), /leads term \d+ without 2\.2/, {
+    'older-term-is-counted': {
+      what: 'H8: An entry of an older term is committed by counting',
+      maxSeeds: 1,
+      file: `${ENGINE}/commit.ts`,
+      find: 'reached < core.termStart || ',
+      replace: '',
+    },
+  }),
+  ...foundBy(scenario('lease-stories.ts', 'slowAnswers'), /misses what was committed/, {
+    'lease-outlasts-the-voters': {
+      what: 'H9: A lease lasts for longer than voters wait',
+      file: `${ENGINE}/lease.ts`,
+      find: 'core.lease = { since,',
+      replace: 'core.lease = { since: since + 150,',
+    },
+  }),
+  ...foundBy(scenario('lease-stories.ts', 'restartedVoter'), /misses what was committed/, {
+    'restart-forgets-the-lease': {
+      what: 'H9: A voter forgets a lease when it restarts',
+      seed: 2,
+      file: `${ENGINE}/core.ts`,
+      find: 'options.leaseMs > 0 ? now : Number.NEGATIVE_INFINITY',
+      replace: 'Number.NEGATIVE_INFINITY',
+    },
+  }),
+  ...foundBy('packages/raft/test/engine/doubt.test.ts', /recovers them from the most complete learner/, {
+    'no-learner-stands-in': {
+      what: 'H42: No learner leads in place of a sole voter that has lost entries',
+      file: `${ENGINE}/doubt.ts`,
+      find: 'rejectedPreVoteAt > leaderContactAt',
+      replace: 'false',
+    },
+  }),
+].map((bug) => ({ maxSeeds: 150, ...bug }));

@@ -1,0 +1,131 @@
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { packageOf } from '../drawn/by-tests.ts';
+import { type TestFailure, TestRunner } from '../drawn/test-runner.ts';
+import type { Bug } from './bug.ts';
+import type { ListedBug } from './catalogue.ts';
+import { mutated } from './plant.ts';
+
+const DEFAULT_MAX_SEEDS = 40;
+/** A search that takes this long is in an endless loop, even on a busy machine. */
+const SEARCH_TIMEOUT_MS = 3_000_000;
+/** A test may have moved to the thorough run, whose fresh seeds are fixed here. */
+const TEST_ENVIRONMENT = { SMALTI_THOROUGH: '1', SMALTI_SEED: '1' };
+
+/** The job of `search-process.ts`. */
+export interface SearchRequest {
+  readonly listFile: string;
+  readonly id: string;
+  /** This is false in a control run. */
+  readonly isPlanted: boolean;
+  readonly first: number;
+  readonly count: number;
+}
+
+export interface SeedProblem {
+  readonly seed: number;
+  readonly text: string;
+  readonly isSymptom: boolean;
+}
+
+export interface Verdict {
+  readonly isFound: boolean;
+  /** These lines describe what found the bug, or why nothing did. */
+  readonly lines: readonly string[];
+}
+
+/** Runs the finders of bugs. A bug is found if its finder shows the symptom with the bug, and passes a control run without it. */
+export class Search {
+  /** The problem of each control run, or null if it passed, by finder and by seed or test name. */
+  readonly #controls = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();
+
+  /** @param first replaces the recorded seed as the start of the search. */
+  async find(bug: ListedBug, first?: number): Promise<Verdict> {
+    try {
+      return await (typeof bug.run === 'string' ? this.#byTest(bug, bug.run) : this.#bySeeds(bug, first));
+    } catch (error) {
+      return notFound((error as Error).message);
+    }
+  }
+
+  async #bySeeds(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
+    const { listFile, id, maxSeeds = DEFAULT_MAX_SEEDS } = bug;
+    const problems = await runSeeds({ listFile, id, isPlanted: true, first, count: maxSeeds });
+    const found = problems.find(({ isSymptom }) => isSymptom);
+    if (found === undefined) {
+      const others = problems.map(({ seed, text }) => `seed ${seed} has another problem: ${firstLine(text)}`);
+      return notFound(`seeds ${first} to ${first + maxSeeds - 1} do not show ${bug.symptom}`, ...others);
+    }
+    const { seed } = found;
+    checkNames(found.text);
+    const problem = await this.#control(bug, seed, async () => {
+      const [unplanted] = await runSeeds({ listFile, id, isPlanted: false, first: seed, count: 1 });
+      return unplanted?.text ?? null;
+    });
+    if (problem !== null) return notFound(`seed ${seed} fails without the bug: ${firstLine(problem)}`);
+    const advice = seed === (bug.seed ?? 1) ? [] : [`record \`seed: ${seed}\` for this bug`];
+    return { isFound: true, lines: [`found by seed ${seed}: ${firstLine(found.text)}`, ...advice] };
+  }
+
+  async #byTest(bug: ListedBug, test: string): Promise<Verdict> {
+    const runner = new TestRunner(packageOf(test), null, TEST_ENVIRONMENT);
+    const names = bug.symptom.source;
+    const run = async (sources: Readonly<Record<string, string>>): Promise<TestFailure | null> =>
+      (await runner.run({ tests: [{ test, limitMs: SEARCH_TIMEOUT_MS }], sources, names })).failure;
+    try {
+      const failure = await run(Object.fromEntries(mutated(bug)));
+      if (failure === null) return notFound(`no test of ${test} that matches ${bug.symptom} fails`);
+      if (!failure.isInTest) return notFound(`${test} fails outside its tests: ${failure.how}`);
+      checkNames(failure.how);
+      const problem = await this.#control(bug, names, async () => (await run({}))?.how ?? null);
+      if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
+      return { isFound: true, lines: [`found by ${test}: ${failure.how}`] };
+    } finally {
+      runner.end();
+    }
+  }
+
+  /** Starts a control run, unless an identical one was started for another bug. */
+  #control({ run }: Bug, key: number | string, start: () => Promise<string | null>): Promise<string | null> {
+    const controls = this.#controls.get(run) ?? new Map<number | string, Promise<string | null>>();
+    const control = controls.get(key) ?? start();
+    this.#controls.set(run, controls.set(key, control));
+    return control;
+  }
+}
+
+/** Returns the problems of the requested seeds. @throws Error if their process crashes or times out. */
+async function runSeeds(request: SearchRequest): Promise<readonly SeedProblem[]> {
+  const child = fork(join(import.meta.dirname, 'search-process.ts'), [JSON.stringify(request)], {
+    execArgv: ['--no-warnings', '--min-semi-space-size=64', '--max-semi-space-size=64'],
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+    timeout: SEARCH_TIMEOUT_MS,
+    killSignal: 'SIGKILL',
+  });
+  const problems: SeedProblem[] = [];
+  child.on('message', (problem: SeedProblem) => problems.push(problem));
+  const [[code, signal], errors] = await Promise.all([
+    once(child, 'close'),
+    child.stderr && text(child.stderr),
+  ]);
+  if (code === 0) return problems;
+  const run = request.isPlanted ? 'the search' : 'the control run';
+  if (child.killed) throw new Error(`${run} timed out after ${SEARCH_TIMEOUT_MS} ms`);
+  throw new Error(`${run} crashed with ${signal ?? `exit code ${code}`}:\n${errors?.trim()}`);
+}
+
+/** @throws Error if the problem shows that the change refers to a name that the source no longer has. */
+function checkNames(problem: string): void {
+  const [unknown] = /\S+ is not defined/.exec(problem) ?? [];
+  if (unknown !== undefined) throw new Error(`the change uses an unknown name: ${unknown}`);
+}
+
+function notFound(reason: string, ...details: readonly string[]): Verdict {
+  return { isFound: false, lines: [`NOT FOUND: ${reason}`, ...details] };
+}
+
+function firstLine(text: string): string {
+  return text.split('\n', 1).join('');
+}

@@ -1,0 +1,82 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { ListedBug } from '../bugs/catalogue.ts';
+import { mutated } from '../bugs/plant.ts';
+import { Search } from '../bugs/search.ts';
+import { ROOT } from '../files.ts';
+import { type Command, commandOf, type Print, SWITCH, TEXT, whole } from './flags.ts';
+
+const CONCURRENT_BUGS = 2;
+
+const USAGE = `sim:bugs [LIST | ID | LIST/ID]...: plants each selected bug, or all, and runs its finder with and without the bug.
+
+  --list         list the bugs and their finders
+  --first N      search from seed N, instead of from the recorded seed
+  --apply        write one bug into the sources of the working tree; \`git checkout\` undoes that
+
+Exits with 0 if every bug was found, with 1 if not, and with 2 if an argument is invalid.`;
+
+/** Returns the command `sim:bugs` for these bugs. */
+export function bugsCommand(bugs: readonly ListedBug[]): Command {
+  return commandOf(
+    USAGE,
+    (args) => flagsOf(args, bugs),
+    async ({ selected, list, apply, first }, print) => {
+      if (list) for (const bug of selected) print(`${bug.name}  ${bug.what} (${finderOf(bug)})`);
+      else if (apply) for (const bug of selected) writeToSources(bug, print);
+      else return await findAll(selected, first, print);
+      return 0;
+    },
+  );
+}
+
+async function findAll(bugs: readonly ListedBug[], first: number | undefined, print: Print): Promise<number> {
+  const search = new Search();
+  const waiting = [...bugs];
+  const missed: ListedBug[] = [];
+  const work = async (): Promise<void> => {
+    for (let bug = waiting.shift(); bug !== undefined; bug = waiting.shift()) {
+      const began = performance.now();
+      const { isFound, lines } = await search.find(bug, first);
+      print(`${bug.name} (${((performance.now() - began) / 1_000).toFixed(1)} s): ${lines.join('\n  ')}`);
+      if (!isFound) missed.push(bug);
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENT_BUGS }, work));
+  for (const { name, what } of missed) print(`not found: ${name} (${what})`);
+  print(`${bugs.length - missed.length} of ${bugs.length} planted bugs were found`);
+  return missed.length === 0 ? 0 : 1;
+}
+
+function writeToSources(bug: ListedBug, print: Print): void {
+  const sources = mutated(bug);
+  for (const [file, source] of sources) writeFileSync(join(ROOT, file), source);
+  print(`applied ${bug.name}: ${bug.what}\nto undo it: git checkout -- ${[...sources.keys()].join(' ')}`);
+}
+
+function finderOf({ run, seed = 1 }: ListedBug): string {
+  return typeof run === 'string' ? run : `seed ${seed}`;
+}
+
+/** @throws Error that names the invalid argument. */
+function flagsOf(args: readonly string[], bugs: readonly ListedBug[]) {
+  const { values, positionals: words } = parseArgs({
+    args: args.filter((arg) => arg !== '--'),
+    options: { list: SWITCH, apply: SWITCH, first: TEXT },
+    allowPositionals: true,
+  });
+  const selects = (word: string, { name }: ListedBug) => word === name || name.split('/').includes(word);
+  const unknown = words.find((word) => !bugs.some((bug) => selects(word, bug)));
+  if (unknown !== undefined)
+    throw new RangeError(`no list or bug is called "${unknown}"; --list prints them`);
+  const selected = bugs.filter((bug) => words.length === 0 || words.some((word) => selects(word, bug)));
+  if (Object.keys(values).length > 1) throw new RangeError('--list, --first and --apply exclude each other');
+  if (values.apply && selected.length !== 1)
+    throw new RangeError(`--apply needs exactly one bug, but ${selected.length} are selected`);
+  return {
+    ...values,
+    selected,
+    first: values.first === undefined ? undefined : whole('--first', values.first),
+  };
+}
