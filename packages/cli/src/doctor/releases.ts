@@ -1,10 +1,13 @@
 import { KvMachine } from '@smalti/keyspace';
 import type { GroupReport } from './read-log.ts';
 
-/** The highest machine version that release 0.1.0 knows. Logs and checkpoints still have the formats of that release. */
-const MACHINE_OF_0_1_0 = 1;
-const MACHINE_OF_0_2_0 = 3;
-const MACHINE_OF_0_3_0 = 4;
+/** The highest machine version that each release knows, oldest first. Logs and checkpoints still have the formats of the first. */
+const RELEASES = [
+  { name: '0.1.0', machine: 1 },
+  { name: '0.2.0', machine: 3 },
+  { name: '0.3.0', machine: 4 },
+  { name: '0.4.0', machine: 5 },
+];
 
 /** Describes which releases can open the data. */
 export function openedBy({ signature, version }: GroupReport['machine']): string {
@@ -14,7 +17,6 @@ export function openedBy({ signature, version }: GroupReport['machine']): string
     return `${formats}, state machine ${signature} version ${version}: needs a program with that state machine`;
   const machine = `${formats}, state machine ${version}`;
   if (version > newest) return `${machine}: needs a newer release; this one supports up to ${newest}`;
-  if (version <= MACHINE_OF_0_1_0) return `${machine}: for release 0.1.0 and later`;
-  if (version <= MACHINE_OF_0_2_0) return `${machine}: for releases after 0.1.0`;
-  return `${machine}: for releases after ${version <= MACHINE_OF_0_3_0 ? '0.2.0' : '0.3.0'}`;
+  const tooOld = RELEASES.findLast((release) => release.machine < version);
+  return `${machine}: for ${tooOld === undefined ? 'release 0.1.0 and later' : `releases after ${tooOld.name}`}`;
 }
