@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Keyspace from '@smalti/keyspace';
 import { CALLS, endJobs, NAMES, NODE_FRAMES, REQUESTS, SETUP } from './call-samples.ts';
 import { bytesOf, hexOf, type KeptMessage, withBytes } from './keep-messages.ts';
-import { hasClient, keptFile, pack, type Release } from './released.ts';
+import { hasClient, keepJson, type Release } from './released.ts';
 
 /** A command or query, in hex. */
 export interface KeptCall {
@@ -124,10 +123,7 @@ export async function keepCalls(release: Release, source: string): Promise<void>
       bytes: hexOf(encodeNodeFrame(withBytes(message))),
     })),
   };
-  const folder = mkdtempSync(join(tmpdir(), 'smalti-calls-'));
-  writeFileSync(join(folder, 'calls.json'), JSON.stringify(kept, null, 1));
-  pack(folder, keptFile(release, 'calls.tar.gz'));
-  rmSync(folder, { recursive: true });
+  keepJson(release, 'calls', kept);
 }
 
 /** Returns seeded calls of an operation. Its own field decoders build them from a reader that returns random values. */

@@ -1,8 +1,7 @@
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { GROUP_MESSAGES, HANDSHAKES, PROTOCOL_2_MESSAGES, PROTOCOL_3_MESSAGES } from './message-samples.ts';
-import { isAtLeast, keptFile, type Release } from './released.ts';
+import { isAtLeast, keepJson, type Release } from './released.ts';
 
 /** A message, and the release's encoding of it in hex. */
 export interface KeptMessage {
@@ -52,5 +51,5 @@ export async function keepMessages(release: Release, source: string): Promise<vo
     }),
     handshake: keep(HANDSHAKES, encodeHandshake),
   };
-  writeFileSync(keptFile(release, 'messages.json'), `${JSON.stringify(kept, null, 2)}\n`);
+  keepJson(release, 'messages', kept);
 }

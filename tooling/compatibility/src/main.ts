@@ -1,7 +1,7 @@
 /**
  * Builds a release from its commit, and records the files that the compatibility tests need.
  *
- * Usage: pnpm --filter @smalti/compatibility keep VERSION [--source DIR] [program] [packages] [messages] [calls] [exports] [programs]
+ * Usage: pnpm --filter @smalti/compatibility keep VERSION [--source DIR] [program] [packages] [messages] [calls] [exports] [sources]
  *        [log] [data] [members] [surface]
  *
  * `--source` names a checkout of the commit that is already built.
@@ -16,7 +16,7 @@ import { keepMembers } from './keep-members.ts';
 import { keepMessages } from './keep-messages.ts';
 import { keepPackages } from './keep-packages.ts';
 import { keepProgram } from './keep-program.ts';
-import { keepPrograms } from './keep-programs.ts';
+import { keepSources } from './keep-sources.ts';
 import { keepSurface } from './keep-surface.ts';
 import { withReleaseSource } from './release-source.ts';
 import { findRelease, keptFile, type Release } from './released.ts';
@@ -28,7 +28,7 @@ const BUILT: Readonly<Record<string, (release: Release, source: string) => Promi
   messages: keepMessages,
   calls: keepCalls,
   exports: keepExports,
-  programs: keepPrograms,
+  sources: keepSources,
   log: keepLog,
 };
 /** These steps run the recorded program. */

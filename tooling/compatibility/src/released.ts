@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
 
@@ -78,6 +79,32 @@ export function pack(folder: string, file: string): void {
   const sums = readSums(dirname(file)).set(basename(file), sumOf(file));
   const lines = [...sums].sort().map(([name, sum]) => `${sum}  ${name}\n`);
   writeFileSync(join(dirname(file), SUMS), lines.join(''));
+}
+
+/** Lets `fill` write into a new folder, and packs that as the release's archive `<name>.tar.gz`. */
+export function keepFolder(release: Release, name: string, fill: (folder: string) => void): void {
+  using scratch = scratchFolder();
+  fill(scratch.path);
+  pack(scratch.path, keptFile(release, `${name}.tar.gz`));
+}
+
+/** Records a document as `<name>.json` in the archive `<name>.tar.gz`. */
+export function keepJson(release: Release, name: string, document: unknown): void {
+  const text = `${JSON.stringify(document, null, 2)}\n`;
+  keepFolder(release, name, (folder) => writeFileSync(join(folder, `${name}.json`), text));
+}
+
+/** Returns the text of a document that {@link keepJson} has recorded. */
+export function keptJson(release: Release, name: string): string {
+  using scratch = scratchFolder();
+  unpack(keptFile(release, `${name}.tar.gz`), scratch.path);
+  return readFileSync(join(scratch.path, `${name}.json`), 'utf8');
+}
+
+/** Creates a temporary folder, which is deleted on disposal. */
+export function scratchFolder(): { readonly path: string } & Disposable {
+  const path = mkdtempSync(join(tmpdir(), 'smalti-released-'));
+  return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true }) };
 }
 
 /** The file that `sha256sum --check` reads. */

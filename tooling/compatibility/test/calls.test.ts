@@ -1,6 +1,3 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import {
   decodeClientFrame,
   decodeNodeFrame,
@@ -16,19 +13,11 @@ import * as keyspace from '@smalti/keyspace';
 import { describe, expect, it } from 'vitest';
 import { type KeptCall, type KeptCalls, resultOf, withDocuments } from '../src/keep-calls.ts';
 import { bytesOf, hexOf, withBytes } from '../src/keep-messages.ts';
-import { hasClient, keptFile, RELEASES, type Release, unpack } from '../src/released.ts';
+import { hasClient, keptJson, RELEASES } from '../src/released.ts';
 import { documentOf, goneFrom } from '../src/surface/form.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
 const { kvCommands, kvQueries, kvResults, KvMachine } = keyspace;
-
-function readCalls(release: Release): KeptCalls {
-  const folder = mkdtempSync(join(tmpdir(), 'smalti-calls-'));
-  unpack(keptFile(release, 'calls.tar.gz'), folder);
-  const kept = JSON.parse(readFileSync(join(folder, 'calls.json'), 'utf8'));
-  rmSync(folder, { recursive: true });
-  return kept;
-}
 
 /** Reduces a result to what a client relies on in any machine version: its kind, and the names and types of its fields. */
 function formOf(result: keyspace.KvResult) {
@@ -36,7 +25,7 @@ function formOf(result: keyspace.KvResult) {
 }
 
 describe.each(RELEASES.filter(hasClient))('the client protocol of $version', (release) => {
-  const kept = readCalls(release);
+  const kept: KeptCalls = JSON.parse(keptJson(release, 'calls'));
   const operations = [...new Set(kept.calls.map(({ op }) => op))].map(
     (op) => [op, kept.calls.filter((call) => call.op === op)] as const,
   );

@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { breaksBetween } from '../src/exports/compare.ts';
-import { exportedBy, readKept } from '../src/exports/packages.ts';
+import { exportedBy } from '../src/exports/packages.ts';
 import { Surface } from '../src/exports/surface.ts';
-import { findRelease, keptFile, RELEASES } from '../src/released.ts';
+import { keptExports } from '../src/keep-exports.ts';
+import { findRelease, RELEASES } from '../src/released.ts';
 import { deliberateChanges } from './deliberate-changes.ts';
 
 const today = Surface.of(exportedBy(join(import.meta.dirname, '..', '..', '..')));
 const breaks = RELEASES.map((release) => ({
   version: release.version,
-  found: breaksBetween(Surface.of(readKept(keptFile(release, 'exports'))), today),
+  found: breaksBetween(Surface.of(keptExports(release)), today),
 }));
 const deliberate = deliberateChanges('exports');
 
@@ -23,7 +24,7 @@ it('every deliberate change of the exports is still a difference from some relea
 });
 
 // The remaining tests check the comparison itself, on edited copies of one release's exports.
-const released = readKept(keptFile(findRelease('0.1.0'), 'exports'));
+const released = keptExports(findRelease('0.1.0'));
 const surface = Surface.of(released);
 
 /** Returns the differences found after editing the release's exports. Each text to replace must occur exactly once. */

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { decodeHandshake, encodeHandshake, type HandshakeMessage } from '@smalti/core';
 import {
   decodeGroupMessage,
@@ -10,11 +9,11 @@ import {
 } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
 import { bytesOf, CLUSTER, hexOf, type KeptMessages, withBytes } from '../src/keep-messages.ts';
-import { keptFile, RELEASES } from '../src/released.ts';
+import { keptJson, RELEASES } from '../src/released.ts';
 
 // A message may gain fields, as long as the bytes sent to a node of an older release stay the same.
 describe.each(RELEASES)('a message of $version is decoded, and encoded to the same bytes', (release) => {
-  const kept = JSON.parse(readFileSync(keptFile(release, 'messages.json'), 'utf8')) as KeptMessages;
+  const kept = JSON.parse(keptJson(release, 'messages')) as KeptMessages;
 
   it.each(kept.group)('$message.type', ({ message, bytes }) => {
     const body = withBytes(message) as GroupBody;

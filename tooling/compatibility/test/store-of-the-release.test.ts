@@ -1,17 +1,21 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { logStoreSuite, registerCases, simulatedLogStore } from '@smalti/compliance';
 import { describe, it } from 'vitest';
-import { openTinyStore as openOf1 } from '../released/0.1.0/programs/examples/tiny-store.ts';
-import { openTinyStore as openOf2 } from '../released/0.2.0/programs/examples/tiny-store.ts';
-import { openTinyStore as openOf3 } from '../released/0.3.0/programs/examples/tiny-store.ts';
+import { unpackSources } from '../src/keep-sources.ts';
+import { isAtLeast, RELEASES, scratchFolder } from '../src/released.ts';
 
-const STORES = {
-  '0.1.0': simulatedLogStore({
-    abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign'],
-    open: (ports, node) => openOf1(ports.disk, ports.random, node),
-  }),
-  '0.2.0': simulatedLogStore({ open: (ports, node) => openOf2(ports.disk, { ...ports, node }) }),
-  '0.3.0': simulatedLogStore({ open: (ports, node) => openOf3(ports.disk, { ...ports, node }) }),
-};
-
-for (const [version, factory] of Object.entries(STORES))
-  registerCases({ describe, it }, `a store written against ${version}`, logStoreSuite(factory, { seeds: 3 }));
+for (const release of RELEASES) {
+  using scratch = scratchFolder();
+  unpackSources([release], scratch.path);
+  const file = join(scratch.path, release.version, 'sources', 'examples', 'tiny-store.ts');
+  const { openTinyStore } = await import(pathToFileURL(file).href);
+  const factory = isAtLeast(release, '0.2.0')
+    ? simulatedLogStore({ open: (ports, node) => openTinyStore(ports.disk, { ...ports, node }) })
+    : simulatedLogStore({
+        abilities: ['reopen', 'crash', 'failure', 'lock', 'foreign'],
+        open: (ports, node) => openTinyStore(ports.disk, ports.random, node),
+      });
+  const title = `a store written against ${release.version}`;
+  registerCases({ describe, it }, title, logStoreSuite(factory, { seeds: 3 }));
+}

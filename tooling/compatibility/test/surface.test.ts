@@ -1,12 +1,11 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { findRelease, keptFile } from '../src/released.ts';
+import { findRelease, keptJson } from '../src/released.ts';
 import { documentOf, goneFrom } from '../src/surface/form.ts';
 
 // These tests check the comparison itself, on edited copies of one release's recorded external interface.
 const release = findRelease('0.1.0');
 
-const text = readFileSync(keptFile(release, 'surface.json'), 'utf8');
+const text = keptJson(release, 'surface');
 const then = JSON.parse(text);
 
 describe('a program is broken by', () => {

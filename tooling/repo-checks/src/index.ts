@@ -7,6 +7,7 @@ export {
   type Repository,
   readRepository,
   repositoryRoot,
+  TSC,
 } from './repository.ts';
 export { type TouchedTest, touchedTests } from './touched-tests.ts';
 export { correctVersions } from './versions.ts';

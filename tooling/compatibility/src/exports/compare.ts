@@ -226,8 +226,8 @@ class Comparison {
 }
 
 /**
- * These types are derived from the table of operations, which only the compiler can evaluate. `operations.ts` compares them at compile
- * time.
+ * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.test.ts` has the compiler
+ * compare them.
  */
 const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep']);
 

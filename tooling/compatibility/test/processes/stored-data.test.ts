@@ -26,6 +26,7 @@ import {
   hasLibrary,
   isAtLeast,
   keptFile,
+  keptJson,
   RELEASES,
   SAMPLED_RELEASES,
   unpack,
@@ -128,7 +129,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
   );
 
   it('answers programs and operators as the release did', async () => {
-    const then = JSON.parse(readFileSync(keptFile(release, 'surface.json'), 'utf8'));
+    const then = JSON.parse(keptJson(release, 'surface'));
     // A new leader exports the metrics of its archive only once it has listed that.
     const n1 = cluster.node('n1');
     if ((await cluster.leader()) !== n1) await new Operator(cluster).does('transfer', 'n1');

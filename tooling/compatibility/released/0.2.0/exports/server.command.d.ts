@@ -1,5 +1,0 @@
-export {
-  runCommand,
-};
-
-declare function runCommand(): Promise<void>;

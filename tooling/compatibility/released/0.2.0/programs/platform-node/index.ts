@@ -1,9 +1,0 @@
-export { nodeClock } from './clock.ts';
-export { findHolder, type LockHolder } from './disk/directory-lock.ts';
-export { type NodeDiskOptions, openDisk } from './disk/node-disk.ts';
-export type { SyncMode } from './disk/node-file.ts';
-export { nodeHasher } from './hasher.ts';
-export { adaptLogger, type FieldsFirstLogger, stderrLogger } from './logger.ts';
-export { type NodePlatform, type NodePlatformOptions, nodePlatform } from './platform.ts';
-export { nodeRandom } from './random.ts';
-export { NodeScheduler } from './scheduler.ts';

@@ -1,4 +1,0 @@
-export * from '@smalti/client';
-export {
-};
-

@@ -1,6 +1,0 @@
-import { runCommand } from '@smalti/cli';
-import { protocols } from '@smalti/server';
-
-export function main(): Promise<void> {
-  return runCommand({ loadProtocols: async () => protocols });
-}
