@@ -1,6 +1,9 @@
 /**
  * Finds API changes that break a program written against an older release. An addition is compatible unless existing programs would have
  * to supply it, like a new required option.
+ *
+ * A type that no entry point exports is *hidden*. Programs cannot name it, so it counts only with its structure, and only where an export
+ * leads to it.
  */
 import { type ObjectShape, type Reference, type Shape, type Signature, withArgs } from './shape.ts';
 import { discriminantOf, isDerived, isLiteral, membersOf, objectOf, optionsOf, textOf } from './structure.ts';
@@ -22,11 +25,15 @@ export function breaksBetween(then: Surface, now: Surface): string[] {
   // receive them.
   for (const module of then.modules) comparison.values(module);
   for (const module of then.modules) comparison.types(module);
-  return [...comparison.breaks].sort();
+  return comparison.result();
 }
 
 class Comparison {
-  readonly breaks = new Set<string>();
+  readonly #breaks = new Set<string>();
+  /** The new required members of types that programs pass, as a line for the report and the place of the type. */
+  readonly #additions = new Map<string, string>();
+  /** The ids of the hidden types whose values programs get from the API, and at most pass back. */
+  readonly #handles = new Set<string>();
   readonly #then: Surface;
   readonly #now: Surface;
   /** The pairs of declarations already compared, by role. */
@@ -41,11 +48,11 @@ class Comparison {
 
   /** Compares a module's run-time exports. */
   values(module: string): void {
-    if (!this.#now.modules.includes(module)) this.breaks.add(`${module}: is gone`);
+    if (!this.#now.modules.includes(module)) this.#breaks.add(`${module}: is gone`);
     for (const [then, now] of this.#exported(module)) {
       if (!then.isValue) continue;
       if (now.isValue) this.#declarations(then, now, TAKEN);
-      else this.breaks.add(`${then.id}: is a type only`);
+      else this.#breaks.add(`${then.id}: is a type only`);
     }
   }
 
@@ -62,11 +69,16 @@ class Comparison {
     }
   }
 
+  result(): string[] {
+    const needed = [...this.#additions].flatMap(([line, where]) => (this.#handles.has(where) ? [] : [line]));
+    return [...new Set([...this.#breaks, ...needed])].sort();
+  }
+
   #exported(module: string): [Declaration, Declaration][] {
     return this.#then.exportsOf(module).flatMap((name): [Declaration, Declaration][] => {
       const [then, now] = [this.#then.exported(module, name), this.#now.exported(module, name)];
       if (then !== null && now !== null) return [[then, now]];
-      if (then !== null) this.breaks.add(`${module} ${name}: is gone`);
+      if (then !== null) this.#breaks.add(`${module} ${name}: is gone`);
       return [];
     });
   }
@@ -82,13 +94,28 @@ class Comparison {
     const full = [key, ...args.flat().map(textOf)].join(' ');
     if (this.#seen.has(full)) return;
     this.#seen.add(key).add(full);
-    if (now.needed > then.needed || now.parameters < then.parameters) {
-      this.breaks.add(`${then.id}: has other type parameters`);
+    if (!this.#then.isExported(then)) {
+      if (role.taken && !this.#isPlainData(then)) this.#handles.add(then.id);
+    } else if (now.needed > then.needed || now.parameters < then.parameters) {
+      this.#breaks.add(`${then.id}: has other type parameters`);
     }
     // Programs do not construct our classes or plugin contexts, so new members of those break nothing.
     const inner = now.isClass || CONTEXT.test(now.id) ? { ...role, made: false } : role;
     const [old = [], fresh = []] = args;
     this.#shapes(withArgs(this.#usableShape(then), old), withArgs(now.shape, fresh), inner, then.id);
+  }
+
+  /** Returns false for an object with a method or an instance of a class. */
+  #isPlainData({ shape }: Declaration): boolean {
+    const members = shape.kind === 'object' ? [...membersOf(this.#then, shape).values()] : [];
+    return !members
+      .flatMap((member) => optionsOf(this.#then, member.shape))
+      .some((type) => type.kind === 'function' || (type.kind === 'reference' && this.#then.refersTo(type)?.isClass));
+  }
+
+  #isHidden(shape: Shape): boolean {
+    const found = shape.kind === 'reference' ? this.#then.refersTo(shape) : null;
+    return found !== null && !this.#then.isExported(found);
   }
 
   /** Returns the shape of a declaration, without a constructor that programs could not call. */
@@ -135,16 +162,16 @@ class Comparison {
     } else if (then.kind === 'function' && now.kind === 'function') {
       for (const [i, signature] of then.signatures.entries()) {
         const other = now.signatures[i];
-        if (other === undefined) this.breaks.add(`${where}: has lost one of its overloads`);
+        if (other === undefined) this.#breaks.add(`${where}: has lost one of its overloads`);
         else this.#signatures(signature, other, role, where);
       }
     } else if (then.kind === 'list' && now.kind === 'list') {
       const narrower =
         (role.made && then.readonly && !now.readonly) || (role.taken && !then.readonly && now.readonly);
-      if (narrower) this.breaks.add(`${where}: is ${now.readonly ? 'readonly now' : 'changed there now'}`);
+      if (narrower) this.#breaks.add(`${where}: is ${now.readonly ? 'readonly now' : 'changed there now'}`);
       this.#shapes(then.of, now.of, role, `${where}[]`);
     } else if (textOf(then) !== textOf(now) && !onlyAddsOptions(fresh, then)) {
-      this.breaks.add(`${where}: is ${textOf(now)} now, and was ${textOf(then)}`);
+      this.#breaks.add(`${where}: is ${textOf(now)} now, and was ${textOf(then)}`);
     }
   }
 
@@ -166,16 +193,23 @@ class Comparison {
 
   #unions(then: readonly Shape[], now: readonly Shape[], role: Role, where: string): void {
     const [old, fresh] = [byKey(this.#then, then), byKey(this.#now, now)];
+    // A hidden member may have been renamed.
+    const [gone, ...moreGone] = [...old].filter(([key]) => !fresh.has(key));
+    const [added, ...moreAdded] = [...fresh].filter(([key]) => !old.has(key));
+    if (gone && added && moreGone.length + moreAdded.length === 0 && this.#isHidden(gone[1])) {
+      fresh.delete(added[0]);
+      fresh.set(gone[0], added[1]);
+    }
     for (const [key, shape] of old) {
       const other = fresh.get(key);
       if (other !== undefined) this.#shapes(shape, other, role, `${where} ${key}`);
       // A result type may stop being nullable: that only makes a program's null check redundant.
-      else if (role.made || !isNothing(key)) this.breaks.add(`${where}: is ${key} no more`);
+      else if (role.made || !isNothing(key)) this.#breaks.add(`${where}: is ${key} no more`);
     }
     for (const [key, shape] of fresh) {
       // A program that discriminates between the members of a union keeps working when a member is added.
       if (old.has(key) || !role.taken || (old.size > 1 && isTold(shape, key))) continue;
-      this.breaks.add(`${where}: can be ${key} now`);
+      this.#breaks.add(`${where}: can be ${key} now`);
     }
   }
 
@@ -185,22 +219,22 @@ class Comparison {
       const at = name === '()' ? where : `${where}.${name}`;
       const other = fresh.get(name);
       if (other === undefined) {
-        this.breaks.add(`${at}: is gone`);
+        this.#breaks.add(`${at}: is gone`);
         continue;
       }
       if (role.made && member.optional && !other.optional) {
-        this.breaks.add(`${at}: is needed now`);
+        this.#breaks.add(`${at}: is needed now`);
       }
       if (role.taken && !member.optional && other.optional) {
-        this.breaks.add(`${at}: can be missing now`);
+        this.#breaks.add(`${at}: can be missing now`);
       }
-      if (role.taken && !member.readonly && other.readonly) this.breaks.add(`${at}: is readonly now`);
+      if (role.taken && !member.readonly && other.readonly) this.#breaks.add(`${at}: is readonly now`);
       // A constructor is called by the user of the class.
       this.#shapes(member.shape, other.shape, name === 'new' ? TAKEN : role, at);
     }
     if (!role.made) return;
     for (const [name, member] of fresh) {
-      if (!old.has(name) && !member.optional) this.breaks.add(`${where}.${name}: is new, and needed`);
+      if (!old.has(name) && !member.optional) this.#additions.set(`${where}.${name}: is new, and needed`, where);
     }
   }
 
@@ -211,17 +245,18 @@ class Comparison {
       const other = now.params[i];
       const at = `${where}(${param.name})`;
       if (other === undefined || other.rest !== param.rest) {
-        this.breaks.add(`${at}: is gone`);
+        this.#breaks.add(`${at}: is gone`);
         continue;
       }
-      if (given.made && param.optional && !other.optional) this.breaks.add(`${at}: is needed now`);
-      if (given.taken && !param.optional && other.optional) this.breaks.add(`${at}: can be missing now`);
+      if (given.made && param.optional && !other.optional) this.#breaks.add(`${at}: is needed now`);
+      if (given.taken && !param.optional && other.optional) this.#breaks.add(`${at}: can be missing now`);
       this.#shapes(param.shape, other.shape, given, at);
     }
     for (const param of now.params.slice(then.params.length)) {
-      if (given.made && !param.optional) this.breaks.add(`${where}(${param.name}): is new, and needed`);
+      if (given.made && !param.optional) this.#breaks.add(`${where}(${param.name}): is new, and needed`);
     }
-    this.#shapes(then.returns, now.returns, role, `${where}()`);
+    // A caller could not use a `void` result.
+    if (role.made || textOf(then.returns) !== 'void') this.#shapes(then.returns, now.returns, role, `${where}()`);
   }
 }
 
@@ -229,7 +264,7 @@ class Comparison {
  * These types are derived from the table of operations, which only the compiler can evaluate. `old-programs.test.ts` has the compiler
  * compare them.
  */
-const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep']);
+const OPERATIONS = new Set(['KvCommand', 'KvPlainCommand', 'KvQuery', 'KvStep', 'Sent']);
 
 /** Matches the contexts that the runtime passes to plugins. Only the runtime constructs them. */
 const CONTEXT = /Context$/;
@@ -245,7 +280,7 @@ function keyOf(id: string, { made, taken }: Role): string {
 }
 
 /** Indexes the members of a union by their discriminants. */
-function byKey(surface: Surface, shapes: readonly Shape[]): ReadonlyMap<string, Shape> {
+function byKey(surface: Surface, shapes: readonly Shape[]): Map<string, Shape> {
   return new Map(shapes.map((shape) => [discriminantOf(surface, shape), shape]));
 }
 

@@ -33,6 +33,7 @@ interface Module {
 /** A set of modules by import specifier, each in the form that `rollUp` produces. */
 export class Surface {
   readonly #modules: ReadonlyMap<string, Module>;
+  #exportedNames: ReadonlySet<string> | undefined;
 
   private constructor(modules: ReadonlyMap<string, Module>) {
     this.#modules = modules;
@@ -78,6 +79,14 @@ export class Surface {
     return [...this.#modules].some(
       ([module, { values }]) => values.has(name) && this.find(module, name) === declaration,
     );
+  }
+
+  /** Returns whether some module exports a declaration of this name. Each entry point has its own copy of a package's declarations. */
+  isExported(declaration: Declaration): boolean {
+    this.#exportedNames ??= new Set(
+      [...this.#modules.values()].flatMap(({ exported }) => [...exported.values()]),
+    );
+    return this.#exportedNames.has(nameOf(declaration));
   }
 
   refersTo({ module, name }: Reference): Declaration | null {
