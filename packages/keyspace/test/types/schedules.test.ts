@@ -49,9 +49,9 @@ describe('stored schedules', () => {
   it('keep the encoding of their commands, and of their checkpoint items', () => {
     const machine = new KvMachine();
     machine.setCalendarLead(1, { time: NOW, version: 5 });
-    machine.apply({ ...BATCH, leadMs: 1 }, { time: NOW });
+    machine.apply({ ...BATCH, leadMs: 1 }, { time: NOW, version: 5 });
     machine.setCalendarLead(0, { time: NOW, version: 5 });
-    for (const command of COMMANDS) machine.apply(command, { time: NOW });
+    for (const command of COMMANDS) machine.apply(command, { time: NOW, version: 5 });
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => [hexOf(key), hexOf(value)]);
     expect(COMMANDS.map((command) => hexOf(kvCommands.encode(command)))).toEqual(STORED_SCHEDULE_COMMANDS);

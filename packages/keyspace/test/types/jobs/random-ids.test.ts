@@ -34,7 +34,7 @@ const command = withRandomJobIds(put, { bytes: () => bytesOf('fffefdfc00010203')
 describe('jobs with random ids', () => {
   it('need version 5, keep their bytes, and lead to the same checkpoint items', () => {
     const machine = new KvMachine();
-    machine.apply(command, { time: 1_000 });
+    machine.apply(command, { time: 1_000, version: 5 });
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
     expect({ command: hex(kvCommands.encode(command)), items }).toEqual(SAMPLE);

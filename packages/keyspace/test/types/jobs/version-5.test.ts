@@ -92,8 +92,9 @@ describe('the queue operations of version 5', () => {
 
   it('keep their bytes, and lead to the same checkpoint items', () => {
     const machine = new KvMachine();
-    for (const [step, command] of LOG.entries()) machine.apply(command, { time: 1_000 + 100 * step });
-    machine.tick({ time: 2_100 });
+    for (const [step, command] of LOG.entries())
+      machine.apply(command, { time: 1_000 + 100 * step, version: 5 });
+    machine.tick({ time: 2_100, version: 5 });
     const snapshot = machine.createSnapshot();
     const items = snapshot.items(0, snapshot.length).map(({ key, value }) => `${hex(key)} ${hex(value)}`);
     expect({ log: LOG.map((each) => hex(kvCommands.encode(each))), items }).toEqual(QUEUES_SAMPLE);
