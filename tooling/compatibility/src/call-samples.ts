@@ -49,6 +49,44 @@ export function endJobs(jobs: readonly { readonly id: string; readonly token: nu
   ];
 }
 
+/** The commands that machine version 5 adds to the state. Then `a` also names a stored schedule with a job, and a deduplication key. */
+export const VERSION_5_SETUP: readonly object[] = [
+  {
+    op: 'setlimits',
+    name: 'a',
+    pauseMs: null,
+    queueConcurrency: 9,
+    keyRate: [9, 1_000],
+    keepDead: [60_000, 9],
+  },
+  {
+    op: 'setschedules',
+    name: 'a',
+    schedules: [{ id: 'a', spec: 'spec', skipAfterMs: 1, terms: TERMS, extras: EXTRAS, payload: '5' }],
+  },
+  {
+    ...{
+      op: 'enqueue',
+      name: 'a',
+      delay: 0,
+      terms: TERMS,
+      extras: EXTRAS,
+      dedupUntil: 'started',
+      dedupMs: null,
+    },
+    ...{
+      keys: [],
+      dedupKeys: ['a'],
+      payloads: ['6'],
+      at: null,
+      replaces: false,
+      trace: '{}',
+      random: 'abcd',
+    },
+  },
+  { op: 'runschedule', name: 'a', id: 'a', random: 'abcd' },
+];
+
 const GET = { op: 'get', key: 'string' };
 const CONDITIONS = [
   { key: 'absent', held: null },
@@ -139,3 +177,24 @@ export const NODE_FRAMES: readonly object[] = [
   online: true,
   caughtUp: [11, 12],
 }));
+
+/** The fields that release 0.4.0 added to a node's frames. */
+export const VERSION_5_FRAMES: readonly object[] = [
+  {
+    replies: [],
+    applied: 10,
+    time: 1.5,
+    online: false,
+    caughtUp: [],
+    leadMs: 13,
+    machineVersion: 5,
+    diverged: true,
+  },
+];
+
+/** Calls of machine version 5 that random arguments hardly make succeed. */
+export const VERSION_5_CALLS: readonly object[] = [
+  ...VERSION_5_SETUP,
+  { op: 'runschedule', name: 'a', id: '', random: 'abcd' },
+  { op: 'storedschedules', name: 'a', from: '', count: 9 },
+];

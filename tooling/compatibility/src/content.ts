@@ -1,6 +1,7 @@
 import { ErrorReply, type Reply, RespClient } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
+import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
 
 /** The value at a key. Keys and values are latin1, with one character per byte. */
 export interface Item {
@@ -33,6 +34,10 @@ export interface StoredFacts {
   readonly client?: { readonly checkpoint: ClientStored; readonly log: ClientStored };
   /** The hashes of the cached scripts. Each returns its own position in this list, and only the first is in the checkpoint. */
   readonly scripts?: readonly string[];
+  /** The same for what machine version 5 added. */
+  readonly version5?: { readonly checkpoint: Version5Stored; readonly log: Version5Stored };
+  /** A calendar time between two entries of the archived log, and the content at that time. */
+  readonly point?: { readonly time: number; readonly content: Content };
 }
 
 /** All byte values, for use in keys and values. */

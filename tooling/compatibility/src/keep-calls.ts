@@ -3,9 +3,19 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as Keyspace from '@smalti/keyspace';
-import { CALLS, endJobs, NAMES, NODE_FRAMES, REQUESTS, SETUP } from './call-samples.ts';
+import {
+  CALLS,
+  endJobs,
+  NAMES,
+  NODE_FRAMES,
+  REQUESTS,
+  SETUP,
+  VERSION_5_CALLS,
+  VERSION_5_FRAMES,
+  VERSION_5_SETUP,
+} from './call-samples.ts';
 import { bytesOf, hexOf, type KeptMessage, withBytes } from './keep-messages.ts';
-import { hasClient, keepJson, type Release } from './released.ts';
+import { hasClient, hasVersion5, keepJson, type Release } from './released.ts';
 
 /** A command or query, in hex. */
 export interface KeptCall {
@@ -81,6 +91,7 @@ export async function keepCalls(release: Release, source: string): Promise<void>
   const setup = SETUP.map((command) => encode(command).logged);
   const taken = resultOf(keyspace, setup.slice(0, -1), encode(SETUP.at(-1) ?? {}), version);
   setup.push(...endJobs(keyspace.takenIn(taken).jobs).map((command) => encode(command).logged));
+  if (hasVersion5(release)) setup.push(...VERSION_5_SETUP.map((command) => encode(command).logged));
   const keep = (given: object): KeptCall => {
     const call = encode(given);
     return { ...call, result: hexOf(kvResults.encode(resultOf(keyspace, setup, call, version))) };
@@ -107,7 +118,8 @@ export async function keepCalls(release: Release, source: string): Promise<void>
   });
 
   const proto = readFileSync(join(source, 'packages', 'client', 'proto', 'client.proto'), 'utf8');
-  const samples = JSON.stringify([{ requests: REQUESTS }, NODE_FRAMES]).toLowerCase();
+  const nodeFrames = [...NODE_FRAMES, ...(hasVersion5(release) ? VERSION_5_FRAMES : [])];
+  const samples = JSON.stringify([{ requests: REQUESTS }, nodeFrames]).toLowerCase();
   for (const [, field = ''] of proto.matchAll(/(\w+) = \d+;/g))
     assert.ok(
       samples.includes(`"${field.replaceAll('_', '')}":`),
@@ -116,9 +128,9 @@ export async function keepCalls(release: Release, source: string): Promise<void>
   const kept: KeptCalls = {
     machineVersion: version,
     setup,
-    calls: [...drawn, ...CALLS.map(keep)],
+    calls: [...drawn, ...[...CALLS, ...(hasVersion5(release) ? VERSION_5_CALLS : [])].map(keep)],
     requests: REQUESTS.map((message) => ({ message, bytes: hexOf(encodeClientFrame([withBytes(message)])) })),
-    nodeFrames: NODE_FRAMES.map((message) => ({
+    nodeFrames: nodeFrames.map((message) => ({
       message,
       bytes: hexOf(encodeNodeFrame(withBytes(message))),
     })),

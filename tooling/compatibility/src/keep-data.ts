@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import {
   Cluster,
   type ClusterNode,
@@ -13,9 +14,19 @@ import {
 } from '@smalti/integration-tests/processes';
 import type { Stored } from '../released/0.2.0/library/stored.ts';
 import type { Stored as ClientStored } from '../released/0.3.0/library/stored.ts';
+import type { Stored as Version5Stored } from '../released/0.4.0/library/stored.ts';
 import { ALL_BYTES, asClient, call, readContent, type StoredFacts } from './content.ts';
-import { LIBRARY_0_2, LIBRARY_0_3, LibraryProcess } from './library-process.ts';
-import { hasClient, hasLibrary, keptFile, pack, type Release, releasedProgram } from './released.ts';
+import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LibraryProcess } from './library-process.ts';
+import {
+  hasClient,
+  hasLibrary,
+  hasVersion5,
+  keptFile,
+  pack,
+  type Release,
+  releasedProgram,
+} from './released.ts';
+import { SettableClock } from './shifted-clock.ts';
 
 const YEARS_MS = 100 * 365 * 86_400_000;
 /** A TTL that outlasts the recording of the test data, but has expired by the time the tests open the data. */
@@ -23,14 +34,29 @@ const SOON_MS = 10 * 60_000;
 const GUARD_TTL_MS = 10_000;
 /** A checkpoint every few hundred commands, with maximal log compaction. */
 const CHECKPOINTS = { everyBytes: 16_384, keepBytes: 0 };
+/**
+ * From 0.4.0 on, the nodes' clocks are this far ahead at first, then half as far behind, and after the checkpoint right. So the checkpoint
+ * and the log each have a lead of group time over calendar time.
+ */
+const CLOCK_ERROR_MS = 20_000;
+/** This is far more than the error with which a node reads calendar time between two entries. */
+const POINT_MARGIN_MS = 1_000;
+/** This script runs long enough to be slow, so it is split over several entries. It also puts a message into the log. */
+const SLOW_SCRIPT = `
+local sum = 0
+for i = 1, 2e7 do sum = sum + 1 end
+redis.call('PUBLISH', KEYS[1], 'counted')
+return redis.call('SET', KEYS[1], sum)`;
 
 /**
- * Runs the release's program to create a backup, the data directories of a three-node group and, from 0.3.0 on, a checkpoint archive. Packs
- * them with a record of their contents.
+ * Runs the release's program to create a backup, the data directories of a three-node group and, from 0.3.0 on, an archive. Packs them
+ * with a record of their contents.
  */
 export async function keepData(release: Release): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-release-'));
+  const clock = new SettableClock(join(scratch, 'clock-offset'));
   const cluster = await Cluster.plan({
+    env: () => clock.env,
     joining: true,
     checkpoints: CHECKPOINTS,
     flags: ['--policy', 'none'],
@@ -38,7 +64,7 @@ export async function keepData(release: Release): Promise<void> {
   try {
     const folder = join(scratch, 'data');
     mkdirSync(folder);
-    await makeData(release, cluster, scratch, folder);
+    await makeData(release, cluster, clock, scratch, folder);
     pack(folder, keptFile(release, 'data.tar.gz'));
   } finally {
     await cluster[Symbol.asyncDispose]();
@@ -46,15 +72,34 @@ export async function keepData(release: Release): Promise<void> {
   }
 }
 
-async function makeData(release: Release, cluster: Cluster, scratch: string, folder: string): Promise<void> {
+async function makeData(
+  release: Release,
+  cluster: Cluster,
+  clock: SettableClock,
+  scratch: string,
+  folder: string,
+): Promise<void> {
   const program = releasedProgram(release, scratch);
   const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const operator = new Operator(cluster, program);
   for (const node of cluster.nodes) node.program = program;
   const archive = join(folder, 'archive');
   const archiving = hasClient(release) ? ['--archive', archive] : [];
+  if (hasVersion5(release)) clock.setOffset(CLOCK_ERROR_MS);
   launchHidden(cluster, first, '--bootstrap', ...archiving);
   await first.ready();
+  const setClocks = async (offsetMs: number, leader: ClusterNode): Promise<void> => {
+    if (!hasVersion5(release)) return;
+    const leadOf = async (): Promise<number> =>
+      JSON.parse((await http(leader.http, '/status')).body).clock.leadMs ?? 0;
+    const before = await leadOf();
+    clock.setOffset(offsetMs);
+    await until('the log has another lead', async () => {
+      await asClient(leader, (client) => call(client, 'SET', 'clock offset', String(offsetMs)));
+      return Math.abs((await leadOf()) - before) > CLOCK_ERROR_MS / 4;
+    });
+  };
+  await setClocks(-CLOCK_ERROR_MS / 2, first);
   const session = await asClient(first, async (client) => {
     await writeMany(client);
     if (hasLibrary(release)) await writeCollections(client);
@@ -62,8 +107,12 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   });
   // Both nodes join after the log was compacted, so they start from a checkpoint.
   await until('its log was compacted', async () => (await first.status()).log.first > 1);
-  launchHidden(cluster, second, '--join', first.listen);
-  launchHidden(cluster, third, '--join', `${first.listen},${second.listen}`);
+  // The second node leads after the backup, and must not take another checkpoint.
+  writeFileSync(cluster.config, JSON.stringify({ checkpoints: { keepBytes: 0 } }));
+  // Only the leader archives the log, so from 0.4.0 on every node has the archive.
+  const more = hasVersion5(release) ? archiving : [];
+  launchHidden(cluster, second, '--join', first.listen, ...more);
+  launchHidden(cluster, third, '--join', `${first.listen},${second.listen}`, ...more);
   await Promise.all([second.ready(), third.ready()]);
   await operator.does('promote', 'n2', 'n3');
 
@@ -95,6 +144,14 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
     await asClient(first, (client) => writeVersion4(client, prefix));
     return stored;
   };
+
+  /** Writes what machine version 5 added, through a client that crashes while it holds jobs. */
+  const storeVersion5 = async (prefix: string): Promise<Version5Stored | null> => {
+    if (!hasVersion5(release)) return null;
+    await using writer = await LibraryProcess.connect(LIBRARY_0_4.on(release, scratch), cluster);
+    await asClient(first, (client) => call(client, 'EVAL', SLOW_SCRIPT, '1', `${prefix}:split`));
+    return await writer.call('store', prefix);
+  };
   const scripts: string[] = [];
   /** Caches a script, and runs a transaction that depends on a guard. The guard outlives the transaction by ten seconds. */
   const guardAndScript = async (client: RespClient): Promise<void> => {
@@ -105,6 +162,7 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
 
   const checkpoint = await storeThroughLibrary('checkpoint');
   const clientCheckpoint = await storeThroughClient('checkpoint');
+  const version5Checkpoint = await storeVersion5('checkpoint');
   const guardedAt = performance.now();
   if (hasClient(release)) await asClient(first, guardAndScript);
   const backup = join(folder, 'state.backup');
@@ -132,6 +190,9 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
     await call(client, 'SMALTI.EXEC', session, '2', '1', 'INCRBY', 'counted once', '10');
   });
   await operator.does('promote', 'n3');
+  await setClocks(0, second);
+  const version5Log = await storeVersion5('log');
+  const point = hasVersion5(release) ? await markPoint(second) : null;
   const log = await storeThroughLibrary('log');
   const clientLog = await storeThroughClient('log');
   assert.equal(
@@ -141,6 +202,11 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
   );
   const [status] = await cluster.agree();
   const stored = await readContent(third);
+  if (hasVersion5(release))
+    await until('the archive has the whole log', async () => {
+      const { out } = await operator.run(['verify', archive, '--json'], []);
+      return JSON.parse(out).log.index >= (status?.applied ?? Number.POSITIVE_INFINITY);
+    });
   // One node stops gracefully, and the others are killed.
   await first.stop();
   await Promise.all([second.kill(), third.kill()]);
@@ -158,8 +224,24 @@ async function makeData(release: Release, cluster: Cluster, scratch: string, fol
     ...(checkpoint && log && { library: { checkpoint, log } }),
     ...(clientCheckpoint &&
       clientLog && { client: { checkpoint: clientCheckpoint, log: clientLog }, scripts }),
+    ...(version5Checkpoint &&
+      version5Log &&
+      point && { version5: { checkpoint: version5Checkpoint, log: version5Log }, point }),
   };
   writeFileSync(join(folder, 'facts.json'), JSON.stringify(facts));
+}
+
+/** Returns a calendar time that lies shortly after one write and shortly before another, with the content at that time. */
+function markPoint(node: ClusterNode): Promise<StoredFacts['point']> {
+  return asClient(node, async (client) => {
+    await call(client, 'SET', 'point', 'before');
+    await pause(POINT_MARGIN_MS);
+    const [seconds, microseconds] = (await call(client, 'TIME')) as readonly string[];
+    const content = await readContent(node);
+    await pause(POINT_MARGIN_MS);
+    await call(client, 'SET', 'point', 'after');
+    return { time: Number(seconds) * 1_000 + Math.floor(Number(microseconds) / 1_000), content };
+  });
 }
 
 /** Returns the index of the newest checkpoint. From 0.3.0 on, a backup would take a new one. */

@@ -1,7 +1,16 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { GROUP_MESSAGES, HANDSHAKES, PROTOCOL_2_MESSAGES, PROTOCOL_3_MESSAGES } from './message-samples.ts';
-import { isAtLeast, keepJson, type Release } from './released.ts';
+import { promisify } from 'node:util';
+import type { Compressor } from '@smalti/core';
+import {
+  COMPRESSION_MESSAGES,
+  GROUP_MESSAGES,
+  HANDSHAKES,
+  PLAIN_SYNC_TEXT,
+  PROTOCOL_2_MESSAGES,
+  PROTOCOL_3_MESSAGES,
+} from './message-samples.ts';
+import { hasVersion5, isAtLeast, keepJson, type Release } from './released.ts';
 
 /** A message, and the release's encoding of it in hex. */
 export interface KeptMessage {
@@ -16,6 +25,8 @@ export interface KeptMessages {
   readonly protocol2?: readonly KeptMessage[];
   /** The messages of group protocol 3, which release 0.3.0 added. */
   readonly protocol3?: readonly KeptMessage[];
+  /** The messages of compression, which release 0.4.0 added. They include one compressed sync message for each codec. */
+  readonly compression?: readonly KeptMessage[];
   readonly handshake: readonly KeptMessage[];
 }
 
@@ -49,7 +60,28 @@ export async function keepMessages(release: Release, source: string): Promise<vo
     ...(isAtLeast(release, '0.3.0') && {
       protocol3: keep(PROTOCOL_3_MESSAGES, (message) => encodeMessage(CLUSTER, message)),
     }),
+    ...(hasVersion5(release) && {
+      compression: keep(
+        [
+          ...COMPRESSION_MESSAGES,
+          ...(await compressedBy((await load('platform-node')).nodePlatform().compressor)),
+        ],
+        (message) => encodeMessage(CLUSTER, message),
+      ),
+    }),
     handshake: keep(HANDSHAKES, encodeHandshake),
   };
   keepJson(release, 'messages', kept);
+}
+
+/** Returns a sync message for each codec of the release's compressor. */
+function compressedBy(compressor: Compressor): Promise<object[]> {
+  const plain = Buffer.from(PLAIN_SYNC_TEXT);
+  const compress = promisify(compressor.compress.bind(compressor));
+  return Promise.all(
+    compressor.codecs.map(async (codec) => {
+      const bytes = { hex: hexOf(await compress(codec, plain)) };
+      return { type: 'sync', strategy: 'auto', version: 2, bytes, codec, plainLength: plain.length };
+    }),
+  );
 }

@@ -7,6 +7,9 @@ import { addedUpTo, hasClient, hasLibrary, keptFile, pack, type Release } from '
 /** Release 0.1.0 loads this library with a `require` call that a bundler does not follow. */
 const REQUIRED = 'sorted-btree';
 
+/** From 0.4.0 on, an S3 archive with an IAM role loads this optional peer dependency. No test needs it. */
+const OPTIONAL = ['@aws-sdk/credential-provider-node'];
+
 /** The entry points of the `smalti` package, by the release that added them. */
 const ENTRIES = { '0.1.0': ['main'], '0.2.0': ['index'], '0.3.0': ['client', 'testing'] };
 
@@ -26,7 +29,7 @@ export async function keepProgram(release: Release, source: string): Promise<voi
     input['sqlite-thread'] = join(sqlite, 'sqlite-thread.js');
     forward(program, '@smalti/storage-sqlite', 'sqlite');
   }
-  const made = await rolldown({ input, platform: 'node' });
+  const made = await rolldown({ input, platform: 'node', external: OPTIONAL });
   const { output } = await made.write({ dir: join(program, 'dist'), format: 'esm', minify: true });
   // The program reads its version from the manifest, and the manifest's `exports` let a file in this folder import `smalti`.
   cpSync(join(app, 'package.json'), join(program, 'package.json'));

@@ -1,8 +1,8 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster } from '@smalti/integration-tests/processes';
 import type { StoredFacts } from './content.ts';
-import { isAtLeast, keptFile, type Release, unpack } from './released.ts';
+import { isAtLeast, keptFile, keptJson, type Release, unpack } from './released.ts';
 
 /** The group's admin token. */
 export const TOKEN = 'token-of-the-operator';
@@ -60,7 +60,7 @@ function configurationOf(release: Release, directory: string): object {
     limits: { ...CONFIGURATION.limits, maxClientBytes: 64 * MIB },
   };
   if (!isAtLeast(release, '0.3.0')) return second;
-  return {
+  const third = {
     ...second,
     'allowed-origins': 'https://app.example.com',
     archive: join(directory, 'archive'),
@@ -68,6 +68,13 @@ function configurationOf(release: Release, directory: string): object {
     'archive-generations': 2,
     'archive-days': 7,
     checkpoints: { ...second.checkpoints, fullEveryMs: '24h', backgroundPercent: 50 },
+  };
+  if (!isAtLeast(release, '0.4.0')) return third;
+  return {
+    ...third,
+    'script-time-limit': '3s',
+    'sentinel-names': 'mymaster,smalti',
+    limits: { ...third.limits, ticketSharePercent: 50 },
   };
 }
 
@@ -90,7 +97,7 @@ export async function startKeptGroup(release: Release, program: string): Promise
   }
 }
 
-/** Reads the recorded facts about the data unpacked in a folder. */
-export function factsIn(folder: string): StoredFacts {
-  return JSON.parse(readFileSync(join(folder, 'facts.json'), 'utf8')) as StoredFacts;
+/** Returns the recorded facts about the release's data. */
+export function factsOf(release: Release): StoredFacts {
+  return JSON.parse(keptJson(release, 'facts', 'data'));
 }

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { type Cluster, freePort } from '@smalti/integration-tests/processes';
 import type { Api as Api2 } from '../released/0.2.0/library/member.ts';
 import type { Api as Api3 } from '../released/0.3.0/library/member.ts';
+import type { Api as Api4 } from '../released/0.4.0/library/member.ts';
 import { findRelease, keptFile, RELEASES, type Release, releasedPackage } from './released.ts';
 
 type Functions = Readonly<Record<string, (...args: never[]) => unknown>>;
@@ -33,6 +34,7 @@ function libraryOf<Api extends Functions>(version: string) {
 
 export const LIBRARY_0_2 = libraryOf<Api2>('0.2.0');
 export const LIBRARY_0_3 = libraryOf<Api3>('0.3.0');
+export const LIBRARY_0_4 = libraryOf<Api4>('0.4.0');
 
 interface Reply {
   readonly id: number;
@@ -83,13 +85,14 @@ export class LibraryProcess<Api extends Functions = Api2> implements AsyncDispos
   }
 
   /** Starts a process that connects to the running servers of a cluster as a client. */
-  static async connect(program: Program<Api3>, cluster: Cluster): Promise<LibraryProcess<Api3>> {
+  static async connect<Api extends Api3 | Api4>(
+    program: Program<Api>,
+    cluster: Cluster,
+  ): Promise<LibraryProcess<Api>> {
     const client = new LibraryProcess(program);
     try {
-      await client.call(
-        'connect',
-        cluster.nodes.filter((node) => node.alive).map((node) => node.http),
-      );
+      const addresses = cluster.nodes.filter((node) => node.alive).map((node) => node.http);
+      await (client as LibraryProcess<Pick<Api4, 'connect'>>).call('connect', addresses);
       return client;
     } catch (error) {
       await client.kill();

@@ -200,3 +200,13 @@ export const PROTOCOL_3_MESSAGES: readonly object[] = [
     ask: true,
   },
 ];
+
+/** The messages and fields that release 0.4.0 added for compression, except for compressed messages themselves. */
+export const COMPRESSION_MESSAGES: readonly object[] = [
+  { type: 'sync-offers', offers: [{ strategy: 'auto', min: 1, max: 2 }], ask: true, codecs: 'zstd deflate' },
+  { type: 'sync', strategy: 'auto', version: 2, bytes: hex('0a0b'), receipt: 0xffff_ffff },
+  { type: 'sync-receipt', id: 0xffff_ffff },
+];
+
+/** The content of the recorded compressed messages. */
+export const PLAIN_SYNC_TEXT = Array.from({ length: 300 }, (_, i) => `entry ${i}`).join();

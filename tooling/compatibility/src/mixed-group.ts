@@ -9,20 +9,22 @@ import {
 } from '@smalti/integration-tests/processes';
 import { readContent } from './content.ts';
 import { expectContent } from './expect-content.ts';
-import { factsIn, WAIT_TIMEOUT_MS } from './kept-group.ts';
+import { factsOf, WAIT_TIMEOUT_MS } from './kept-group.ts';
 import { keptFile, type Release, unpack } from './released.ts';
 import { run } from './surface/run.ts';
 
 /** A group that runs on a release's archived data directories, with its clients. The first three nodes are members. */
 export class MixedGroup implements AsyncDisposable {
   readonly cluster: Cluster;
+  readonly #release: Release;
   readonly #operator: Operator;
   readonly #token: readonly string[];
   readonly #clients: number;
   #load: SteadyWrites | null = null;
 
-  private constructor(cluster: Cluster, released: string, clients: number) {
+  private constructor(cluster: Cluster, release: Release, released: string, clients: number) {
     this.cluster = cluster;
+    this.#release = release;
     this.#operator = new Operator(cluster, released);
     this.#token = tokenFlags(cluster.directory);
     this.#clients = clients;
@@ -38,7 +40,7 @@ export class MixedGroup implements AsyncDisposable {
   ): Promise<MixedGroup> {
     const cluster = await Cluster.plan({ nodes, timing, flags: ['--policy', 'none'] });
     unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-    return new MixedGroup(cluster, released, clients);
+    return new MixedGroup(cluster, release, released, clients);
   }
 
   get nodes(): readonly ClusterNode[] {
@@ -92,7 +94,7 @@ export class MixedGroup implements AsyncDisposable {
     await load.stop();
     assert.deepEqual(load.failed, []);
     const living = this.nodes.filter((node) => node.alive);
-    const facts = factsIn(this.cluster.directory);
+    const facts = factsOf(this.#release);
     const written = new Set(load.writes.keys.map(({ name }) => name));
     for (const node of living) {
       assert.deepEqual(await load.audit(node), []);

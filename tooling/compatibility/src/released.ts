@@ -16,10 +16,11 @@ export const RELEASES: readonly Release[] = [
   { version: '0.1.0', commit: '3411c57' },
   { version: '0.2.0', commit: 'b07655ea' },
   { version: '0.3.0', commit: '737c6971' },
+  { version: '0.4.0', commit: 'c188d4c8' },
 ];
 
-/** The releases for slow tests that differ little between releases: the oldest and the newest, or all with `SMALTI_THOROUGH`. */
-export const SAMPLED_RELEASES = RELEASES.filter((_, i) => THOROUGH || i === 0 || i === RELEASES.length - 1);
+/** The releases for tests that are slow and differ little between releases: the last one, or all with `SMALTI_THOROUGH`. */
+export const SAMPLED_RELEASES = THOROUGH ? RELEASES : RELEASES.slice(-1);
 
 /** @throws Error if there is no release with that version. */
 export function findRelease(version: string): Release {
@@ -43,6 +44,11 @@ export function hasLibrary(release: Release): boolean {
 /** Returns whether the release has `connectSmalti`, machine version 4, `defineMachine` and archives. */
 export function hasClient(release: Release): boolean {
   return isAtLeast(release, '0.3.0');
+}
+
+/** Returns whether the release has machine version 5, the archived log and compressed sync messages. */
+export function hasVersion5(release: Release): boolean {
+  return isAtLeast(release, '0.4.0');
 }
 
 /** Returns the values of `table` that were added in `release` or earlier. Each key is the version that added its value. */
@@ -94,11 +100,10 @@ export function keepJson(release: Release, name: string, document: unknown): voi
   keepFolder(release, name, (folder) => writeFileSync(join(folder, `${name}.json`), text));
 }
 
-/** Returns the text of a document that {@link keepJson} has recorded. */
-export function keptJson(release: Release, name: string): string {
-  using scratch = scratchFolder();
-  unpack(keptFile(release, `${name}.tar.gz`), scratch.path);
-  return readFileSync(join(scratch.path, `${name}.json`), 'utf8');
+/** Returns the text of `<name>.json` in the archive `<archive>.tar.gz`. @throws Error like {@link unpack}. */
+export function keptJson(release: Release, name: string, archive = name): string {
+  const file = verified(keptFile(release, `${archive}.tar.gz`));
+  return execFileSync('tar', ['-xzOf', file, `./${name}.json`], { encoding: 'utf8', maxBuffer: 2 ** 26 });
 }
 
 /** Creates a temporary folder, which is deleted on disposal. */
@@ -120,11 +125,14 @@ function sumOf(file: string): string {
   return createHash('sha256').update(readFileSync(file)).digest('hex');
 }
 
+function verified(file: string): string {
+  if (sumOf(file) === readSums(dirname(file)).get(basename(file))) return file;
+  throw new Error(`${file} does not match its checksum in ${SUMS}: restore it from git`);
+}
+
 /** Unpacks an archive of a release. @throws Error if its checksum differs from the recorded one. */
 export function unpack(file: string, folder: string): void {
-  if (sumOf(file) !== readSums(dirname(file)).get(basename(file)))
-    throw new Error(`${file} does not match its checksum in ${SUMS}: restore it from git`);
-  execFileSync('tar', ['-C', folder, '-xzf', file]);
+  execFileSync('tar', ['-C', folder, '-xzf', verified(file)]);
 }
 
 /**

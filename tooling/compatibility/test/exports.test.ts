@@ -184,21 +184,27 @@ describe('a type that no entry point exports', () => {
   const TEXT = `export { open, close };
     declare function open(options: Options): Handle;
     declare function close(handle: Handle, by: Owner | null): void;
-    interface Options { path: string }
+    interface Options { path: string; onOpen(): void }
     interface Handle { stats(): Stats; flush(): void; reset(stats: Stats): void }
     interface Stats { bytes: number }
     declare class Owner { readonly id: string }
     interface Unused { name: string }`;
   const breaksAfter = (text: string, other: string): string[] => {
     expect(TEXT).toContain(text);
-    const [then, now] = [TEXT, TEXT.replaceAll(text, other)].map((each) => Surface.of(new Map([['m', each]])));
+    const [then, now] = [TEXT, TEXT.replaceAll(text, other)].map((each) =>
+      Surface.of(new Map([['m', each]])),
+    );
     return breaksBetween(then as Surface, now as Surface);
   };
 
   it.each([
     ['another name', 'Handle', 'Opened'],
     ['another name in a union', 'Owner', 'Holder'],
-    ['a new method of an object that programs only pass back', 'flush(): void;', 'flush(): void; sync(): void;'],
+    [
+      'a new method of an object that programs only pass back',
+      'flush(): void;',
+      'flush(): void; sync(): void;',
+    ],
     ['a result where there was none', 'flush(): void', 'flush(): number'],
     ['any change, if no export leads to it', 'name: string', 'count: number'],
   ])('may have %s', (_, text, other) => {
@@ -207,6 +213,7 @@ describe('a type that no entry point exports', () => {
 
   it.each([
     ['m Options.mode: is new, and needed', 'path: string', 'path: string; mode: number'],
+    ['m Options.onOpen(): must return boolean now', 'onOpen(): void', 'onOpen(): boolean'],
     ['m Stats.files: is new, and needed', 'bytes: number', 'bytes: number; files: number'],
     ['m Stats.bytes: is string now, and was number', 'bytes: number', 'bytes: string'],
     ['m Handle.flush: is gone', 'flush(): void;', ''],

@@ -1,4 +1,12 @@
-import { decodeHandshake, encodeHandshake, type HandshakeMessage } from '@smalti/core';
+import { promisify } from 'node:util';
+import {
+  type CompressionCodec,
+  type Compressor,
+  decodeHandshake,
+  encodeHandshake,
+  type HandshakeMessage,
+} from '@smalti/core';
+import { nodePlatform } from '@smalti/platform-node';
 import {
   decodeGroupMessage,
   decodeMessage,
@@ -9,7 +17,8 @@ import {
 } from '@smalti/wire';
 import { describe, expect, it } from 'vitest';
 import { bytesOf, CLUSTER, hexOf, type KeptMessages, withBytes } from '../src/keep-messages.ts';
-import { keptJson, RELEASES } from '../src/released.ts';
+import { PLAIN_SYNC_TEXT } from '../src/message-samples.ts';
+import { hasVersion5, keptJson, RELEASES } from '../src/released.ts';
 
 // A message may gain fields, as long as the bytes sent to a node of an older release stay the same.
 describe.each(RELEASES)('a message of $version is decoded, and encoded to the same bytes', (release) => {
@@ -21,7 +30,7 @@ describe.each(RELEASES)('a message of $version is decoded, and encoded to the sa
     expect(hexOf(encodeGroupMessage(CLUSTER, body))).toBe(bytes);
   });
 
-  it.each([...(kept.protocol2 ?? []), ...(kept.protocol3 ?? [])])(
+  it.each([...(kept.protocol2 ?? []), ...(kept.protocol3 ?? []), ...(kept.compression ?? [])])(
     '$message.type of a later protocol',
     ({ message, bytes }) => {
       const body = withBytes(message) as GroupMessage;
@@ -36,3 +45,20 @@ describe.each(RELEASES)('a message of $version is decoded, and encoded to the sa
     expect(hexOf(encodeHandshake(handshake))).toBe(bytes);
   });
 });
+
+it.each(RELEASES.filter(hasVersion5))(
+  'the compressed sync messages of $version are decompressed',
+  async (release) => {
+    const { compression = [] }: KeptMessages = JSON.parse(keptJson(release, 'messages'));
+    const compressor = nodePlatform().compressor as Compressor;
+    const decompress = promisify(compressor.decompress.bind(compressor));
+    const texts: Record<string, string> = {};
+    for (const { bytes } of compression) {
+      const { body } = decodeMessage(bytesOf(bytes));
+      if (body?.type !== 'sync' || body.codec === undefined) continue;
+      const plain = await decompress(body.codec as CompressionCodec, body.bytes, body.plainLength ?? 0);
+      texts[body.codec] = Buffer.from(plain).toString();
+    }
+    expect(texts).toEqual({ zstd: PLAIN_SYNC_TEXT, deflate: PLAIN_SYNC_TEXT });
+  },
+);

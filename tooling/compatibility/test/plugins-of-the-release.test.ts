@@ -3,12 +3,12 @@ import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { RELEASES } from '../src/released.ts';
+import { SAMPLED_RELEASES } from '../src/released.ts';
 import { installOldPlugins } from '../src/released-packages.ts';
 
 const SHORT = ['log-store/crash-completed', 'snapshot-store/commit', 'state-sync/gap', 'transport/bond'];
 
-it.each(RELEASES)("plugins of $version run with today's core and host", (release) => {
+it.each(SAMPLED_RELEASES)("plugins of $version run with today's core and host", (release) => {
   const scratch = mkdtempSync(join(tmpdir(), 'smalti-plugins-'));
   try {
     installOldPlugins(release, scratch, 'old');

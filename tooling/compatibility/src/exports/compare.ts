@@ -30,7 +30,7 @@ export function breaksBetween(then: Surface, now: Surface): string[] {
 
 class Comparison {
   readonly #breaks = new Set<string>();
-  /** The new required members of types that programs pass, as a line for the report and the place of the type. */
+  /** What programs must now supply in the values that they pass: a line for the report, and the place of the value's type. */
   readonly #additions = new Map<string, string>();
   /** The ids of the hidden types whose values programs get from the API, and at most pass back. */
   readonly #handles = new Set<string>();
@@ -110,7 +110,10 @@ class Comparison {
     const members = shape.kind === 'object' ? [...membersOf(this.#then, shape).values()] : [];
     return !members
       .flatMap((member) => optionsOf(this.#then, member.shape))
-      .some((type) => type.kind === 'function' || (type.kind === 'reference' && this.#then.refersTo(type)?.isClass));
+      .some(
+        (type) =>
+          type.kind === 'function' || (type.kind === 'reference' && this.#then.refersTo(type)?.isClass),
+      );
   }
 
   #isHidden(shape: Shape): boolean {
@@ -234,7 +237,8 @@ class Comparison {
     }
     if (!role.made) return;
     for (const [name, member] of fresh) {
-      if (!old.has(name) && !member.optional) this.#additions.set(`${where}.${name}: is new, and needed`, where);
+      if (!old.has(name) && !member.optional)
+        this.#additions.set(`${where}.${name}: is new, and needed`, where);
     }
   }
 
@@ -255,8 +259,13 @@ class Comparison {
     for (const param of now.params.slice(then.params.length)) {
       if (given.made && !param.optional) this.#breaks.add(`${where}(${param.name}): is new, and needed`);
     }
-    // A caller could not use a `void` result.
-    if (role.made || textOf(then.returns) !== 'void') this.#shapes(then.returns, now.returns, role, `${where}()`);
+    const result = textOf(now.returns);
+    if (textOf(then.returns) !== 'void' || result === 'void') {
+      this.#shapes(then.returns, now.returns, role, `${where}()`);
+    } else if (role.made) {
+      // A caller can ignore a new result, but an implementation must supply it.
+      this.#additions.set(`${where}(): must return ${result} now`, where.replace(/\.\w+$/, ''));
+    }
   }
 }
 

@@ -28,6 +28,15 @@ verify DIRECTORY/archive --json
 verify DIRECTORY/archive --list --json
 voters 2 --http NODE
 `,
+  '0.4.0': `
+schedules --queue log:digests --json --http NODE
+run-schedule log:cleanup --json --http NODE
+pause-queue checkpoint:digests --for 15m --json --http NODE
+cancel-jobs log:exports --state running --json --http NODE
+drain-queue checkpoint:digests --json --http NODE
+delete-queue checkpoint:jobs --json --http NODE
+verify DIRECTORY/archive --to 1
+`,
 };
 
 export async function seeExits(

@@ -31,7 +31,7 @@ const FLAG = /^ {2}(?:-\w, )?(--.*?) {2,}(.*)$/;
 /** Parses `--help` to collect the commands, their arguments, their flags and the flags' defaults. */
 export async function seeFlags(program: string): Promise<Seen> {
   const [, all = ''] = await help(program, []);
-  const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z]+) /gm)].map(
+  const names = [...all.slice(all.indexOf('Commands:')).matchAll(/^ {2}([a-z-]+) /gm)].map(
     ([, name = '']) => name,
   );
   const commands = names.filter((name) => name !== 'help');

@@ -60,6 +60,21 @@ POST /admin/init
 POST /admin/voters/2
 POST /admin/voters/3
 `,
+  '0.4.0': `
+GET /queues/attention
+GET /jobs?queue=log:exports&state=running
+GET /schedules?schedule=log:cleanup
+GET /stored-schedules?queue=log:digests
+GET /stored-schedules?queue=log:digests&schedule=ada
+GET /stored-schedules
+POST /admin/schedules/run?schedule=log:cleanup
+POST /admin/stored-schedules/run?queue=checkpoint:digests&schedule=ada
+POST /admin/stored-schedules/delete?queue=checkpoint:digests&schedule=ada
+POST /admin/queues/pause-for?queue=checkpoint:digests&for=15m
+POST /admin/jobs/cancel?queue=checkpoint:exports&state=running
+POST /admin/queues/drain?queue=checkpoint:exports
+POST /admin/queues/delete?queue=checkpoint:exports
+`,
 };
 
 /** The headers that programs rely on. */

@@ -282,6 +282,15 @@ MONITOR
 ? WAIT 0 0
 ? SENTINEL GET-MASTER-ADDR-BY-NAME smalti
 `.replaceAll('SHA1', createHash('sha1').update('return(1)').digest('hex')),
+  '0.4.0': `
+FLUSHALL SYNC
+HSET h f 1|SMALTI.FIELDTTLS h
+MULTI|SCAN 0|HSCAN h 0|KEYS *|RANDOMKEY|EXEC
+MULTI|PUBLISH news hello|EVAL return(redis.call('PUBLISH','news','hello')) 0|EXEC
+MULTI|CLIENT NOSUCHSUBCOMMAND|EXEC
+EVAL return{struct.unpack('Lc0',struct.pack('Lc0',2,'ab'))} 0
+? SENTINEL MASTERS
+`,
 };
 
 /** Collects a node's replies to Redis commands. */

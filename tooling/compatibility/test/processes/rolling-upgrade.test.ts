@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { hasClient, RELEASES } from '../../src/released.ts';
+import { hasClient, SAMPLED_RELEASES } from '../../src/released.ts';
 import { upgradeUnderLoad } from '../../src/rolling-upgrade.ts';
 
 // `pnpm old-beside-new` runs this with more clients, and with rollbacks.
-it.each(RELEASES.filter(hasClient))(
+it.each(SAMPLED_RELEASES.filter(hasClient))(
   'a group upgrades from $version under load, with locks held, jobs in flight, a schedule, scripts and its clients',
   async (release) => {
     const scratch = mkdtempSync(join(tmpdir(), 'smalti-upgrade-'));

@@ -1,6 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
 import { toGroupId, toPeerId } from '@smalti/core';
 import {
   Cluster,
@@ -18,36 +19,50 @@ import type { Stored } from '../../released/0.2.0/library/stored.ts';
 import { asClient, call, type Item, readContent, type StoredFacts } from '../../src/content.ts';
 import { expectContent } from '../../src/expect-content.ts';
 import type { MemberFacts } from '../../src/keep-members.ts';
-import { factsIn, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
-import { LIBRARY_0_2, LIBRARY_0_3, LibraryProcess } from '../../src/library-process.ts';
+import { factsOf, startKeptGroup, WAIT_TIMEOUT_MS } from '../../src/kept-group.ts';
+import { LIBRARY_0_2, LIBRARY_0_3, LIBRARY_0_4, LibraryProcess } from '../../src/library-process.ts';
 import { told } from '../../src/log-content.ts';
 import {
   hasClient,
   hasLibrary,
+  hasVersion5,
   isAtLeast,
   keptFile,
   keptJson,
   RELEASES,
+  type Release,
   SAMPLED_RELEASES,
   unpack,
 } from '../../src/released.ts';
+import { shiftedBy } from '../../src/shifted-clock.ts';
 import { goneFrom } from '../../src/surface/form.ts';
 import { seeSurface } from '../../src/surface/see.ts';
 import { deliberateChanges } from '../deliberate-changes.ts';
 
-/**
- * The data is opened an hour after the newest of it was written, whatever today's date is. Some of it expires by design, such as the
- * totals of a job queue.
- */
-const OFFSET_MS = Date.UTC(2026, 11, 27, 15) - Date.now();
+const HOUR_MS = 3_600_000;
 const realNow = Date.now;
-Date.now = () => realNow() + OFFSET_MS;
-const shiftClock = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${OFFSET_MS};`);
-vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} --import=data:text/javascript,${shiftClock}`);
-afterAll(() => {
+
+function resetClocks(): void {
   Date.now = realNow;
   vi.unstubAllEnvs();
-});
+}
+
+/**
+ * Sets the clocks of this process and of its children to an hour after the release's data was written, whatever today's date is. Some of
+ * the data expires by design, such as the totals of a job queue. Returns the facts about the data.
+ */
+function travelTo(release: Release): StoredFacts {
+  resetClocks();
+  const facts = factsOf(release);
+  const offsetMs = facts.at + HOUR_MS - realNow();
+  Date.now = () => realNow() + offsetMs;
+  vi.stubEnv('NODE_OPTIONS', `${process.env.NODE_OPTIONS ?? ''} ${shiftedBy(String(offsetMs))}`);
+  return facts;
+}
+
+afterAll(resetClocks);
+
+type Place = 'checkpoint' | 'log';
 
 /** Checks collections, locks and jobs through today's library, from an observer that then leaves. */
 async function checkThroughLibrary(cluster: Cluster, stored: readonly Stored[]): Promise<void> {
@@ -60,7 +75,7 @@ async function checkThroughLibrary(cluster: Cluster, stored: readonly Stored[]):
 async function checkThroughClient(
   cluster: Cluster,
   facts: StoredFacts,
-  places: readonly ('checkpoint' | 'log')[],
+  places: readonly Place[],
 ): Promise<void> {
   const { client, scripts = [] } = facts;
   if (client === undefined) return;
@@ -77,13 +92,44 @@ async function checkThroughClient(
   });
 }
 
-describe.each(RELEASES)('a group in the data directories of $version', (release) => {
+/** Checks what machine version 5 added, through today's client. Returns how a watch resumes from the position in each place. */
+async function checkVersion5(
+  cluster: Cluster,
+  { version5 }: StoredFacts,
+  places: readonly Place[],
+): Promise<string[]> {
+  if (version5 === undefined) return [];
+  await using reader = await LibraryProcess.connect(LIBRARY_0_4.today, cluster);
+  const resumed = await Promise.all(places.map((place) => reader.call('resume', version5[place])));
+  await Promise.all(places.map((place) => reader.call('check', version5[place])));
+  return resumed;
+}
+
+/** Restores a backup file or an archive of the unpacked data into the cluster's only node, and starts that node. */
+async function restore(cluster: Cluster, name: string, ...flags: string[]): Promise<ClusterNode> {
+  const [node] = cluster.nodes as [ClusterNode];
+  node.wipe();
+  const places = ['--data', node.place.data, '--id', node.id, '--listen', node.listen];
+  await new Operator(cluster).does(
+    'restore',
+    join(cluster.directory, name),
+    ...places,
+    '--key-file',
+    cluster.keyFile,
+    ...flags,
+  );
+  node.launch(['--bootstrap']);
+  await node.ready(WAIT_TIMEOUT_MS);
+  return node;
+}
+
+describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (release) => {
   let cluster: Cluster;
   let facts: StoredFacts;
 
   beforeAll(async () => {
+    facts = travelTo(release);
     cluster = await startKeptGroup(release, PROGRAM);
-    facts = factsIn(cluster.directory);
   });
 
   afterAll(() => cluster?.[Symbol.asyncDispose]());
@@ -98,7 +144,15 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     for (const node of cluster.nodes) expectContent(await readContent(node), facts.stored, facts.at);
   });
 
-  it('accepts writes, and keeps everything after a power loss', async () => {
+  it.runIf(hasVersion5(release))(
+    'has the state of machine version 5, from the checkpoint and from the log',
+    async () => {
+      // A node knows only the changes after its checkpoint.
+      expect(await checkVersion5(cluster, facts, ['checkpoint', 'log'])).toEqual(['lagged', 'exact']);
+    },
+  );
+
+  it.runIf(THOROUGH)('accepts writes, and keeps everything after a power loss', async () => {
     await asClient(cluster.node('n1'), async (client) => {
       const count = (...words: string[]) => call(client, 'SMALTI.EXEC', facts.session, ...words);
       // The sequence number was already used, so the command returns its original result and is not applied again.
@@ -139,7 +193,7 @@ describe.each(RELEASES)('a group in the data directories of $version', (release)
     });
     // Each difference found here breaks programs. CONTRIBUTING.md explains what to do.
     const deliberate = deliberateChanges('surface');
-    const found = goneFrom(then, await seeSurface(release, cluster));
+    const found = goneFrom(then, await seeSurface(release, cluster, THOROUGH));
     expect(found.filter((line) => !deliberate.includes(line))).toEqual([]);
   });
 });
@@ -148,35 +202,56 @@ const BACKUPS = RELEASES.flatMap((release) =>
   ['state.backup', ...(hasClient(release) ? ['archive'] : [])].map((name) => ({ release, name })),
 );
 
-it.each(BACKUPS)('$name of $release.version is verified and restored', async ({ release, name }) => {
-  await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
-  const [node] = cluster.nodes as [ClusterNode];
-  const operator = new Operator(cluster);
-  unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-  const facts = factsIn(cluster.directory);
-  const file = join(cluster.directory, name);
-  const { file: _, ...said } = JSON.parse(facts.summary);
-  const { cluster: id, index, sections } = said;
-  expect(JSON.parse(await operator.does('verify', file, '--json'))).toMatchObject(
-    name === 'archive' ? { cluster: id, index, sections } : said,
-  );
-  node.wipe();
-  const places = ['--data', node.place.data, '--id', node.id, '--listen', node.listen];
-  await operator.does('restore', file, ...places, '--key-file', cluster.keyFile);
-  node.launch(['--bootstrap']);
-  await node.ready(WAIT_TIMEOUT_MS);
-  expectContent(await readContent(node), facts.backedUp, facts.at);
-  // The archive has the same checkpoint as the backup.
-  if (facts.library === undefined || name === 'archive') return;
-  await Promise.all([
-    checkThroughLibrary(cluster, [facts.library.checkpoint]),
-    checkThroughClient(cluster, facts, ['checkpoint']),
-  ]);
+it.runIf(THOROUGH).each(BACKUPS)(
+  'the checkpoint in $name of $release.version is verified and restored',
+  async ({ release, name }) => {
+    const facts = travelTo(release);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    const { file: _, ...said } = JSON.parse(facts.summary);
+    const { cluster: id, index, sections } = said;
+    const verified = await new Operator(cluster).does('verify', join(cluster.directory, name), '--json');
+    expect(JSON.parse(verified)).toMatchObject(name === 'archive' ? { cluster: id, index, sections } : said);
+    const withoutLog = name === 'archive' && hasVersion5(release) ? ['--at', String(index)] : [];
+    expectContent(await readContent(await restore(cluster, name, ...withoutLog)), facts.backedUp, facts.at);
+    // The archive has the same checkpoint as the backup.
+    if (facts.library === undefined || name === 'archive') return;
+    await Promise.all([
+      checkThroughLibrary(cluster, [facts.library.checkpoint]),
+      checkThroughClient(cluster, facts, ['checkpoint']),
+      checkVersion5(cluster, facts, ['checkpoint']),
+    ]);
+  },
+);
+
+describe.runIf(THOROUGH).each(RELEASES.filter(hasVersion5))('the archived log of $version', (release) => {
+  it('is restored to a point in calendar time', async () => {
+    const { at, point } = travelTo(release);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    const node = await restore(cluster, 'archive', '--to', new Date(point?.time ?? 0).toISOString());
+    expectContent(await readContent(node), point?.content ?? {}, at);
+  });
+
+  it('is restored to its end', async () => {
+    const facts = travelTo(release);
+    await using cluster = await Cluster.plan({ nodes: 1, joining: true, timing: QUICK });
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    expectContent(await readContent(await restore(cluster, 'archive')), facts.stored, facts.at);
+    const [resumed] = await Promise.all([
+      checkVersion5(cluster, facts, ['checkpoint', 'log']),
+      checkThroughLibrary(cluster, Object.values(facts.library ?? {})),
+      checkThroughClient(cluster, facts, ['checkpoint', 'log']),
+    ]);
+    // The positions name the cluster that was backed up.
+    expect(resumed).toEqual(['lagged', 'lagged']);
+  });
 });
 
-it.each(RELEASES.filter(hasClient))(
+it.runIf(THOROUGH).each(RELEASES.filter(hasClient))(
   'members of $version with a defined machine, and with SQLite, have their data',
   async (release) => {
+    travelTo(release);
     const folder = mkdtempSync(join(tmpdir(), 'smalti-members-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     unpack(keptFile(release, 'members.tar.gz'), folder);
@@ -191,25 +266,29 @@ it.each(RELEASES.filter(hasClient))(
   },
 );
 
-it.each(SAMPLED_RELEASES)('a cluster is recovered from one data directory of $version', async (release) => {
-  await using cluster = await Cluster.plan({ timing: QUICK });
-  const operator = new Operator(cluster);
-  unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
-  const facts = factsIn(cluster.directory);
-  const node = cluster.node('n3');
-  const data = join(cluster.directory, 'recovered');
-  const look = ['recover', node.place.data, '--id', 'n3', '--key-file', cluster.keyFile, '--json'];
-  const { words, ...found } = JSON.parse(await operator.does(...look, '--dry-run'));
-  expect(found).toMatchObject({ cluster: facts.cluster, members: ['n1', 'n2', 'n3'], lost: 0 });
-  await operator.does(...look, '--data', data, '--listen', node.listen, '--yes', words);
-  node.launch(['--data', data]);
-  await node.ready(WAIT_TIMEOUT_MS);
-  expectContent(await readContent(node), facts.stored, facts.at);
-});
+it.runIf(THOROUGH).each(RELEASES)(
+  'a cluster is recovered from one data directory of $version',
+  async (release) => {
+    const facts = travelTo(release);
+    await using cluster = await Cluster.plan({ timing: QUICK });
+    const operator = new Operator(cluster);
+    unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
+    const node = cluster.node('n3');
+    const data = join(cluster.directory, 'recovered');
+    const look = ['recover', node.place.data, '--id', 'n3', '--key-file', cluster.keyFile, '--json'];
+    const { words, ...found } = JSON.parse(await operator.does(...look, '--dry-run'));
+    expect(found).toMatchObject({ cluster: facts.cluster, members: ['n1', 'n2', 'n3'], lost: 0 });
+    await operator.does(...look, '--data', data, '--listen', node.listen, '--yes', words);
+    node.launch(['--data', data]);
+    await node.ready(WAIT_TIMEOUT_MS);
+    expectContent(await readContent(node), facts.stored, facts.at);
+  },
+);
 
-it.each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
+it.runIf(THOROUGH).each(RELEASES.filter((release) => isAtLeast(release, '0.2.0')))(
   'the node records of $version still detect a directory that was rolled back',
   async (release) => {
+    travelTo(release);
     await using cluster = await Cluster.plan({ timing: QUICK });
     unpack(keptFile(release, 'data.tar.gz'), cluster.directory);
     // Deleting n3's node record makes its directory look rolled back. The directory then lacks the rollback-detection mark that n1 and

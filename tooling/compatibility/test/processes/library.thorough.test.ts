@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
 import { freePort, until } from '@smalti/integration-tests/processes';
 import { connectSmalti } from 'smalti';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -96,8 +95,7 @@ it("a program written against the library of 0.2.0 runs on today's", async () =>
   await member.call('close');
 });
 
-// In a default run, rolling-upgrade.test.ts upgrades the releases that have a client.
-it.runIf(THOROUGH).each(RELEASES.filter(hasLibrary))(
+it.each(RELEASES.filter(hasLibrary))(
   'three library processes upgrade from $version under load, with locks held and jobs in every state',
   async (release) => {
     const released = LIBRARY_0_2.on(release, scratch);

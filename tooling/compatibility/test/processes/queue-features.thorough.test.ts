@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as api from '@opentelemetry/api';
 import { freePort, until } from '@smalti/integration-tests/processes';
+import { KvMachine } from '@smalti/keyspace';
 import * as today from 'smalti';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { findRelease, releasedPackage } from '../../src/released.ts';
@@ -112,7 +113,7 @@ describe('after the upgrade', () => {
   beforeAll(async () => {
     await queuesOf('stored').old.put('delayed', { delayMs: 2_000 });
     await stop();
-    await start(today, 5);
+    await start(today, new KvMachine().version);
   }, 60_000);
 
   it('a delayed job of 0.3.0 counts as waiting when it is due, although nobody writes', async () => {

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePort, until } from '@smalti/integration-tests/processes';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { LIBRARY_0_3, LibraryProcess } from '../../src/library-process.ts';
-import { hasClient, RELEASES } from '../../src/released.ts';
+import { LIBRARY_0_3, LIBRARY_0_4, LibraryProcess } from '../../src/library-process.ts';
+import { hasClient, hasVersion5, RELEASES } from '../../src/released.ts';
 
 const PASSWORD = 'password-of-the-clients';
 const TICKET_KEY = 't'.repeat(32);
@@ -53,7 +53,32 @@ describe.each(RELEASES.filter(hasClient))('with release $version', (release) => 
   });
 });
 
-it("a test written against smalti/testing of 0.3.0 passes on today's", async () => {
-  await using program = new LibraryProcess(LIBRARY_0_3.today);
+describe.each(RELEASES.filter(hasVersion5))(
+  'with the features of machine version 5 and release $version',
+  (release) => {
+    it.each([
+      ["its client works with today's node", 'released', 'today'],
+      ["today's client works with its node", 'today', 'released'],
+    ] as const)('%s', async (_, clientCode, nodeCode) => {
+      const programs = { released: LIBRARY_0_4.on(release, scratch), today: LIBRARY_0_4.today };
+      await using node = new LibraryProcess(programs[nodeCode]);
+      await using client = new LibraryProcess(programs[clientCode]);
+      const http = await freeAddress();
+      await node.call('open', { http });
+      await client.call('connect', [http]);
+      await Promise.all([client.call('tour', 'client'), node.call('tour', 'member')]);
+      const [ofClient, ofMember] = await Promise.all([client.call('store', 'a'), node.call('store', 'b')]);
+      const resumed = await Promise.all([node.call('resume', ofClient), client.call('resume', ofMember)]);
+      expect(resumed).toEqual(['exact', 'exact']);
+      await Promise.all([node.call('check', ofClient), client.call('check', ofMember)]);
+    });
+  },
+);
+
+it.each([
+  ['0.3.0', LIBRARY_0_3.today.path],
+  ['0.4.0', LIBRARY_0_4.today.path],
+])("a test written against smalti/testing of %s passes on today's", async (_, path) => {
+  await using program = new LibraryProcess<{ simulate(): void }>({ path });
   await expect(program.call('simulate')).resolves.toBeUndefined();
 });

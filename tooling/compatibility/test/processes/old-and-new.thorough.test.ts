@@ -1,7 +1,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
 import { type ClusterNode, PROGRAM } from '@smalti/integration-tests/processes';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { MixedGroup } from '../../src/mixed-group.ts';
@@ -17,8 +16,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-// The default run takes only the oldest release, because rolling-upgrade.test.ts mixes the newest with today's.
-it.each(THOROUGH ? RELEASES : RELEASES.slice(0, 1))(
+it.each(RELEASES)(
   "nodes of $version and today's form one group, with either as leader or joiner",
   async (release) => {
     const released = releasedProgram(release, scratch);

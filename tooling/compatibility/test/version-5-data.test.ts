@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import { decodeEnvelope, EntryKind, payloadOf, readFrames, toPeerId } from '@smalti/core';
+import { isQueryNumber, kvCommands, operations } from '@smalti/keyspace';
+import { nodePlatform, openDisk } from '@smalti/platform-node';
+import { openWal } from '@smalti/storage-wal';
+import { expect, it } from 'vitest';
+import { bytesOf } from '../src/keep-messages.ts';
+import { factsOf } from '../src/kept-group.ts';
+import { readLogs, told } from '../src/log-content.ts';
+import { hasVersion5, keptFile, RELEASES, scratchFolder, unpack } from '../src/released.ts';
+
+/** The payload of a tick has a jump, and then the new and the previous lead if it changes calendar time. */
+const TICK_WITH_LEAD_BYTES = 24;
+
+// The tests that open this data prove nothing about a format that the recording has missed.
+it.each(RELEASES.filter(hasVersion5))(
+  'the log after the checkpoint of $version has a split command, a lead, and every command of machine version 5',
+  async (release) => {
+    using scratch = scratchFolder();
+    unpack(keptFile(release, 'data.tar.gz'), scratch.path);
+    const disk = await openDisk(join(scratch.path, 'n1'));
+    const store = await openWal({ ...nodePlatform(), disk, node: toPeerId('n1') });
+    const logs = await readLogs(store);
+    for (const [log] of logs) await told<void>((done) => log.close(done));
+    await told<void>((done) => store.close(done));
+    const checkpoint = JSON.parse(factsOf(release).summary).index;
+    const entries = logs
+      .flatMap(([, content]) => content.entries.flatMap((frame) => readFrames(bytesOf(frame))))
+      .filter(({ index }) => index > checkpoint);
+    const payloadsOf = (kind: EntryKind) => entries.filter((entry) => entry.kind === kind).map(payloadOf);
+
+    const envelopes = payloadsOf(EntryKind.command)
+      .map((payload) => decodeEnvelope(payload))
+      .filter((envelope) => 'command' in envelope);
+    const parts = envelopes.filter((envelope) => 'isSplit' in envelope);
+    expect(parts).toHaveLength(16);
+    const commands = [
+      Buffer.concat(parts.map(({ command }) => command)),
+      ...envelopes.flatMap((envelope) => ('isSplit' in envelope ? [] : [envelope.command])),
+    ].map((bytes) => kvCommands.decode(bytes));
+    const logged = commands.flatMap((command) => [command, ...('steps' in command ? command.steps : [])]);
+    const added = operations.filter(({ since, number }) => since === 5 && !isQueryNumber(number));
+    expect(logged.map(({ op }) => op)).toEqual(expect.arrayContaining(added.map(({ op }) => op)));
+    expect(payloadsOf(EntryKind.tick).map(({ length }) => length)).toContain(TICK_WITH_LEAD_BYTES);
+  },
+);
