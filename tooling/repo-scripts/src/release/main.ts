@@ -1,25 +1,40 @@
 /**
  * Packs all packages for publishing into `.release` and tests them: it publishes them to a local registry, and installs them
- * from there into empty folders with each package manager. Nothing is uploaded. The output ends with the commands that publish
- * them.
+ * from there into empty folders with each package manager. Without `--publish`, nothing is uploaded, and the output ends with the commands
+ * that publish them. With it, the versions that npm lacks are published and tagged.
  *
- * Usage: node run.js release/main
+ * Usage: node run.js release/main [--publish]
  */
 import { dirname, join, relative } from 'node:path';
-import { readRepository } from '@smalti/repo-checks';
+import { parseArgs } from 'node:util';
+import { publishedPackages, readRepository } from '@smalti/repo-checks';
 import { Machine, withPath } from '../machine.ts';
-import { root, turbo } from '../turbo.ts';
+import { root, run, turbo } from '../turbo.ts';
 import { LocalRegistry } from './local-registry.ts';
 import { nameIn, packFolders, publishTo } from './pack.ts';
 import { ADD, installIn, installManagers, type PackageManager } from './package-managers.ts';
+import { findUnpublished, publish } from './publish.ts';
 import { stagePackages } from './stage.ts';
 import { tryPlugins } from './try-plugins.ts';
 import { tryProgram } from './try-program.ts';
 
+const { values: flags } = parseArgs({
+  args: process.argv.slice(2).filter((arg) => arg !== '--'),
+  options: { publish: { type: 'boolean' } },
+});
+const repository = readRepository();
+const hasAddress = repository.root.repository !== undefined;
+const hasProvenance = hasAddress && process.env.CI !== undefined;
+const manifests = publishedPackages(repository).map(({ manifest }) => manifest);
+const unpublished = flags.publish ? await findUnpublished(manifests, process.env) : [];
+if (flags.publish && unpublished.length === 0) {
+  console.log('there is nothing to publish: npm has these versions, or they are development versions');
+  process.exit(0);
+}
+
 if (turbo(['run', 'build', '--output-logs=errors-only'], { output: 'inherit' }).status !== 0) process.exit(1);
 
 using machine = new Machine('release');
-const repository = readRepository();
 const packages = join(machine.place, 'packages');
 const folders = stagePackages(root, repository, packages);
 const tarballs = await packFolders(machine, folders, join(root, '.release'));
@@ -38,16 +53,23 @@ try {
     console.log(`${manager} installs smalti, and the program of its README runs`);
   }
   await tryPlugins(machine, env);
-  sayHowToPublish();
+  if (flags.publish) await publishAndTag();
+  else sayHowToPublish();
 } catch (error) {
   machine.keep = true;
   console.log(`FAILED: ${(error as Error).message}\nthe files are in ${machine.place}`);
   process.exitCode = 1;
 }
 
+async function publishAndTag(): Promise<void> {
+  await publish(unpublished, join(root, '.release'), hasProvenance, process.env);
+  const changeset = join(root, 'node_modules/@changesets/cli/bin.js');
+  if (run(process.execPath, [changeset, 'git-tag'], { output: 'inherit' }).status !== 0)
+    throw new Error('the packages are published, but tagging failed; run `pnpm changeset git-tag`');
+}
+
 function sayHowToPublish(): void {
-  const hasAddress = repository.root.repository !== undefined;
-  const flag = process.env.CI === undefined || !hasAddress ? ' --provenance=false' : '';
+  const flag = hasProvenance ? '' : ' --provenance=false';
   console.log(`
 To publish them, log in with an account that may publish smalti and @smalti/*, and run:
 

@@ -1,0 +1,46 @@
+/** Publishes packed packages to the registry that npm's settings name. */
+import { execFile } from 'node:child_process';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { Manifest } from '@smalti/repo-checks';
+
+type Release = Pick<Manifest, 'name' | 'version'>;
+
+/** npm must not run in the repository, whose `devEngines` and workspaces are meant for pnpm. */
+const npm = (args: readonly string[], env: NodeJS.ProcessEnv) =>
+  promisify(execFile)('npm', args, { cwd: tmpdir(), env, encoding: 'utf8' });
+
+/**
+ * Returns the packages whose version the registry lacks, so that an interrupted release can be repeated. It returns none while any package
+ * has a development version, because the others may then have unreleased changes too.
+ */
+export async function findUnpublished(
+  packages: readonly Release[],
+  env: NodeJS.ProcessEnv,
+): Promise<Release[]> {
+  if (packages.some(({ version }) => String(version).endsWith('-dev'))) return [];
+  const unpublished: Release[] = [];
+  for (const each of packages) {
+    const { stdout } = await npm(['view', `${each.name}@${each.version}`, 'version'], env).catch((error) => {
+      if (/\bE404\b/.test(error.stderr)) return { stdout: '' };
+      throw error;
+    });
+    if (stdout.trim() === '') unpublished.push(each);
+  }
+  return unpublished;
+}
+
+/** Publishes the tarballs of these packages from `folder`. */
+export async function publish(
+  packages: readonly Release[],
+  folder: string,
+  hasProvenance: boolean,
+  env: NodeJS.ProcessEnv,
+): Promise<void> {
+  for (const { name, version } of packages) {
+    const tarball = join(folder, `${name.replace('@', '').replace('/', '-')}-${version}.tgz`);
+    await npm(['publish', tarball, `--provenance=${hasProvenance}`], env);
+    console.log(`published ${name}@${version}`);
+  }
+}
