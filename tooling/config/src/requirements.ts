@@ -17,12 +17,10 @@ export interface Requirement {
   readonly debian?: string;
   /** The conda-forge package that provides it, which is installed in {@link condaPrefix}. */
   readonly conda?: string;
-  /** True if only the tests of `SMALTI_THOROUGH=1` need it, so that other runs do not install it. */
-  readonly thorough?: true;
   isMet(): boolean;
 }
 
-const TABLE = {
+const DEFAULT_RUN = {
   linux: { what: 'Linux', isMet: () => process.platform === 'linux' },
   redisServer: program('redis-server', 'redis-server'),
   redisTools: {
@@ -35,14 +33,17 @@ const TABLE = {
     debian: 'python3-redis',
     isMet: () => succeeds('/usr/bin/python3', '-c', 'import redis'),
   },
+  chromium: { what: 'Chromium', debian: 'chromium', isMet: () => chromiumPath() !== undefined },
+  // Version 4.18 refuses writes for its first 15 seconds.
+  seaweedfs: { what: 'SeaweedFS', conda: 'seaweedfs=4.09', isMet: () => weedPath() !== undefined },
+} satisfies Record<string, Requirement>;
+
+const THOROUGH_RUN = {
   dnsmasq: { what: 'dnsmasq', debian: 'dnsmasq-base', isMet: () => dnsmasqPath() !== undefined },
   nginx: { what: 'nginx', debian: 'nginx', isMet: () => nginxPath() !== undefined },
-  chromium: { what: 'Chromium', debian: 'chromium', isMet: () => chromiumPath() !== undefined },
   faketime: { what: 'libfaketime', debian: 'libfaketime', isMet: () => faketimePath() !== undefined },
   // The package of conda-forge lacks promtool.
   promtool: program('promtool', 'prometheus'),
-  // Version 4.18 refuses writes for its first 15 seconds.
-  seaweedfs: { what: 'SeaweedFS', conda: 'seaweedfs=4.09', isMet: () => weedPath() !== undefined },
   // The PATH of an ordinary user lacks /usr/sbin.
   iproute2: {
     what: 'iproute2',
@@ -52,22 +53,30 @@ const TABLE = {
   namespaces: { what: 'network namespaces (Linux, root and iproute2)', isMet: canMakeNamespaces },
   mounts: { what: 'permission to mount a tmpfs (Linux and root)', isMet: canMount },
   // The docker-compose of Debian 12 is too old for the test's `!override`.
-  compose: { what: 'docker-compose 2', isMet: () => isOnPath('docker-compose') },
-  podman: { ...program('podman', 'podman'), thorough: true },
-  runc: { ...program('runc', 'runc'), thorough: true },
+  compose: { what: 'docker-compose', conda: 'docker-compose', isMet: () => composePath() !== undefined },
+  podman: program('podman', 'podman'),
+  runc: program('runc', 'runc'),
   containerDns: {
     what: "podman's DNS for containers",
     debian: 'golang-github-containernetworking-plugin-dnsname',
-    thorough: true,
     isMet: () => ['/usr/lib/cni/dnsname', '/usr/lib/podman/netavark'].some((path) => existsSync(path)),
   },
-  mmdebstrap: { ...program('mmdebstrap', 'mmdebstrap'), thorough: true },
-  spin: { ...program('spin', 'spin'), thorough: true },
-  compiler: { ...program('gcc', 'build-essential'), thorough: true },
+  mmdebstrap: program('mmdebstrap', 'mmdebstrap'),
+  spin: program('spin', 'spin'),
+  compiler: program('gcc', 'build-essential'),
+  actionlint: { what: 'actionlint', conda: 'actionlint=1.7.12', isMet: () => actionlintPath() !== undefined },
 } satisfies Record<string, Requirement>;
 
-export type RequirementName = keyof typeof TABLE;
-export const REQUIREMENTS: Readonly<Record<RequirementName, Requirement>> = TABLE;
+export type RequirementName = keyof typeof DEFAULT_RUN | keyof typeof THOROUGH_RUN;
+export const REQUIREMENTS: Readonly<Record<RequirementName, Requirement>> = {
+  ...DEFAULT_RUN,
+  ...THOROUGH_RUN,
+};
+
+/** Returns the requirements that a run installs. Its tests have no others. */
+export function requirementsOfRun(thorough: boolean): Partial<Record<RequirementName, Requirement>> {
+  return thorough ? REQUIREMENTS : DEFAULT_RUN;
+}
 
 declare module 'vitest' {
   interface TaskMeta {
@@ -86,16 +95,12 @@ export function unmet(...names: readonly RequirementName[]): RequirementName[] {
 
 /**
  * Returns the options of a test or suite that has these requirements. If one is unmet, the options skip the test and record the reason
- * for the summary of the test command.
+ * for the summary of the test command. A test with a requirement of the thorough run belongs to that run.
  */
 export function needs(...names: readonly RequirementName[]): Pick<TestOptions, 'skip' | 'meta'> {
+  if (names.some((name) => !(name in requirementsOfRun(THOROUGH)))) return { skip: true };
   const lacks = unmet(...names);
   return lacks.length === 0 ? {} : { skip: true, meta: { lacks } };
-}
-
-/** Like {@link needs}, for a test that runs only with `SMALTI_THOROUGH=1`. */
-export function needsIfThorough(...names: readonly RequirementName[]): ReturnType<typeof needs> {
-  return THOROUGH ? needs(...names) : { skip: true };
 }
 
 /** Returns the folder into which the test command installs a conda-forge package. */
@@ -105,6 +110,14 @@ export function condaPrefix(name: RequirementName): string {
 
 export function weedPath(): string | undefined {
   return findProgram('weed', [join(condaPrefix('seaweedfs'), 'bin')]);
+}
+
+export function composePath(): string | undefined {
+  return findProgram('docker-compose', [join(condaPrefix('compose'), 'bin')]);
+}
+
+export function actionlintPath(): string | undefined {
+  return findProgram('actionlint', [join(condaPrefix('actionlint'), 'bin')]);
 }
 
 export function dnsmasqPath(): string | undefined {

@@ -7,28 +7,19 @@ import { THOROUGH } from './thorough.ts';
 
 type Settings = NonNullable<ViteUserConfig['test']>;
 
-/** Where the root test command collects a JSON report from every package; unset when one package is tested alone. */
+/** Where the root test command collects the JSON reports of this run; unset when one package is tested alone. */
 const reports = process.env.SMALTI_TEST_REPORTS;
 const root = join(import.meta.dirname, '..', '..', '..');
-const reportName = `${relative(root, process.cwd()).replaceAll(/[\\/]/g, '-')}.json`;
 
-/**
- * Process tests need the machine to themselves, so the root test command runs `processes` after `others`. If this is
- * unset, as when one package is tested alone, both run.
- */
-const which = process.env.SMALTI_TESTS;
-const processes = 'test/processes/**/*.test.ts';
-
-const include = [which === 'processes' ? processes : 'test/**/*.test.ts'];
+const include = ['test/**/*.test.ts'];
 const exclude = [
   ...configDefaults.exclude,
-  ...(which === 'others' ? [processes] : []),
   ...(THOROUGH ? [] : ['**/*.thorough.test.ts']),
+  // Mutation testing leaves out the tests with real processes.
+  ...(process.env.SMALTI_TESTS === 'others' ? ['test/processes/**'] : []),
 ];
 
 const usual: Settings = {
-  // Two process tests can run in parallel, because they spend most of their time waiting for elections and for other processes.
-  ...(which === 'processes' ? { maxWorkers: 2 } : {}),
   // This timeout is far longer than any test takes on a busy machine, so a test that reaches it has hung.
   testTimeout: THOROUGH ? 900_000 : 120_000,
   hookTimeout: 60_000,
@@ -55,13 +46,13 @@ function unhandledErrorsInto(folder: string): Reporter {
         text: stack ?? message,
       }));
       mkdirSync(folder, { recursive: true });
-      writeFileSync(join(folder, `unhandled-${reportName}`), JSON.stringify(found));
+      writeFileSync(join(folder, 'unhandled.json'), JSON.stringify(found));
     },
   };
 }
 
 const reporters: NonNullable<Settings['reporters']> = reports
-  ? ['default', ['json', { outputFile: join(reports, reportName) }], unhandledErrorsInto(reports)]
+  ? ['default', ['json', { outputFile: join(reports, 'tests.json') }], unhandledErrorsInto(reports)]
   : ['default'];
 
 /** Mutation testing replaces sources, which requires Vite to load all of them. */
@@ -102,7 +93,7 @@ function replaceStaleBuilds(): Plugin[] {
 }
 
 /**
- * Turborepo, which sets `TURBO_HASH`, and `pnpm check`, which sets `SMALTI_BUILT`, build before they test. Every task in `turbo.json` that
+ * Turborepo, which sets `TURBO_HASH`, and `pnpm test` and `pnpm check`, which set `SMALTI_BUILT`, build before they test. Every task in `turbo.json` that
  * runs Vitest must therefore depend on `^build`.
  */
 const isBuilt = (process.env.TURBO_HASH ?? process.env.SMALTI_BUILT) !== undefined;

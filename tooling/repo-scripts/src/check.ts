@@ -5,11 +5,12 @@
  * Usage: node run.js check [--since COMMIT]
  */
 import { globSync, readFileSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type Package, packageOf, readRepository, type TouchedTest, touchedTests } from '@smalti/repo-checks';
 import { type CheckResult, checkVerdict } from './report.ts';
-import { lint, root, run, turbo } from './turbo.ts';
+import { findTestFiles } from './test-parts.ts';
+import { lint, root, run, turbo, vitestCommand } from './turbo.ts';
 
 const LIMIT_MS = 110_000;
 /** The assumed duration of a test file that has never run here, and the startup overhead per package. */
@@ -52,18 +53,17 @@ function check(): number {
 
 function test(): CheckResult {
   const repository = readRepository();
-  const touched = touchedTests(repository, changed);
+  const defaultFiles = new Set(findTestFiles(root, false));
+  const touched = touchedTests(repository, changed).filter(({ path }) => defaultFiles.has(path));
   const chosen = choose(touched);
   const packages = new Set(chosen.map(({ path }) => (packageOf(repository, path) as Package).folder));
   const finished = new Set<string>();
   const failed = [...packages].flatMap((folder) => {
-    const files = chosen.flatMap(({ path }) =>
-      path.startsWith(`${folder}/`) ? [path.slice(folder.length + 1)] : [],
-    );
+    const files = chosen.map(({ path }) => path).filter((path) => path.startsWith(`${folder}/`));
     const result = runTests(folder, files);
     // The run was interrupted, so it is unknown how many files completed.
     if (result === null) return [];
-    for (const file of files) finished.add(`${folder}/${file}`);
+    for (const file of files) finished.add(file);
     return failureOf(`tests of ${folder}`, result);
   });
   const seconds = Math.round((performance.now() - began) / 1_000);
@@ -75,10 +75,7 @@ function test(): CheckResult {
 function runTests(folder: string, files: readonly string[]) {
   const timeoutMs = Math.round(LIMIT_MS - (performance.now() - began));
   if (timeoutMs <= 0) return null;
-  const cwd = join(root, folder);
-  const args = [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...files];
-  // Set PATH as the package manager does, because tests call their package's tools by name.
-  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter), SMALTI_BUILT: '1' };
+  const { args, cwd, env } = vitestCommand(folder, files);
   const result = run(process.execPath, args, { output: 'inherit', cwd, env, timeoutMs });
   return (result.error as NodeJS.ErrnoException | undefined)?.code === 'ETIMEDOUT' ? null : result;
 }

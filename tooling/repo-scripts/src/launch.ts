@@ -35,8 +35,6 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   start: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js', 'start'] },
   smalti: { build: [CLUSTER], args: ['apps/node-cluster/dist/main.js'] },
   example: { build: ['@smalti/web-service...'], args: ['apps/web-service/src/start.ts'] },
-  // The test command builds everything itself, and reports the time that this takes.
-  'test:thorough': { build: [], args: ['tooling/repo-scripts/src/test.ts'], env: { SMALTI_THOROUGH: '1' } },
   sim: {
     build: [SEEDS],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],
@@ -66,7 +64,7 @@ const command = COMMANDS[name];
 if (command === undefined) {
   console.error(`unknown command "${name}"; use one of: ${Object.keys(COMMANDS).join(', ')}`);
   process.exitCode = 2;
-} else if (command.build.length === 0 || (await buildQuietly(command.build))) {
+} else if (await buildQuietly(command.build)) {
   process.chdir(join(root, command.cwd ?? '.'));
   replaceProcess([...command.args, ...args], { ...process.env, ...command.env });
 } else {

@@ -1,12 +1,6 @@
 /** Installs the programs that the tests need, as far as this machine allows. It never prompts. */
 import { spawnSync } from 'node:child_process';
-import {
-  condaPrefix,
-  isOnPath,
-  REQUIREMENTS,
-  type Requirement,
-  type RequirementName,
-} from '@smalti/config/requirements';
+import { condaPrefix, isOnPath, type Requirement, type RequirementName } from '@smalti/config/requirements';
 
 /** An installer that takes longer than this has hung, for example on the network. */
 const INSTALL_TIMEOUT_MS = 15 * 60_000;
@@ -39,12 +33,11 @@ const thisHost: Host = {
  * @returns for each package that is still missing, the reason and the remedy.
  */
 export function setUp(
-  thorough: boolean,
-  requirements: Partial<Record<RequirementName, Requirement>> = REQUIREMENTS,
+  requirements: Partial<Record<RequirementName, Requirement>>,
   host: Host = thisHost,
 ): ReadonlyMap<RequirementName, string> {
   const missing = (Object.entries(requirements) as Row[]).filter(
-    ([, row]) => (row.debian ?? row.conda) !== undefined && (thorough || !row.thorough) && !row.isMet(),
+    ([, row]) => (row.debian ?? row.conda) !== undefined && !row.isMet(),
   );
   if (missing.length === 0) host.log('all programs that the tests need are installed');
   const debianObstacle = installDebian(

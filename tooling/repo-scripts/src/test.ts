@@ -1,11 +1,14 @@
 /**
  * The repository's test command. It installs what the tests need, then builds, checks and tests everything. It continues after failures
  * so that one run shows them all, and ends with the line `N passed, N failed`, followed by `, N skipped` if requirements were not met.
+ *
+ * Usage: node run.js test [--thorough [PART]...]
  */
+import { randomInt } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { THOROUGH } from '@smalti/config/thorough';
+import { requirementsOfRun } from '@smalti/config/requirements';
 import {
   add,
   type Counts,
@@ -20,68 +23,64 @@ import {
   timesOf,
 } from './report.ts';
 import { setUp } from './set-up.ts';
-import { reportName, testedPackages } from './tested-packages.ts';
-import { lint, root, turbo, turboBeside } from './turbo.ts';
+import { type Batch, findTestFiles, PARTS, partOf, planStages, type Stage } from './test-parts.ts';
+import { lint, root, runNode, turbo, vitestCommand } from './turbo.ts';
 
-/** These tests use real processes and real time. They run last and one at a time, so that other tests do not starve them. */
-const timed = [
-  { name: '@smalti/integration-tests', folder: 'tooling/integration-tests', others: true },
-  { name: '@smalti/compatibility', folder: 'tooling/compatibility', others: true },
-  { name: '@smalti/chaos', folder: 'tooling/chaos', others: false },
-] as const;
+/** Fresh seeds start at a number up to this one. */
+const MAX_FIRST_SEED = 900_000_000;
 
-const reports = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
-const checking = { output: 'inherit' } as const;
-const task = (name: string) => ['run', name, '--continue=dependencies-successful'];
+const { isThorough, parts } = parseArguments(process.argv.slice(2).filter((arg) => arg !== '--'));
+const seed = process.env.SMALTI_SEED || String(randomInt(1_000, MAX_FIRST_SEED));
+const seedLines = isThorough ? [`fresh seeds start at ${seed}; SMALTI_SEED=${seed} repeats them`] : [];
+for (const line of seedLines) console.log(line);
 
-const steps: { readonly name: string; readonly run: () => { readonly status: number | null } }[] = [
-  { name: 'build', run: () => turbo([...task('build'), '--output-logs=errors-only'], checking) },
-  { name: 'typecheck', run: () => turbo([...task('typecheck'), '--output-logs=errors-only'], checking) },
-  { name: 'lint', run: lint },
-];
-/** The packages that a step tests, and which of their tests it runs: see the shared Vitest settings. */
-interface TestStep {
-  readonly name: string;
-  /** Lists of packages. The lists are tested in parallel. Within each list, as many packages run at once as there are cores. */
-  readonly filters: readonly (readonly string[])[];
-  readonly which: 'others' | 'processes' | 'all';
-  /** The folders of the packages, relative to the root. */
-  readonly folders: readonly string[];
-}
-
-const apart = timed.filter(({ others }) => !others);
-/**
- * These packages take longest to test. Turborepo would start with their dependencies, leaving them to run last while other cores are
- * idle.
- */
-const longest = ['@smalti/simulation', '@smalti/integration-tests'];
-const testSteps: readonly TestStep[] = [
-  {
-    name: 'test',
-    filters: [longest, [...longest, ...apart.map(({ name }) => name)].map((name) => `!${name}`)],
-    which: 'others',
-    folders: testedPackages(root).filter((folder) => !apart.some((each) => each.folder === folder)),
-  },
-  ...timed.map(
-    ({ name, folder, others }): TestStep => ({
-      name: `test of ${name}`,
-      filters: [[name]],
-      which: others ? 'processes' : 'all',
-      folders: [folder],
-    }),
-  ),
-];
-const reportsOf = ({ which }: TestStep) => join(reports, which);
+const scratch = mkdtempSync(join(tmpdir(), 'smalti-test-reports-'));
+const env = {
+  ...(isThorough ? { SMALTI_THOROUGH: '1', SMALTI_SEED: seed } : {}),
+  // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
+  NODE_COMPILE_CACHE: join(scratch, 'compiled'),
+};
 
 let counts: Counts = { passed: 0, failed: 0 };
 const failures: string[] = [];
 const skips: Skip[] = [];
-function fail(what: string): void {
-  failures.push(what);
-  counts = add(counts, { passed: 0, failed: 1 });
+const phases: Timing[] = [];
+const fileTimes: Timing[] = [];
+
+const notInstalled = await phase('set-up', () => setUp(requirementsOfRun(isThorough)));
+await check('build', () => runTask('build'));
+if (parts.includes('packages')) {
+  await check('typecheck', () => runTask('typecheck'));
+  await check('lint', lint);
+}
+const files = findTestFiles(root, isThorough).filter((path) => parts.includes(partOf(path) ?? ''));
+for (const stage of planStages(files, availableParallelism())) await phase(stage.name, () => runStage(stage));
+for (const name of isThorough ? parts : []) {
+  const { bugs } = PARTS[name] ?? {};
+  if (bugs !== undefined) await phase(name, () => findBugs(name, bugs));
+}
+rmSync(scratch, { recursive: true });
+
+console.log(`\n=== times\n${timesOf(phases, fileTimes).join('\n')}`);
+
+console.log(`\n=== summary`);
+const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
+const { lines, isPassed } = conclusion(counts, skips, notInstalled, isCi);
+for (const line of [...failures, ...seedLines, ...lines]) console.log(line);
+process.exitCode = isPassed ? 0 : 1;
+
+function parseArguments([first, ...rest]: readonly string[]) {
+  const all = Object.keys(PARTS);
+  const isThorough = first === '--thorough' || process.env.SMALTI_THOROUGH === '1';
+  const words = first === '--thorough' || first === undefined ? rest : [first, ...rest];
+  const unknown = words.find((word) => !isThorough || !all.includes(word));
+  if (unknown === undefined) return { isThorough, parts: words.length > 0 ? words : all };
+  console.error(
+    `unknown argument "${unknown}"; pnpm test takes none, and pnpm test:thorough takes these parts: ${all.join(', ')}`,
+  );
+  return process.exit(2);
 }
 
-const phases: Timing[] = [];
 async function phase<Result>(name: string, run: () => Result | Promise<Result>): Promise<Result> {
   console.log(`\n=== ${name}`);
   const started = performance.now();
@@ -90,55 +89,71 @@ async function phase<Result>(name: string, run: () => Result | Promise<Result>):
   return result;
 }
 
-const notInstalled = await phase('set-up', () => setUp(THOROUGH));
+async function check(name: string, run: () => { readonly status: number | null }): Promise<void> {
+  if ((await phase(name, run)).status !== 0) fail(`${name} failed`);
+}
 
-for (const { name, run } of steps) if ((await phase(name, run)).status !== 0) fail(`${name} failed`);
+function fail(what: string): void {
+  failures.push(what);
+  counts = add(counts, { passed: 0, failed: 1 });
+}
 
-const failedSteps: string[] = [];
-for (const step of testSteps) {
-  const env = {
-    SMALTI_TEST_REPORTS: reportsOf(step),
-    SMALTI_TESTS: step.which,
-    // Share a compile cache, because tests start hundreds of processes, mostly of the same programs.
-    NODE_COMPILE_CACHE: join(reports, 'compiled'),
+function runTask(name: string) {
+  const flags = ['--continue=dependencies-successful', '--output-logs=errors-only'];
+  return turbo(['run', name, ...flags], { output: 'inherit' });
+}
+
+async function runStage({ batches, concurrency }: Stage): Promise<void> {
+  const waiting = batches.values();
+  const work = async () => {
+    for (const batch of waiting) await runBatch(batch);
   };
-  const how = [...task('test'), `--concurrency=${availableParallelism()}`, '--output-logs=new-only'];
-  const codes = await phase(step.name, () =>
-    Promise.all(
-      step.filters.map((names) => turboBeside([...how, ...names.map((name) => `--filter=${name}`)], env)),
-    ),
-  );
-  if (codes.some((code) => code !== 0)) failedSteps.push(step.name);
+  await Promise.all(Array.from({ length: concurrency }, work));
 }
 
-const files: Timing[] = [];
-for (const step of testSteps) {
-  for (const folder of step.folders) {
-    const report = readReport(join(reportsOf(step), reportName(folder)));
-    if (report === undefined) {
-      fail(`${folder} did not report on its tests`);
-      continue;
-    }
-    report.unhandled = readReport(join(reportsOf(step), `unhandled-${reportName(folder)}`));
-    const result = countReport(report);
-    if (result.failed > 0) failures.push(`${folder}: ${summaryLine(result)}`, ...failuresOf(report));
-    counts = add(counts, result);
-    skips.push(...skipsOf(report));
-    files.push(...fileTimesOf(report, root));
-  }
+/** Runs a batch, and prints one line. Vitest's output is printed only if the batch failed. */
+async function runBatch({ folder, files }: Batch): Promise<void> {
+  const name = files.length === 1 ? files.join() : `${folder}, ${files.length} files`;
+  const reports = mkdtempSync(join(scratch, 'batch-'));
+  const vitest = vitestCommand(folder, files);
+  const started = performance.now();
+  const { status, output } = await runNode([...vitest.args, '--maxWorkers=1'], {
+    cwd: vitest.cwd,
+    env: { ...env, ...vitest.env, SMALTI_TEST_REPORTS: reports },
+    output: 'pipe',
+  });
+  if (status !== 0) console.log(output);
+  const report = readJson(join(reports, 'tests.json'));
+  if (report === undefined) return fail(`${name}: Vitest wrote no report`);
+  report.unhandled = readJson(join(reports, 'unhandled.json'));
+  const result = countReport(report);
+  const seconds = ((performance.now() - started) / 1_000).toFixed(1);
+  console.log(`${seconds.padStart(8)} s  ${name}: ${summaryLine(result)}`);
+  counts = add(counts, result);
+  skips.push(...skipsOf(report));
+  fileTimes.push(...fileTimesOf(report, root));
+  const reported = new Set(fileTimesOf(report, root).map((file) => file.name));
+  const missing = files.filter((path) => !reported.has(path));
+  if (result.failed > 0) failures.push(`${name}: ${summaryLine(result)}`, ...failuresOf(report));
+  else if (status !== 0) fail(`${name}: Vitest failed without a failed test`);
+  else if (missing.length > 0) fail(`Vitest did not run ${missing.join(', ')}`);
 }
-rmSync(reports, { recursive: true });
-if (failures.length === 0) for (const name of failedSteps) fail(`${name} failed without a failed test`);
 
-console.log(`\n=== times\n${timesOf(phases, files).join('\n')}`);
+/** Counts each planted bug as a test, which passes if the bug is found. */
+async function findBugs(name: string, args: readonly string[]): Promise<void> {
+  const command = ['tooling/repo-scripts/src/launch.ts', 'sim:bugs', ...args];
+  const { status, output } = await runNode(command, {
+    env: { NODE_COMPILE_CACHE: env.NODE_COMPILE_CACHE },
+    output: 'inherit',
+  });
+  const [line, found = 0, all = 0] = /^(\d+) of (\d+) planted bugs were found$/m.exec(output) ?? [];
+  const result = { passed: Number(found), failed: Number(all) - Number(found) };
+  counts = add(counts, result);
+  if (result.failed > 0) failures.push(`${name}: ${line}`);
+  else if (status !== 0 || result.passed === 0) fail(`${name}: sim:bugs failed without a result`);
+}
 
-console.log(`\n=== summary`);
-const isCi = !['', 'false', '0'].includes(process.env.CI ?? '');
-const { lines, isPassed } = conclusion(counts, skips, notInstalled, isCi);
-for (const line of [...failures, ...lines]) console.log(line);
-process.exitCode = isPassed ? 0 : 1;
-
-function readReport(file: string) {
+function readJson(file: string) {
   try {
     return JSON.parse(readFileSync(file, 'utf8'));
   } catch {

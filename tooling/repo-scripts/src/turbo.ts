@@ -4,7 +4,7 @@
  * Usage: node turbo.ts <arguments of turbo>
  */
 import { type ChildProcessByStdio, type SpawnSyncReturns, spawn, spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { delimiter, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { recordFullBuild } from '@smalti/config/stale-builds';
 
@@ -15,7 +15,14 @@ export const root = join(import.meta.dirname, '..', '..', '..');
 const TURBO = join(root, 'node_modules/turbo/bin/turbo');
 const BIOME = join(root, 'node_modules/@biomejs/biome/bin/biome');
 
-const quiet = { TURBO_TELEMETRY_DISABLED: '1', TURBO_NO_UPDATE_NOTIFIER: '1' };
+const PIPE_GRACE_MS = 5_000;
+
+const TURBO_ENV = {
+  TURBO_TELEMETRY_DISABLED: '1',
+  TURBO_NO_UPDATE_NOTIFIER: '1',
+  // The TypeScript compiler is a Go program that keeps nearly all that it allocates, so collecting garbage less often saves time.
+  GOGC: '400',
+};
 
 export interface CommandOptions {
   /** Environment variables in addition to this process's own. */
@@ -52,28 +59,56 @@ export function lint(): SpawnSyncReturns<string> {
 /** Runs Turborepo to completion. A successful build of all packages is recorded, so that later tests trust the builds. */
 export function turbo(args: readonly string[], options: CommandOptions): SpawnSyncReturns<string> {
   const startedAtMs = Date.now();
-  const result = run(process.execPath, [TURBO, ...args], { ...options, env: { ...quiet, ...options.env } });
+  const result = run(process.execPath, [TURBO, ...args], {
+    ...options,
+    env: { ...TURBO_ENV, ...options.env },
+  });
   if (result.status === 0 && isFullBuild(args)) recordFullBuild(startedAtMs);
   return result;
 }
 
-/** Runs Turborepo concurrently with other commands on the same terminal. @returns its exit code. */
-export function turboBeside(args: readonly string[], env: Record<string, string>): Promise<number | null> {
-  const all = { ...process.env, ...quiet, ...env };
-  const child = spawn(process.execPath, [TURBO, ...args], {
-    cwd: root,
-    env: all,
-    stdio: ['ignore', 'inherit', 'inherit'],
+/** Runs a Node.js program beside other work. It returns the output, and with `inherit` also prints it as it arrives. */
+export function runNode(
+  args: readonly string[],
+  options: Omit<CommandOptions, 'timeoutMs'>,
+): Promise<{ readonly status: number | null; readonly output: string }> {
+  const child = spawn(process.execPath, args, {
+    cwd: options.cwd ?? root,
+    env: { ...process.env, ...options.env },
+    stdio: ['ignore', 'pipe', 'pipe'],
   });
+  let output = '';
+  const streams = [child.stdout, child.stderr];
+  for (const stream of streams) {
+    stream.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+      if (options.output === 'inherit') process.stdout.write(text);
+    });
+  }
   return new Promise((resolve) => {
-    child.once('error', () => resolve(null));
-    child.once('exit', resolve);
+    child.once('error', (error) => resolve({ status: null, output: error.message }));
+    child.once('close', (status) => resolve({ status, output }));
+    // A process that a failed test has left behind would keep the pipes open.
+    child.once('exit', () => {
+      setTimeout(() => {
+        for (const stream of streams) stream.destroy();
+      }, PIPE_GRACE_MS).unref();
+    });
   });
+}
+
+/** Returns the command that runs test files of a built package. `folder` and `files` are relative to the root. */
+export function vitestCommand(folder: string, files: readonly string[]) {
+  const cwd = join(root, folder);
+  const paths = files.map((path) => join(root, path));
+  // Set PATH as the package manager does, because tests call their package's tools by name.
+  const env = { PATH: [join(cwd, 'node_modules/.bin'), process.env.PATH].join(delimiter), SMALTI_BUILT: '1' };
+  return { args: [join(cwd, 'node_modules/vitest/vitest.mjs'), 'run', ...paths], cwd, env };
 }
 
 /** Starts Turborepo in the background. */
 export function startTurbo(args: readonly string[]): ChildProcessByStdio<null, Readable, null> {
-  const env = { ...process.env, ...quiet };
+  const env = { ...process.env, ...TURBO_ENV };
   return spawn(process.execPath, [TURBO, ...args], { cwd: root, env, stdio: ['ignore', 'pipe', 'ignore'] });
 }
 

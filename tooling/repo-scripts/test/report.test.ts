@@ -11,7 +11,6 @@ import {
   timesOf,
   type VitestReport,
 } from '../src/report.ts';
-import { reportName } from '../src/tested-packages.ts';
 
 const passing: VitestReport = {
   success: true,
@@ -93,10 +92,6 @@ describe('failuresOf', () => {
 describe('the summary', () => {
   it('is the sum, in one line', () => {
     expect(summaryLine(add({ passed: 1, failed: 2 }, { passed: 3, failed: 4 }))).toBe('4 passed, 6 failed');
-  });
-
-  it('finds the report of a package by its folder', () => {
-    expect(reportName('packages/core')).toBe('packages-core.json');
   });
 });
 

@@ -27,10 +27,9 @@ function setUpOn({
     dnsmasq: row('debian', 'dns'),
     chromium: row('debian', 'browser'),
     seaweedfs: row('conda', 's3'),
-    podman: { ...row('debian', 'containers'), thorough: true as const },
     namespaces: { what: 'root', isMet: () => false },
   };
-  const reasons = setUp(false, table, {
+  const reasons = setUp(table, {
     isRoot,
     isOnPath: (name) => programs.includes(name),
     log: (line) => log.push(line),

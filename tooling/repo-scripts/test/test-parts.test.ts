@@ -1,0 +1,58 @@
+import { spawnSync } from 'node:child_process';
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { actionlintPath, needs } from '@smalti/config/requirements';
+import { describe, expect, it } from 'vitest';
+import { findTestFiles, PARTS, partOf, planStages } from '../src/test-parts.ts';
+import { root } from '../src/turbo.ts';
+
+const [usual, thorough] = [findTestFiles(root, false), findTestFiles(root, true)];
+const packagesOf = (paths: string[]) => new Set(paths.map((path) => path.split('/', 2).join('/')));
+
+it('every package with tests has some in the default run', () => {
+  expect(usual.length).toBeLessThan(thorough.length);
+  expect(packagesOf(usual)).toEqual(packagesOf(thorough));
+});
+
+it('every test file is in a part, and no part is empty', () => {
+  const withFiles = Object.keys(PARTS).filter((name) => PARTS[name]?.files !== undefined);
+  expect(new Set(thorough.map(partOf))).toEqual(new Set(withFiles));
+});
+
+it.each([1, 2, 64])('on %i cores, each file runs once, and tests with real processes run last', (cores) => {
+  const stages = planStages(thorough, cores).map(({ batches }) => batches.flatMap(({ files }) => files));
+  expect(stages.flat().sort()).toEqual(thorough);
+  expect(stages[0]?.filter((path) => /\/test\/(processes|deploy)\//.test(path))).toEqual([]);
+  // Vitest would run all files of the package for an empty batch.
+  expect(
+    planStages(thorough, cores).flatMap(({ batches }) => batches.map(({ files }) => files)),
+  ).not.toContainEqual([]);
+});
+
+it('the test command names the parts if it gets another word', () => {
+  const script = join(root, 'tooling/repo-scripts/src/test.ts');
+  expect(spawnSync(process.execPath, [script, '--thorough', 'prodcut'], { encoding: 'utf8' })).toMatchObject({
+    status: 2,
+    stderr: expect.stringMatching(/unknown argument "prodcut".*product/),
+  });
+});
+
+describe('the workflows', () => {
+  const paths = globSync('.github/workflows/*.yml', { cwd: root });
+  const text = paths.map((path) => readFileSync(join(root, path), 'utf8')).join('\n');
+
+  it('run every part each night', () => {
+    expect(/^ +part: \[(.*)\]$/m.exec(text)?.[1]?.split(', ')).toEqual(Object.keys(PARTS));
+  });
+
+  it('call only scripts that exist', () => {
+    const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+    const called = [...text.matchAll(/pnpm@10 (\S+)/g)].map(([, name = '']) => name);
+    expect(called.filter((name) => !(name in scripts))).toEqual(['install']);
+  });
+
+  it('pass actionlint', needs('actionlint'), () => {
+    const result = spawnSync(actionlintPath() ?? 'actionlint', paths, { cwd: root, encoding: 'utf8' });
+    expect(result).toMatchObject({ status: 0, stdout: '' });
+  });
+});
