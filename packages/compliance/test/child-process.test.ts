@@ -1,3 +1,4 @@
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { childProcessLogStore } from '../src/child-process/index.ts';
 import { failuresOf, logStoreSuite, reportOf } from '../src/index.ts';
@@ -21,7 +22,7 @@ describe('a store in a child process', () => {
     expect(await failuresOf(seen)).toEqual([]);
   });
 
-  it('is really killed: a store that keeps everything in memory fails', async () => {
+  it.runIf(THOROUGH)('is really killed: a store that keeps everything in memory fails', async () => {
     const { cases: reports } = await reportOf(only('reopen-empty', 'crash-completed', 'crash-vote'));
     expect(reports.map(({ outcome }) => outcome)).toEqual(['failed', 'failed', 'failed']);
     const [, crashed] = reports;

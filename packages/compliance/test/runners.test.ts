@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { cleanEnvironment } from '@smalti/config/stale-builds';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { type CaseReport, reportOf, type SuiteCase, showReport, stateMachineSuite } from '../src/index.ts';
 import { shelves } from './shelves.ts';
@@ -26,7 +27,7 @@ describe('under node:test', () => {
     expect(output).toMatch(/^# fail 0$/m);
   });
 
-  it('a failing suite names the case and the reason', async () => {
+  it.runIf(THOROUGH)('a failing suite names the case and the reason', async () => {
     const { code, output } = await underNodeTest({ keepsBytes: true });
     expect(code).not.toBe(0);
     expect(output).toMatch(/not ok \d+ - keeps no references to the commands/);

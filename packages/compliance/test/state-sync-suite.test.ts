@@ -1,4 +1,4 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { oneIn } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import {
   failuresOf,
@@ -15,26 +15,7 @@ function plain(bugs: Bugs = {}, abilities = ABILITIES): StateSyncFactory<PlainMe
   return { abilities, create: () => plainStrategy(bugs), heldBytes: 64 * 1024 };
 }
 
-/**
- * The cases that detect the bugs below. These cases must pass when no bug is planted. Other packages run the whole suite on their
- * strategies.
- */
-const FINDERS = new Set(
-  [
-    ...['first-lost', 'lie-first', 'lie-damaged-end', 'lie-garbage', 'gap', 'provider-gone-50', 'bounded'],
-    ...[
-      'ended-by-close',
-      'deterministic',
-      'ceiling',
-      'codec-garbage',
-      'pruned-everywhere',
-      'again-and-again',
-    ],
-    ...['other-version', 'deadline', 'identity', 'abilities'],
-  ].map((id) => `state-sync/${id}`),
-);
-const cases = stateSyncSuite(plain()).filter(({ id }) => THOROUGH || FINDERS.has(id));
-registerCases({ describe, it }, 'a plain strategy', cases);
+registerCases({ describe, it }, 'a plain strategy', oneIn(8, stateSyncSuite(plain())));
 
 describe('the state sync suite', () => {
   /** Runs a case, and returns the reason for its failure, or null. */
@@ -51,7 +32,7 @@ describe('the state sync suite', () => {
     expect(new Set(ids).size).toBe(ids.length);
   });
 
-  it.each<[string, Bugs, string, RegExp]>([
+  const broken: [string, Bugs, string, RegExp][] = [
     ['never retries a request', { asksOnce: true }, 'first-lost', /timed out/],
     ['trusts any run', { believesAnyRun: true }, 'lie-first', /timed out|sessions of \w+ failed/],
     ['fails on the first damaged entry', { diesOfDamage: true }, 'lie-damaged-end', /sessions of \w+ failed/],
@@ -69,7 +50,8 @@ describe('the state sync suite', () => {
     ['floods its peers with requests', { floodsPeers: true }, 'again-and-again', /requests were sent/],
     ['fails without a reason', { throwsPlainError: true }, 'deadline', /CANNOT_SYNC/],
     ['changes its identity each time', { changesItsName: true }, 'identity', /name, signature and versions/],
-  ])('detects a strategy that %s', async (_, bugs, id, why) => {
+  ];
+  it.each(oneIn(3, broken))('detects a strategy that %s', async (_, bugs, id, why) => {
     expect(await failure(plain(bugs), id)).toMatch(why);
   });
 

@@ -2,6 +2,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { oneIn } from '@smalti/config/thorough';
 import { afterAll, describe, expect, it } from 'vitest';
 import { createPlugin } from '../src/create-plugin.ts';
 import { KINDS, kindOf, kinds } from '../src/kinds.ts';
@@ -11,7 +12,7 @@ const own = join(import.meta.dirname, '..');
 const scratch = mkdtempSync(join(own, '.generated-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-it.each(kinds)('creates a %s that passes its suite', async (kind) => {
+it.each(oneIn(2, kinds))('creates a %s that passes its suite', async (kind) => {
   const folder = createPlugin({ kind, place: `@me/my-${kind}`, cwd: scratch });
   const test = join(folder, 'test', 'compliance.test.ts');
   // Use fewer seeds than a plugin's author would.

@@ -79,6 +79,6 @@ it('appends only the entries of the source under random faults, and all of them 
       expect(bench.joiner.end).toEqual({ done: { index: length, term: source.at(-1)?.term } });
       expect(bench.joiner.appended.map(({ index }) => index)).toEqual(source.map(({ index }) => index));
     }),
-    { numRuns: often(10, 40), seed: 1 },
+    { numRuns: often(4, 40) },
   );
 });

@@ -43,7 +43,7 @@ describe('the value encoding', () => {
     const property = fc.property(fc.anything({ values, key: text }), (value) => {
       expect(decode(encode(value))).toEqual(value);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { numRuns: 300 });
   });
 
   it('round-trips a text that is too long for one call of fromCharCode', () => {

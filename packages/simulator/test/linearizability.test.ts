@@ -130,7 +130,7 @@ describe('checkLinearizability', () => {
         expect(outcomeOf(history)).toBe(expected);
         expect(checkLinearizability(bareModel, history).outcome).toBe(expected);
       }),
-      { numRuns: 3000, seed: 1 },
+      { numRuns: 3000 },
     );
   });
 

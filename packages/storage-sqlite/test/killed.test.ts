@@ -1,5 +1,6 @@
 import { logStoreSuite, registerCases } from '@smalti/compliance';
 import { childProcessLogStore } from '@smalti/compliance/child-process';
+import { oneIn } from '@smalti/config/thorough';
 import { describe, it } from 'vitest';
 
 const killed = childProcessLogStore({
@@ -10,4 +11,4 @@ const killed = childProcessLogStore({
 const ids = ['reopen', 'crash-completed', 'crash-anywhere', 'lock', 'refusal'].map((id) => `log-store/${id}`);
 const cases = logStoreSuite(killed, { seeds: 1 }).filter(({ id }) => ids.includes(id));
 
-registerCases({ describe, it }, 'the log store suite, on a real disk, killed', cases);
+registerCases({ describe, it }, 'the log store suite, on a real disk, killed', oneIn(2, cases));

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { oneIn, THOROUGH } from '@smalti/config/thorough';
 import protobuf from 'protobufjs/minimal.js';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { generate } from '../src/generate.ts';
@@ -93,7 +94,7 @@ describe('generated code', () => {
 });
 
 describe('generate', () => {
-  it('produces the same code every time', async () => {
+  it.runIf(THOROUGH)('produces the same code every time', async () => {
     expect(await generate(fixture)).toEqual(await generate(fixture));
   });
 
@@ -101,13 +102,16 @@ describe('generate', () => {
     expect((await generate(fixture)).declarations).not.toContain('Long');
   });
 
-  it.each(['int64', 'sint64', 'fixed64', 'sfixed64'])('refuses a field of type %s', async (type) => {
-    const directory = mkdtempSync(join(tmpdir(), 'smalti-proto-'));
-    mkdirSync(join(directory, 'proto'));
-    writeFileSync(join(directory, 'proto', 'a.proto'), `syntax = "proto3"; message A { ${type} a = 1; }`);
-    await expect(generate(directory)).rejects.toThrow(`the type ${type}`);
-    rmSync(directory, { recursive: true });
-  });
+  it.each(oneIn(4, ['int64', 'sint64', 'fixed64', 'sfixed64']))(
+    'refuses a field of type %s',
+    async (type) => {
+      const directory = mkdtempSync(join(tmpdir(), 'smalti-proto-'));
+      mkdirSync(join(directory, 'proto'));
+      writeFileSync(join(directory, 'proto', 'a.proto'), `syntax = "proto3"; message A { ${type} a = 1; }`);
+      await expect(generate(directory)).rejects.toThrow(`the type ${type}`);
+      rmSync(directory, { recursive: true });
+    },
+  );
 
   it('refuses unrecognized output of pbjs', () => {
     expect(() => withSafeIntegers('export const a = 1;')).toThrow('pbjs has changed its output');

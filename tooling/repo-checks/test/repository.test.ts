@@ -1,6 +1,8 @@
 /** Applies every check to this repository. */
+
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { checks } from '../src/all.ts';
 import { checkConsumer } from '../src/consumers.ts';
@@ -28,9 +30,12 @@ describe('this repository', () => {
     expect(beyondPatch).toEqual([]);
   });
 
-  it('has examples that compile, and run if they are marked to', { timeout: 120_000 }, () => {
+  it('has examples that compile, and in a thorough run also run if they are marked to', {
+    timeout: 120_000,
+  }, () => {
     const documents = [...readDocuments(repositoryRoot), ...readComments(repositoryRoot)];
-    expect(checkExamples(documents.flatMap(examplesOf)).map(format)).toEqual([]);
+    const examples = documents.flatMap(examplesOf).map((each) => ({ ...each, run: each.run && THOROUGH }));
+    expect(checkExamples(examples).map(format)).toEqual([]);
   });
 
   it.each(['DOM', 'Node.js'] as const)(

@@ -1,6 +1,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { mutants } from '../src/command/mutants.ts';
 import { outcomesOf } from '../src/command/outcomes.ts';
@@ -49,7 +50,7 @@ describe('sim', () => {
       expect(text).toContain(reported);
   });
 
-  it('reports plans in order, however many run at once', async () => {
+  it.runIf(THOROUGH)('reports plans in order, however many run at once', async () => {
     const plans = [1, 2].map((seed) => draw(seed, { lengthMs: 1 }));
     const digests = async (jobs: number): Promise<readonly string[]> => {
       const found: string[] = [];

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { often } from '@smalti/config/thorough';
+import { often, THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { draw } from '../src/run/plan.ts';
 import { runPlan } from '../src/run/run-plan.ts';
@@ -16,7 +16,7 @@ it('a seed gives the same run twice, to the last event, and another seed gives a
   expect(other.digest).not.toBe(first.digest);
 });
 
-it('gives the same run on Node.js 22 and on 24', () => {
+it.runIf(THOROUGH)('gives the same run on Node.js 22 and on 24', () => {
   const script = join(import.meta.dirname, '../src/try-seed.ts');
   const on = (node: string): { digest: string; violation: unknown; node: string } =>
     JSON.parse(execFileSync(node, ['--no-warnings', script, '8', '6000'], { encoding: 'utf8' }));

@@ -1,14 +1,58 @@
-import { often, oneIn } from '@smalti/config/thorough';
+import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { FAULTS, STAGED } from '../src/faults/catalogue.ts';
+import { FAULTS, LONG_FAULTS, STAGED } from '../src/faults/catalogue.ts';
 import { timelineOf } from '../src/run/failure.ts';
 import { draw, type Plan } from '../src/run/plan.ts';
 import { type Outcome, runPlan } from '../src/run/run-plan.ts';
 import { Totals } from '../src/run/totals.ts';
+import { WORKLOADS } from '../src/workloads/catalogue.ts';
 
-const SEEDS = often(4, 16);
-/** Short runs cover more situations per second. `pnpm sim` does the long ones. */
-const LENGTH_MS = often(12_000, 30_000);
+/** Together these seeds draw every fault, every workload and every kind of cluster. */
+const DEFAULT_SEEDS = [4, 38, 68, 123, 179, 621, 943];
+const SEEDS = seeds(DEFAULT_SEEDS, 100);
+/** Short runs cover more situations per second. A plan with a slow leader needs more than 15 seconds. */
+const DEFAULT_LENGTH_MS = 16_000;
+/** The first `CANDIDATE_SEEDS` plans draw everything that a plan can have. */
+const CANDIDATE_SEEDS = 1_000;
+
+const planOf = (seed: number) =>
+  draw(seed, DEFAULT_SEEDS.includes(seed) ? { lengthMs: DEFAULT_LENGTH_MS } : {});
+
+function featuresOf(seed: number): string[] {
+  const { faults, workloads, settings } = draw(seed, { lengthMs: DEFAULT_LENGTH_MS });
+  const kinds = [
+    'autopilot',
+    'checkpoints',
+    'leases',
+    'plugins',
+    'poison',
+    'quiet',
+    'reluctant',
+    'succeeds',
+    'upgrades',
+  ] as const;
+  return [
+    ...faults.map(({ fault }) => `the fault ${fault}`),
+    ...workloads.map((name) => `the workload ${name}`),
+    `bootstrap by ${settings.founding}`,
+    ...kinds.map((kind) => `${settings[kind] ? 'with' : 'without'} ${kind}`),
+  ];
+}
+
+it('the default seeds draw every fault, workload and kind of cluster', () => {
+  const candidates = Array.from({ length: CANDIDATE_SEEDS }, (_, i) => ({
+    seed: i + 1,
+    features: featuresOf(i + 1),
+  }));
+  const all = new Set([
+    ...candidates.flatMap(({ features }) => features),
+    ...[...FAULTS, ...LONG_FAULTS, ...STAGED].map(({ name }) => `the fault ${name}`),
+    ...WORKLOADS.map(({ name }) => `the workload ${name}`),
+  ]);
+  const drawn = new Set(DEFAULT_SEEDS.flatMap(featuresOf));
+  const missing = [...all].filter((feature) => !drawn.has(feature));
+  expect(missing).toEqual([]);
+});
 
 function reported(outcome: Outcome): string {
   return outcome.violation === null ? '' : [outcome.violation.what, ...timelineOf(outcome)].join('\n');
@@ -16,9 +60,9 @@ function reported(outcome: Outcome): string {
 
 describe('random faults violate no invariant', () => {
   const totals = new Totals();
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const seed of SEEDS) {
     it(`seed ${seed}`, async () => {
-      const outcome = await runPlan(draw(seed, { lengthMs: LENGTH_MS }));
+      const outcome = await runPlan(planOf(seed));
       expect(reported(outcome)).toBe('');
       totals.add(outcome);
     });
@@ -27,15 +71,16 @@ describe('random faults violate no invariant', () => {
   it('the runs covered the situations that matter', () => {
     const { calls, virtualMs, elections, sessions, truncations, crashes } = totals.counts;
     expect((calls * 1000) / virtualMs).toBeGreaterThan(200);
-    for (const count of [elections, sessions, truncations, crashes]) expect(count).toBeGreaterThan(SEEDS / 4);
+    for (const count of [elections, sessions, truncations, crashes])
+      expect(count).toBeGreaterThan(SEEDS.length / 4);
     const { agreed, installs, restarts, pruned } = totals.counts;
-    for (const count of [agreed, installs, restarts]) expect(count).toBeGreaterThan(SEEDS);
-    expect(pruned).toBeGreaterThan(100 * SEEDS);
+    for (const count of [agreed, installs, restarts]) expect(count).toBeGreaterThan(SEEDS.length);
+    expect(pruned).toBeGreaterThan(100 * SEEDS.length);
   });
 });
 
-describe('each fault on its own', () => {
-  it.each(oneIn(10, [...FAULTS, ...STAGED]).map(({ name }) => name))(
+describe.runIf(THOROUGH)('each fault on its own', () => {
+  it.each([...FAULTS, ...STAGED].map(({ name }) => name))(
     '%s happens, and nothing is violated',
     async (name) => {
       const plan = draw(`only ${name}`, { lengthMs: 12_000 });

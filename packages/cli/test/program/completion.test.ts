@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { THOROUGH } from '@smalti/config/thorough';
 import { checks } from '@smalti/node/internal';
 import { describe, expect, it } from 'vitest';
 import { CHOICES } from '../../src/program/completion/command-shape.ts';
@@ -45,7 +46,7 @@ describe('smalti completion', () => {
     expect(await offered('verify', '--force')).toEqual([]);
   });
 
-  it('completes the value of a flag, also after =', async () => {
+  it.runIf(THOROUGH)('completes the value of a flag, also after =', async () => {
     expect(await offered('node', '--log-level', 'de')).toEqual(['debug']);
     expect(await offered('node', '--log-level', '=')).toEqual(['debug', 'info', 'warn', 'error', 'silent']);
     expect(await offered('node', '--log-level', '=', 'w')).toEqual(['warn']);
@@ -54,7 +55,7 @@ describe('smalti completion', () => {
     expect(await offered('node', '--id', '')).toEqual([]);
   });
 
-  it('completes files and folders only where a command expects one', async () => {
+  it.runIf(THOROUGH)('completes files and folders only where a command expects one', async () => {
     expect(await offered('verify', '')).toEqual(['files']);
     expect(await offered('doctor', 'a')).toEqual(['files']);
     expect(await offered('recover', '')).toEqual(['directories']);

@@ -189,5 +189,5 @@ it('a watcher keeps an exact copy of a map, however expiry meets the writes', as
     for await (const [key, value] of map) actual.set(key, value);
     expect(copy).toEqual(actual);
   });
-  await fc.assert(property, { seed: 1, numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });

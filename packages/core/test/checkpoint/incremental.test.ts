@@ -74,7 +74,7 @@ describe('an incremental checkpoint', () => {
           [base, stored] = [incremental.base, full.parts];
         }
       }),
-      { numRuns: often(60, 2_000), seed: 1 },
+      { numRuns: often(60, 2_000) },
     );
   });
 

@@ -71,7 +71,7 @@ describe('the data shared by two states', () => {
         // Changing one of 3000 items rewrites a few of about 160 nodes.
         expect(fresh / all).toBeLessThan(0.1);
       }),
-      { numRuns: often(4, 15), seed: 1 },
+      { numRuns: often(4, 15) },
     );
   });
 });

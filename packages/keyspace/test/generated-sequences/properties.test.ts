@@ -1,4 +1,4 @@
-import { often } from '@smalti/config/thorough';
+import { FIRST_SEED, often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { GENERATORS, type Op } from './generators.ts';
 import { checkRun } from './properties.ts';
@@ -15,8 +15,8 @@ it.each(Object.keys(GENERATORS) as Op[])(
     const runs = isQuery(op) ? RUNS_PER_QUERY : RUNS_PER_COMMAND;
     // The leader replaces `eval` by its effects, so that command never changes the state itself.
     let tookEffect = op === 'eval';
-    for (let seed = 1; seed <= (tookEffect ? runs : MAX_RUNS); seed++)
-      tookEffect = checkRun(op, seed) || tookEffect;
+    for (let run = 0; run < (tookEffect ? runs : MAX_RUNS); run++)
+      tookEffect = checkRun(op, FIRST_SEED + run) || tookEffect;
     expect(tookEffect, `${op} never took effect: improve its generator`).toBe(true);
   },
 );

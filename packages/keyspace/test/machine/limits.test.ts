@@ -246,5 +246,5 @@ it('removing a large range leaves exactly the members outside it', () => {
     });
     expect(copyOf(machine).memory).toBe(machine.memory);
   });
-  fc.assert(property, { seed: 1, numRuns: 12 });
+  fc.assert(property, { numRuns: 12 });
 });

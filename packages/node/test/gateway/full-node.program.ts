@@ -24,8 +24,6 @@ export interface Plan {
   /** The share of the memory limit to fill. */
   readonly share: number;
   readonly seed: number;
-  /** Also sends each operation many times at once, and refills the node after each. */
-  readonly isThorough: boolean;
   readonly isRestart: boolean;
 }
 
@@ -161,20 +159,12 @@ function measureEntries(): void {
  * step.
  */
 function* cases(): Iterable<{ step: KvStep; isCommand: boolean; isStep: boolean }> {
-  const table: Record<string, () => readonly object[]> = expensiveArguments(
-    filled,
-    plan.seed,
-    plan.isThorough ? 20_000 : 1_000,
-  );
+  const table: Record<string, () => readonly object[]> = expensiveArguments(filled, plan.seed, 20_000);
   for (const { op, number, step } of operations) {
     const all = table[op]?.();
     if (all === undefined)
       throw new Error(`add the most expensive arguments of ${op} to expensive-arguments.ts`);
-    // A quick run uses the first argument list, which is the most expensive, and one more that the seed selects.
-    const chosen = plan.isThorough
-      ? all
-      : all.filter((_, index) => index === 0 || index === (plan.seed + number) % all.length);
-    for (const each of chosen)
+    for (const each of all)
       yield {
         step: { op, ...each } as KvStep,
         isCommand: !isQueryNumber(number),
@@ -233,13 +223,13 @@ if (plan.isRestart) {
   const appends = times(100, (index) => ({ op: 'append', key: memberName(index), value: 'v' }) as const);
   await Promise.all(appends.map(send));
   for (const { step, isStep } of cases()) {
-    if (isStep) await sendAndUndo(step, plan.isThorough ? repeats(step, 200) : 1);
+    if (isStep) await sendAndUndo(step, repeats(step, 200));
   }
   for (const { step, isCommand } of cases()) {
     if (!isCommand || DELETING.includes(step.op)) continue;
     const before = machine.memory;
-    await Promise.all(times(plan.isThorough ? repeats(step, 10) : 1, () => send(step as KvCommand)));
-    if (plan.isThorough && machine.memory < 0.9 * before) await fill();
+    await Promise.all(times(repeats(step, 10), () => send(step as KvCommand)));
+    if (machine.memory < 0.9 * before) await fill();
   }
   await fill();
   report(filledShare);

@@ -1,9 +1,9 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { seeds, THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { runRestores } from '../../src/archive/restore-run.ts';
 import { runArchive } from '../../src/archive/run.ts';
 
-const SEEDS = Array.from({ length: THOROUGH ? 300 : 3 }, (_, at) => at + 1);
+const SEEDS = seeds([1, 2, 3], 300);
 
 describe('concurrent uploads to an archive, with pauses, crashes and late requests', {
   timeout: 300_000,
@@ -18,7 +18,7 @@ describe('concurrent uploads to an archive, with pauses, crashes and late reques
 describe('ten days of backups, with store faults, leader changes, wrong clocks and a second writer', {
   timeout: 300_000,
 }, () => {
-  it.each(THOROUGH ? [...SEEDS.slice(0, 100), 120, 122, 140, 168] : [9, 30])(
+  it.each([...seeds([9, 30], 100), ...(THOROUGH ? [120, 122, 140, 168] : [])])(
     'offer only true states, and keep what retention promises: seed %i',
     async (seed) => {
       const { problems, counts } = await runRestores(seed);

@@ -1,8 +1,8 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { seeds } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { run, SCENARIOS, type ScenarioName } from '../../src/deploys/scenarios.ts';
 
-const SEEDS = Array.from({ length: THOROUGH ? 12 : 1 }, (_, at) => at + 1);
+const SEEDS = seeds([1], 12);
 
 describe('deploys', { timeout: 120_000 }, () => {
   it.each(Object.keys(SCENARIOS) as ScenarioName[])('%s', async (name) => {

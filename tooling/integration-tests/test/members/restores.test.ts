@@ -1,8 +1,8 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { seeds } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { SCENARIOS } from '../../src/restores/scenarios.ts';
 
-const SEEDS = Array.from({ length: THOROUGH ? 40 : 2 }, (_, at) => at + 1);
+const SEEDS = seeds([1, 2], 40);
 
 describe('after a restore', { timeout: 120_000 }, () => {
   it.each(Object.entries(SCENARIOS))('%s', async (_, scenario) => {

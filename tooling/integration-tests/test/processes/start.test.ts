@@ -26,7 +26,7 @@ describe('smalti start', () => {
   // Unlike a node, `smalti start` does not exit when its IPC channel to this process closes.
   afterAll(killAll);
 
-  it('continues without a node that was removed, and reports that', SLOW, async () => {
+  it.runIf(THOROUGH)('continues without a node that was removed, and reports that', SLOW, async () => {
     await using place = await StartPlace.find();
     const start = place.launch();
     await place.ready(start);
@@ -102,7 +102,7 @@ describe('smalti start', () => {
     expect(await call(place.resp(1), 'PING')).toBe('PONG');
   });
 
-  it('leaves no child when it is killed itself', SLOW, async () => {
+  it.runIf(THOROUGH)('leaves no child when it is killed itself', SLOW, async () => {
     await using place = await StartPlace.find();
     const program = place.launch();
     await place.ready(program);

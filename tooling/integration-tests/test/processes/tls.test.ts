@@ -6,7 +6,7 @@ import { connect } from 'node:tls';
 import { promisify } from 'node:util';
 import { FIRST, SECOND } from '@smalti/config/certificates';
 import { needs } from '@smalti/config/requirements';
-import { oneIn } from '@smalti/config/thorough';
+import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
@@ -127,14 +127,14 @@ describe('a node with TLS and a password', () => {
   });
 });
 
-describe('a group that enables TLS', () => {
+describe.runIf(THOROUGH)('a group that enables TLS', () => {
   it('keeps running while its nodes change one by one', {
     timeout: 120_000,
   }, async () => {
     await using cluster = await Cluster.start({ timing: QUICK });
     await using load = new SteadyWrites(cluster);
     // Finally, the nodes may turn TLS off again.
-    for (const flags of oneIn(2, [[...mount(FIRST, 'group'), '--tls-optional'], []])) {
+    for (const flags of [[...mount(FIRST, 'group'), '--tls-optional'], []]) {
       for (const node of cluster.nodes) {
         expect(await node.stop()).toEqual({ code: 0, signal: null });
         node.launch(flags);

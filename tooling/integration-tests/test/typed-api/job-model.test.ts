@@ -1,10 +1,10 @@
-import { THOROUGH } from '@smalti/config/thorough';
+import { seeds } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import { QueueRun } from '../../src/job-model/queue-run.ts';
 import { CronRun } from '../../src/schedule-model/cron-run.ts';
 import { runSchedules } from '../../src/schedule-model/schedule-run.ts';
 
-const SEEDS = Array.from({ length: THOROUGH ? 300 : 10 }, (_, i) => i + 1);
+const SEEDS = seeds([1, 2, 3, 4, 5, 6, 7, 8, 9, 10], 300);
 
 describe('the state machine', () => {
   it('runs a queue as a model without indexes does, through an upgrade, checkpoints, rollbacks and jumps of time', {
@@ -25,8 +25,7 @@ describe('the state machine', () => {
   it('runs declared and stored schedules by their policies, through changes, failovers and wrong clocks', {
     timeout: 300_000,
   }, () => {
-    const seeds = THOROUGH ? SEEDS : SEEDS.slice(0, 2);
-    const reached = new Set(seeds.flatMap((seed) => [...new CronRun(seed).run()]));
+    const reached = new Set(seeds([1, 2], 300).flatMap((seed) => [...new CronRun(seed).run()]));
     expect([...reached].sort().join()).toBe('blocked,changed,corrected,declared,missed,replaced,stored');
   });
 });

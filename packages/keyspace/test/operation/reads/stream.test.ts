@@ -281,6 +281,6 @@ describe('a small read', () => {
       for (const command of [zadd('x', x), zadd('y', y), set]) small.apply(command, { time: 0 });
       expect(small.read(asked)).toEqual(small.query(asked));
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    fc.assert(property, { numRuns: 500 });
   });
 });

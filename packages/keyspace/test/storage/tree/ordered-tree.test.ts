@@ -1,3 +1,4 @@
+import { oneIn } from '@smalti/config/thorough';
 import { SimRandom } from '@smalti/simulator';
 import { describe, expect, it } from 'vitest';
 import { Generation, OrderedTree, orderBy, textOrder } from '../../../src/storage/tree/index.ts';
@@ -62,7 +63,7 @@ function keyOf(random: SimRandom, most: number): string {
 }
 
 describe('an ordered tree', () => {
-  it.each([1, 2, 3, 4])('matches a sorted list, as do all its copies (seed %i)', (seed) => {
+  it.each(oneIn(2, [1, 2, 3, 4]))('matches a sorted list, as do all its copies (seed %i)', (seed) => {
     const random = new SimRandom(seed);
     const pairs = [new Pair()];
     for (let round = 0; round < 50; round++) {
@@ -85,7 +86,7 @@ describe('an ordered tree', () => {
     }
   });
 
-  it.each([1, 2, 3])(
+  it.each(oneIn(3, [1, 2, 3]))(
     'finds a key again while its leaf is shared, copied, split and merged (seed %i)',
     (seed) => {
       const random = new SimRandom(seed);

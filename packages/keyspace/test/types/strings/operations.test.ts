@@ -62,7 +62,7 @@ describe('substrings and renames of strings', () => {
         const found = machine.query({ op: 'getrange', key: 'a', from, to });
         expect(found).toEqual({ kind: 'value', value: expected });
       }),
-      { seed: 1, numRuns: 300 },
+      { numRuns: 300 },
     );
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { KnownWrites, numberIn, valueFor } from '../../processes/known-writes.ts';
+import { KnownWrites, numberIn, valueFor } from '../processes/known-writes.ts';
 
 /** One key with 1 and 2 acknowledged, 3 refused, 4 unknown; one increment acknowledged, one unknown. */
 function written(): KnownWrites {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { needsIfThorough } from '@smalti/config/requirements';
+import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { afterAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
@@ -10,7 +10,7 @@ import { DashboardDriver, textOf } from '../../processes/dashboard-driver.ts';
 import { Operator, tokenFlags } from '../../processes/operator.ts';
 import { killAll } from '../../processes/program.ts';
 
-describe('an operator using the dashboard', needsIfThorough('chromium'), () => {
+describe('an operator using the dashboard', needs('chromium'), () => {
   afterAll(killAll);
 
   it('changes the leader and the members, and takes a checkpoint', { timeout: 60_000 }, async () => {

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePort, freePorts } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { afterAll, expect, it } from 'vitest';
 import { DnsServer } from '../../processes/dns-server.ts';
@@ -12,7 +11,7 @@ import { http } from '../../processes/http.ts';
 import { killAll, Program, runToEnd } from '../../processes/program.ts';
 
 const SERVICE = '_smalti._tcp.app.test';
-const REPLACEMENTS = THOROUGH ? 30 : 2;
+const REPLACEMENTS = 30;
 const home = mkdtempSync(join(tmpdir(), 'smalti-replacement-'));
 const env = { SMALTI_TOKEN: 'the-admin-token-of-this-test' };
 const dns = new DnsServer(await freePort());
@@ -107,14 +106,12 @@ it('replicas that find each other in DNS are replaced under load, and lose no wr
       await stopOldest(step % 4 === 1 ? 'SIGKILL' : 'SIGTERM');
     }
     await onlyRunningVoters();
-    if (THOROUGH) {
-      await operate('voters', '5');
-      for (const _ of [4, 5]) await ready(await start());
-      await onlyRunningVoters();
-      await operate('voters', '3');
-      for (const _ of [5, 4]) await stopOldest('SIGTERM');
-      await onlyRunningVoters();
-    }
+    await operate('voters', '5');
+    for (const _ of [4, 5]) await ready(await start());
+    await onlyRunningVoters();
+    await operate('voters', '3');
+    for (const _ of [5, 4]) await stopOldest('SIGTERM');
+    await onlyRunningVoters();
   } finally {
     isWriting = false;
     await load;

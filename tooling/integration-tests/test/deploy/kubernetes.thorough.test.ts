@@ -1,4 +1,4 @@
-import { needsIfThorough } from '@smalti/config/requirements';
+import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { buildImage, IMAGE } from '../../processes/deploy/image.ts';
@@ -18,7 +18,7 @@ async function membersOf(pods: Pods, id: string): Promise<string> {
   return members.map((member) => `${member.id} ${member.role}`).join(', ');
 }
 
-describe('the StatefulSet', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
+describe('the StatefulSet', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('starts a new group, is updated under writes, survives the loss of all pods, and scales up', {
     timeout: 900_000,
   }, async () => {

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { freePorts } from '@smalti/config/free-port';
-import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
 import type { MemberCall } from '../../processes/collections-member.ts';
 import { hashOf, itemsOf, textsOf, type WriteMode } from '../../src/four-collections.ts';
@@ -57,7 +56,7 @@ const ROWS: readonly (readonly [before: number, during: number, way: WriteMode])
   [100_000, 5_000, 'one call'],
 ];
 
-describe.runIf(THOROUGH)('maps, sets, vecs and queues of real processes', () => {
+describe('maps, sets, vecs and queues of real processes', () => {
   it.each(ROWS)(
     '%i items and %i more by %s reach a process that joins',
     async (before, during, way) => {

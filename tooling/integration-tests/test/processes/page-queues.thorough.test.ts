@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import type { Page } from 'playwright-core';
 import { connectSmalti } from 'smalti/client';
@@ -118,13 +117,13 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
         PHONE.viewport.width,
       );
       expect(await page.locator('img').count()).toBe(0);
-      if (THOROUGH || name === 'queue') expect(await barriersIn(page)).toEqual([]);
+      expect(await barriersIn(page)).toEqual([]);
       await picture(page, `phone-${name}`, { fullPage: true });
     });
     await page.close();
   });
 
-  it.runIf(THOROUGH)('are accessible on a desktop', async () => {
+  it('are accessible on a desktop', async () => {
     const page = await browser.page(address);
     await tour(page, async (name) => {
       expect(await barriersIn(page)).toEqual([]);
@@ -133,53 +132,50 @@ describe('queues, schedules and locks in the dashboard', { ...needs('chromium'),
     await page.close();
   });
 
-  it.runIf(THOROUGH)(
-    'can be cancelled, paused for a time, drained and deleted, and schedules can be run',
-    async () => {
-      const page = await browser.page(address);
-      const hand = new DashboardDriver(page);
-      const digests = smalti.queue('digests');
-      await follow(page, 'Schedules');
-      await follow(page, 'cleanup');
-      await hand.press('Run now schedule cleanup');
-      await hand.answer('Run now');
-      await page.locator('#queue-schedule td', { hasText: 'completed' }).first().waitFor();
-      expect(await barriersIn(page)).toEqual([]);
-      await picture(page, 'schedule', { fullPage: true });
+  it('can be cancelled, paused for a time, drained and deleted, and schedules can be run', async () => {
+    const page = await browser.page(address);
+    const hand = new DashboardDriver(page);
+    const digests = smalti.queue('digests');
+    await follow(page, 'Schedules');
+    await follow(page, 'cleanup');
+    await hand.press('Run now schedule cleanup');
+    await hand.answer('Run now');
+    await page.locator('#queue-schedule td', { hasText: 'completed' }).first().waitFor();
+    expect(await barriersIn(page)).toEqual([]);
+    await picture(page, 'schedule', { fullPage: true });
 
-      await page.goto(`${address.split('#')[0]}#schedules/digests`);
-      await page.getByLabel('Schedule id').fill(MARKUP);
-      await hand.press('Find');
-      for (const action of ['Run now', 'Run now', 'Delete']) {
-        await hand.press(`${action} schedule ${MARKUP}`);
-        await hand.answer(action);
-      }
-      await page.getByText('No stored schedule has this id.').waitFor();
+    await page.goto(`${address.split('#')[0]}#schedules/digests`);
+    await page.getByLabel('Schedule id').fill(MARKUP);
+    await hand.press('Find');
+    for (const action of ['Run now', 'Run now', 'Delete']) {
+      await hand.press(`${action} schedule ${MARKUP}`);
+      await hand.answer(action);
+    }
+    await page.getByText('No stored schedule has this id.').waitFor();
 
-      const job = await digests.take();
-      await follow(page, 'digests');
-      await follow(page, 'Running 1');
-      await hand.press('Cancel all');
-      await hand.answer('Cancel the jobs');
-      await page.getByText('being cancelled').waitFor();
-      await hand.press('Pause queue');
-      expect(await hand.refused('Pause', { Duration: '15' })).toContain('must be a duration');
-      await hand.press('Pause queue');
-      await hand.answer('Pause', { Duration: '15 min' });
-      await page.getByText(/paused until/).waitFor();
-      await picture(page, 'cancelling', { fullPage: true });
-      await job?.retry(0);
-      await hand.press('Drain queue');
-      await hand.answer('Drain');
-      expect(await digests.stats()).toMatchObject({ paused: true, waiting: 0, running: 0 });
-      await hand.press('Delete queue');
-      await hand.answer('Delete');
-      await page.locator('#queues-view tr', { hasText: 'digests' }).waitFor({ state: 'detached' });
-      await page.close();
-    },
-  );
+    const job = await digests.take();
+    await follow(page, 'digests');
+    await follow(page, 'Running 1');
+    await hand.press('Cancel all');
+    await hand.answer('Cancel the jobs');
+    await page.getByText('being cancelled').waitFor();
+    await hand.press('Pause queue');
+    expect(await hand.refused('Pause', { Duration: '15' })).toContain('must be a duration');
+    await hand.press('Pause queue');
+    await hand.answer('Pause', { Duration: '15 min' });
+    await page.getByText(/paused until/).waitFor();
+    await picture(page, 'cancelling', { fullPage: true });
+    await job?.retry(0);
+    await hand.press('Drain queue');
+    await hand.answer('Drain');
+    expect(await digests.stats()).toMatchObject({ paused: true, waiting: 0, running: 0 });
+    await hand.press('Delete queue');
+    await hand.answer('Delete');
+    await page.locator('#queues-view tr', { hasText: 'digests' }).waitFor({ state: 'detached' });
+    await page.close();
+  });
 
-  it.runIf(THOROUGH)('can be paged, paused, retried and deleted while changes are unlocked', async () => {
+  it('can be paged, paused, retried and deleted while changes are unlocked', async () => {
     const page = await browser.page(address);
     const hand = new DashboardDriver(page);
     await follow(page, 'Queues');

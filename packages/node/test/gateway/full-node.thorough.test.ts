@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freeAddress } from '@smalti/config/free-port';
-import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it, onTestFinished } from 'vitest';
 import type { DataType, Plan, Report } from './full-node.program.ts';
 
@@ -24,13 +23,11 @@ const TYPES: readonly DataType[] = [
 const MAX_ENTRY_MS = 1_000;
 
 /** With half of the memory free, commands use up their memory allowances. In a larger heap, they reach the work limit first. */
-const RUNS: readonly (readonly [type: DataType, share: number, heapMiB: number])[] = THOROUGH
-  ? [
-      ...TYPES.map((type) => [type, 0.95, 64] as const),
-      ...TYPES.map((type) => [type, 0.55, 64] as const),
-      ...(['zset', 'set', 'list'] as const).map((type) => [type, 0.25, 384] as const),
-    ]
-  : [['zset', 0.95, 48]];
+const RUNS: readonly (readonly [type: DataType, share: number, heapMiB: number])[] = [
+  ...TYPES.map((type) => [type, 0.95, 64] as const),
+  ...TYPES.map((type) => [type, 0.55, 64] as const),
+  ...(['zset', 'set', 'list'] as const).map((type) => [type, 0.25, 384] as const),
+];
 
 /** Runs the node until it has sent `count` reports, and then kills it. */
 async function run(plan: Plan, heapMiB: number, count: number): Promise<Report[]> {
@@ -68,7 +65,6 @@ it.each(RUNS)(
       type,
       share,
       seed,
-      isThorough: THOROUGH,
     };
     const [first] = await run({ ...plan, isRestart: false }, heapMiB, 1);
     expect(first?.filledShare).toBeGreaterThan(type === 'string' ? 0.5 : share - 0.05);

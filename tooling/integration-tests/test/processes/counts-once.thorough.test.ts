@@ -1,12 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
-import { often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { CuttingProxy } from '../../processes/cutting-proxy.ts';
 
 const CLIENTS = 4;
-const INCREMENTS = often(300, 1_000);
+const INCREMENTS = 1_000;
 const KILL_EVERY_MS = 1_000;
 
 /** Kills and restarts the leader every second, until `isOver` returns true. */

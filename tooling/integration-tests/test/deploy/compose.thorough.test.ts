@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '@smalti/config/free-port';
-import { needsIfThorough } from '@smalti/config/requirements';
+import { composePath, needs } from '@smalti/config/requirements';
 import { RespClient } from '@smalti/config/resp-client';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
@@ -11,7 +11,7 @@ import { buildImage, DEPLOY } from '../../processes/deploy/image.ts';
 import { run } from '../../processes/deploy/podman.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
-const NEEDS = needsIfThorough('compose', 'containerDns', 'podman', 'runc', 'mmdebstrap', 'namespaces');
+const NEEDS = needs('compose', 'containerDns', 'podman', 'runc', 'mmdebstrap', 'namespaces');
 
 describe('the Docker Compose file', NEEDS, () => {
   it('starts a new group, and restarts it with its data', { timeout: 600_000 }, async () => {
@@ -28,7 +28,11 @@ describe('the Docker Compose file', NEEDS, () => {
     const files = [join(DEPLOY, 'compose.yaml'), join(place, 'ports.yaml')].map((file) => `--file=${file}`);
     const env = { ...process.env, DOCKER_HOST: `unix://${socket}` };
     const compose = (...args: string[]): Promise<string> =>
-      run('docker-compose', [...files, `--project-name=smalti-${process.pid}`, ...args], env);
+      run(
+        composePath() ?? 'docker-compose',
+        [...files, `--project-name=smalti-${process.pid}`, ...args],
+        env,
+      );
     const ask = (port: number | undefined, ...words: string[]): Promise<unknown> =>
       until(
         words.join(' '),

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FIRST } from '@smalti/config/certificates';
-import { needsIfThorough } from '@smalti/config/requirements';
+import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestBrowser } from '../../processes/browser.ts';
@@ -13,7 +13,7 @@ import { PrefixProxy } from '../../processes/prefix-proxy.ts';
 const PASSWORD = 'a pässword';
 const TOKEN = 'the-token-of-the-operator';
 
-describe('the dashboard of a node with TLS and a password', needsIfThorough('chromium'), () => {
+describe('the dashboard of a node with TLS and a password', needs('chromium'), () => {
   let cluster: Cluster;
   let node: ClusterNode;
   let browser: TestBrowser;

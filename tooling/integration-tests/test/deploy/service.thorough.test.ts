@@ -1,7 +1,7 @@
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { needsIfThorough } from '@smalti/config/requirements';
+import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { build, buildImage, DEPLOY, IMAGE } from '../../processes/deploy/image.ts';
@@ -37,7 +37,7 @@ async function buildMachine(): Promise<void> {
   rmSync(place, { recursive: true });
 }
 
-describe('the systemd unit', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
+describe('the systemd unit', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('starts a node at boot, restarts it after a kill, and stops it cleanly', {
     timeout: 600_000,
   }, async () => {

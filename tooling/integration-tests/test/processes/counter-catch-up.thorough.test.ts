@@ -1,4 +1,3 @@
-import { oneIn } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { LocalCluster, type LocalNode } from '../../processes/local-cluster.ts';
@@ -41,7 +40,7 @@ async function caughtUp(
 }
 
 describe('catching up on real sockets and disks', () => {
-  it.each(oneIn(3, [7, 20, 100, 1000]))(
+  it.each([7, 20, 100, 1000])(
     'with %d entries per request: 19,900, and then 39,800 through a follower',
     async (batchEntries) => {
       await using cluster = await LocalCluster.start({ batchEntries });

@@ -1,4 +1,3 @@
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
@@ -21,7 +20,7 @@ function join(cluster: Cluster, at: string, ...ids: readonly string[]): void {
   for (const id of ids) cluster.node(id).launch(['--join', to, ...tokenFlags(cluster.directory)]);
 }
 
-it.runIf(THOROUGH)(
+it(
   '1, 3, 5, 3, 1 nodes under load, using only CLI commands: no write fails, and none is lost',
   SLOW,
   async () => {

@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { freePort, freePorts } from '@smalti/config/free-port';
 import { needs } from '@smalti/config/requirements';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { connectSmalti } from 'smalti/client';
 import { afterAll, expect, it } from 'vitest';
@@ -70,7 +69,7 @@ it('three members get ready, and exit on SIGTERM', async () => {
 });
 
 it(
-  'the pods of the StatefulSet form a cluster, and in a thorough run a client writes through a rolling update',
+  'the pods of the StatefulSet form a cluster, and a client writes through a rolling update',
   needs('namespaces', 'dnsmasq'),
   async () => {
     const ids = ['smalti-0', 'smalti-1', 'smalti-2'];
@@ -85,8 +84,6 @@ it(
     await using smalti = await connectSmalti(pods.addresses.map((address) => `${address}:8001`));
     const counter = smalti.cell<number>('counter');
     expect(await counter.increment()).toMatchObject({ value: 1 });
-
-    if (!THOROUGH) return;
 
     let [written, isRolling] = [1, true];
     const writes = (async () => {
@@ -119,7 +116,7 @@ it('a serverless function puts a job', async () => {
 });
 
 it(
-  'ephemeral members form a cluster, and in a thorough run a removed one joins again with its old directory',
+  'ephemeral members form a cluster, and a removed one joins again with its old directory',
   needs('dnsmasq'),
   async () => {
     const service = '_smalti._tcp.app.test';
@@ -144,8 +141,6 @@ it(
     const init = await runToEnd(['init', '--http', httpOf(0)], { log: join(home, 'init.log'), env: SECRETS });
     expect(init.code, init.said).toBe(0);
     expect((await Promise.all(first.map((each) => each.line()))).sort()).toEqual(['1', '2', '3']);
-
-    if (!THOROUGH) return;
 
     first[0]?.signal('SIGKILL');
     await dns.servePorts(service, ports.slice(0, 4));

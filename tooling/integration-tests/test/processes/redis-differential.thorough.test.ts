@@ -1,13 +1,12 @@
 import { needs } from '@smalti/config/requirements';
 import { ErrorReply, type Reply, RespClient } from '@smalti/config/resp-client';
-import { often } from '@smalti/config/thorough';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cluster } from '../../processes/cluster.ts';
 import { type Step, sequences, type Words } from '../../processes/redis-commands.ts';
 import { RedisServer } from '../../processes/redis-server.ts';
 
-const SEQUENCES = often(100, 300);
+const SEQUENCES = 300;
 /** TTLs may differ by the test's duration plus this slack, which covers rounding and millisecond clocks. */
 const TTL_SLACK_MS = 1_000;
 

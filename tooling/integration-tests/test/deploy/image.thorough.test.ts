@@ -1,4 +1,4 @@
-import { needsIfThorough } from '@smalti/config/requirements';
+import { needs } from '@smalti/config/requirements';
 import { until } from '@smalti/config/until';
 import { describe, expect, it } from 'vitest';
 import { buildImage, DEBIAN, IMAGE } from '../../processes/deploy/image.ts';
@@ -16,7 +16,7 @@ const ALONE = [
   '--key-file=/tmp/key',
 ];
 
-describe('the image', needsIfThorough('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
+describe('the image', needs('podman', 'runc', 'mmdebstrap', 'namespaces'), () => {
   it('is small, and runs a non-root node that has a health check and stops cleanly', {
     timeout: 600_000,
   }, async () => {

@@ -1,10 +1,9 @@
-import { often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { auditCluster } from '../../processes/audit.ts';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import { Load } from '../../processes/writers.ts';
 
-const TIMES = often(3, 10);
+const TIMES = 10;
 
 it(`kill -9 of all three under load, ${TIMES} times: every acknowledged write survives`, {
   timeout: 120_000,

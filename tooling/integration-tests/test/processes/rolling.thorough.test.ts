@@ -1,5 +1,4 @@
 import { writeFileSync } from 'node:fs';
-import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { Cluster, QUICK } from '../../processes/cluster.ts';
 import type { ClusterNode } from '../../processes/cluster-node.ts';
@@ -45,7 +44,7 @@ async function verify(cluster: Cluster, load: SteadyWrites, what: string): Promi
   );
 }
 
-it.runIf(THOROUGH)(
+it(
   'H25: a rolling change of every timeout and of the group key, under load: one group throughout',
   SLOW,
   async () => {

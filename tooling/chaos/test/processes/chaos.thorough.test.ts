@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { needs } from '@smalti/config/requirements';
 import { expect, it } from 'vitest';
-import { missingAbilities, requirementsOf } from '../src/machine/abilities.ts';
-import { NEMESES } from '../src/plan/nemesis-name.ts';
-import { BRIEF } from '../src/plan/schedule.ts';
-import { summary } from '../src/run/chaos-report.ts';
-import { runChaos } from '../src/run/run-chaos.ts';
+import { missingAbilities, requirementsOf } from '../../src/machine/abilities.ts';
+import { NEMESES } from '../../src/plan/nemesis-name.ts';
+import { BRIEF } from '../../src/plan/schedule.ts';
+import { summary } from '../../src/run/chaos-report.ts';
+import { runChaos } from '../../src/run/run-chaos.ts';
 
 it('three real nodes return correct results with each fault injected once', {
   ...needs(...requirementsOf(NEMESES)),

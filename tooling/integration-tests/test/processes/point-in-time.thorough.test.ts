@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { needs } from '@smalti/config/requirements';
 import { RespClient } from '@smalti/config/resp-client';
-import { THOROUGH } from '@smalti/config/thorough';
 import { until } from '@smalti/config/until';
 import { openSmalti } from 'smalti';
 import { expect, it } from 'vitest';
@@ -13,8 +12,8 @@ import { runToEnd } from '../../processes/program.ts';
 import { S3Server } from '../../processes/s3-server.ts';
 
 const KEYS = 1_000;
-/** The thorough run goes on until just before another upload of the log, when the most would be lost. */
-const MORE_WRITING_MS = THOROUGH ? 19_000 : 0;
+/** Writing continues until just before another upload of the log, when the most would be lost. */
+const MORE_WRITING_MS = 19_000;
 
 it('three nodes that lose their disks are restored from a bucket, also to the second before a FLUSHALL', {
   ...needs('seaweedfs'),
@@ -76,62 +75,59 @@ it('three nodes that lose their disks are restored from a bucket, also to the se
   expect(await restored(['--cluster', old ?? '', '--to', to], 'DBSIZE')).toBe(KEYS);
 });
 
-it.runIf(THOROUGH)(
-  'a custom state machine is restored to a log index, and to its last write before a clean stop',
-  async () => {
-    await using cluster = await Cluster.plan({ nodes: 1 });
-    const { id, listen } = cluster.nodes[0] as ClusterNode;
-    const at = (name: string): string => join(cluster.directory, name);
-    writeFileSync(
-      at('bank.mjs'),
-      `import { defineMachine, mapOf } from '${import.meta.resolve('smalti')}';
+it('a custom state machine is restored to a log index, and to its last write before a clean stop', async () => {
+  await using cluster = await Cluster.plan({ nodes: 1 });
+  const { id, listen } = cluster.nodes[0] as ClusterNode;
+  const at = (name: string): string => join(cluster.directory, name);
+  writeFileSync(
+    at('bank.mjs'),
+    `import { defineMachine, mapOf } from '${import.meta.resolve('smalti')}';
      export default { machine: defineMachine({
        name: 'example.com/bank',
        state: { balances: mapOf() },
        commands: { deposit: ({ balances }, amount, { at }) => (balances.update('ada', (sum = 0) => sum + amount), at.index) },
        queries: { balance: ({ balances }) => balances.get('ada') },
      }) };`,
-    );
-    const { machine } = (await import(pathToFileURL(at('bank.mjs')).href)).default;
-    const open = (data: string, more = {}): Promise<Bank> =>
-      openSmalti({
-        machine,
-        id,
-        listen,
-        key: readFileSync(cluster.keyFile, 'utf8').trim(),
-        data: at(data),
-        ...more,
-      }) as never;
+  );
+  const { machine } = (await import(pathToFileURL(at('bank.mjs')).href)).default;
+  const open = (data: string, more = {}): Promise<Bank> =>
+    openSmalti({
+      machine,
+      id,
+      listen,
+      key: readFileSync(cluster.keyFile, 'utf8').trim(),
+      data: at(data),
+      ...more,
+    }) as never;
 
-    const bank = await open('old', { archive: at('archive') });
-    await bank.group.checkpoints.take();
-    const indexes = [];
-    for (const amount of [1, 10, 100]) indexes.push(await bank.commands.deposit(amount));
-    await bank.close();
+  const bank = await open('old', { archive: at('archive') });
+  await bank.group.checkpoints.take();
+  const indexes = [];
+  for (const amount of [1, 10, 100]) indexes.push(await bank.commands.deposit(amount));
+  await bank.close();
 
-    for (const [flags, balance] of [
-      [['--to', String(indexes[1])], 11],
-      [[], 111],
-    ] as const) {
-      const place = [
-        '--data',
-        at(`new-${balance}`),
-        '--id',
-        id,
-        '--listen',
-        listen,
-        '--key-file',
-        cluster.keyFile,
-      ];
-      const args = ['restore', at('archive'), '--config', at('bank.mjs'), ...place, ...flags];
-      const { code, said } = await runToEnd(args, { log: at(`${balance}.log`) });
-      expect(code, said).toBe(0);
-      const restored = await open(`new-${balance}`);
-      expect(await restored.queries.balance()).toBe(balance);
-      await restored.close();
-    }
-  },
-);
+  for (const [flags, balance] of [
+    [['--to', String(indexes[1])], 11],
+    [[], 111],
+  ] as const) {
+    const place = [
+      '--data',
+      at(`new-${balance}`),
+      '--id',
+      id,
+      '--listen',
+      listen,
+      '--key-file',
+      cluster.keyFile,
+    ];
+    const args = ['restore', at('archive'), '--config', at('bank.mjs'), ...place, ...flags];
+    const { code, said } = await runToEnd(args, { log: at(`${balance}.log`) });
+    expect(code, said).toBe(0);
+    const restored = await open(`new-${balance}`);
+    expect(await restored.queries.balance()).toBe(balance);
+    await restored.close();
+  }
+});
 
 interface Bank {
   commands: { deposit(amount: number): Promise<number> };

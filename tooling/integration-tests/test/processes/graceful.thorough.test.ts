@@ -1,9 +1,8 @@
-import { often } from '@smalti/config/thorough';
 import { expect, it } from 'vitest';
 import { Cluster, SLOW_ELECTIONS } from '../../processes/cluster.ts';
 import { SteadyWrites } from '../../processes/steady-writes.ts';
 
-const ROUNDS = often(2, 4);
+const ROUNDS = 4;
 
 it('a leader that is stopped transfers leadership, so writes pause for less than an election timeout', {
   timeout: 120_000,
