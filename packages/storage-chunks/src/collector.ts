@@ -222,7 +222,7 @@ export class Collector {
     // The live chunks have been copied, unless they were damaged. A chunk that was put, committed or leased meanwhile is live, and
     // prevents the pack's removal.
     yield* this.#forget(pack, [...needed, ...content.unneeded], round);
-    yield* this.#inJournal(() => this.#remove(pack));
+    yield* this.#inJournal(() => this.#remove(pack, round));
     if (pack.removed) env.meter.count('chunks.collected_bytes', bytes);
     else this.wake();
   }
@@ -261,7 +261,10 @@ export class Collector {
     yield* files.write(good);
   }
 
-  *#remove(pack: Pack): Steps<void> {
+  *#remove(pack: Pack, round: Round): Steps<void> {
+    // A chunk that was lost during this round may be in this pack, and a later start may be able to read it. The next round finds out
+    // whether a checkpoint needs that chunk.
+    if (this.#deps.index.generation !== round.generation) return;
     // If any chunks were put into the pack, or put again, since the pack was examined, the pack stays until the next collection round.
     if (pack.parts === 0) yield* this.#deps.files.remove(pack);
   }
