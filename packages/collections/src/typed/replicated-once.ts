@@ -86,7 +86,9 @@ export class ReplicatedOnce<V> {
     ended.catch(() => {});
     try {
       const changes = this.#cell.watch({ signal: done.signal });
-      const now = await this.#cell.get({ consistency: 'weak', ...(call.signal && { signal: call.signal }) });
+      // A timeout of 0 means not to wait for a write. A client's read then still has the default timeout.
+      const { timeoutMs, ...untimed } = call;
+      const now = await this.#cell.get({ consistency: 'weak', ...(timeoutMs === 0 ? untimed : call) });
       if (now !== undefined) return now;
       for await (const change of changes) {
         const found = valueIn(change);
