@@ -17,6 +17,7 @@ seeds against each. No file is changed. Results are cached in node_modules/.cach
   --in FOLDER       mutate only files in this folder
   --only ID,ID      try these mutations, ignoring the cache
   --seeds N         run at most N seeds for each mutation that no test catches (default ${MAX_SEEDS}); 0 for none
+  --tests PATH,PATH run only the test files whose paths start so (default: the package's own, then the integration tests)
   --test-seconds N  skip test files that take longer (default ${TEST_SECONDS}); 0 for no tests
   --again           retry the mutations that survived
   --list            list the mutations and their results
@@ -58,7 +59,7 @@ export const drawn = commandOf(USAGE, flagsOf, async (flags, print) => {
       print(lineOf(change, harmless.has(change) ? 'harmless' : outcomeOf(known.get(change.id))));
     return 0;
   }
-  const tests = new AllTests(flags.testSeconds * 1_000);
+  const tests = new AllTests(flags.testSeconds * 1_000, flags.tests);
   const seeds = flags.seeds === 0 ? null : new Seeds(flags.seeds);
   const survivors: DrawnChange[] = [];
   let isHarmless = 0;
@@ -141,11 +142,13 @@ function flagsOf(args: readonly string[]) {
     seed: TEXT,
     count: TEXT,
     seeds: TEXT,
+    tests: TEXT,
     'test-seconds': TEXT,
   });
   return {
     ...values,
     only: values.only?.split(',') ?? null,
+    tests: values.tests?.split(',') ?? null,
     within: values.in?.replace(/^\.\//, '') ?? '',
     seed: values.seed ?? '1',
     count: whole('--count', values.count ?? COUNT, 1),

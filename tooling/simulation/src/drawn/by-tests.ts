@@ -47,14 +47,19 @@ const USERS: Readonly<Record<string, readonly string[]>> = { 'packages/sync-kit'
 /** The total time limit for the integration tests. Each of their files runs whole nodes, and most files cover most of the code. */
 const OF_ALL_MS = 60_000;
 
-/** Runs tests against mutations: first the package's own, then the integration tests. */
+/** Runs tests against mutations: first the package's own and then the integration tests, or only the chosen ones. */
 export class AllTests {
   readonly #eachMs: number;
+  readonly #chosen: readonly string[] | null;
   /** The runners used for the last mutation. Their processes stay alive. */
   readonly #tests = new Map<string, Tests>();
 
-  /** @param eachMs test files that take longer are skipped; 0 disables tests. */
-  constructor(eachMs: number) {
+  /**
+   * @param eachMs test files that take longer are skipped; 0 disables tests.
+   * @param chosen only the test files whose paths start with one of these are run, package by package in this order.
+   */
+  constructor(eachMs: number, chosen: readonly string[] | null = null) {
+    this.#chosen = chosen;
     this.#eachMs = eachMs;
   }
 
@@ -62,14 +67,14 @@ export class AllTests {
     const eachMs = this.#eachMs;
     if (eachMs === 0) return null;
     const own = packageOf(change.file);
-    const folders = [own, ...(USERS[own] ?? []), OF_ALL];
+    const folders = [...new Set(this.#chosen?.map(packageOf) ?? [own, ...(USERS[own] ?? []), OF_ALL])];
     for (const [folder, tests] of this.#tests) {
       if (folders.includes(folder)) continue;
       tests.end();
       this.#tests.delete(folder);
     }
     for (const folder of folders) {
-      const tests = this.#tests.get(folder) ?? new Tests(folder);
+      const tests = this.#tests.get(folder) ?? new Tests(folder, this.#chosen ?? [folder]);
       this.#tests.set(folder, tests);
       const caught = await tests.find(change, { eachMs, allMs: folder === OF_ALL ? OF_ALL_MS : Infinity });
       if (caught !== null) return caught;
@@ -90,13 +95,18 @@ export function packageOf(file: string): string {
 /** Runs the tests of one package that cover a mutation, fastest first. */
 class Tests {
   readonly #folder: string;
+  readonly #paths: readonly string[];
   readonly #runner: TestRunner;
   readonly #cache: Cache<TestRecord>;
   #known: readonly TestRecord[] | null = null;
 
-  /** @param folder the package's folder. */
-  constructor(folder: string) {
+  /**
+   * @param folder the package's folder.
+   * @param paths the beginnings of the paths of the test files to run.
+   */
+  constructor(folder: string, paths: readonly string[]) {
     this.#folder = folder;
+    this.#paths = paths;
     this.#runner = new TestRunner(folder);
     this.#cache = new Cache(`branches-${folder.replaceAll('/', '-')}`);
   }
@@ -169,6 +179,7 @@ class Tests {
     const runner = new TestRunner(this.#folder, file);
     const records: TestRecord[] = [];
     for (const test of await this.#runner.tests()) {
+      if (!this.#paths.some((path) => test.startsWith(path))) continue;
       const hash = hashOf(test);
       let record = this.#cache.values.findLast((each) => each.test === test && each.hash === hash);
       if (record === undefined) {

@@ -20,6 +20,10 @@ export const FOLDERS = [
   'packages/sync-kit/src',
   'packages/log-replay/src',
   'packages/snapshot-sync/src',
+  'packages/backup/src',
+  'packages/client/src',
+  'packages/collections/src/locks',
+  'packages/node/src/gateway',
 ] as const;
 
 /** A small, automatically generated mutation of the product. */
