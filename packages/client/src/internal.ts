@@ -2,6 +2,7 @@
  * The entry point `@smalti/client/internal`: the client protocol, which the server imports, and the components that the simulator
  * drives. It may change in any release.
  */
+export type { CallKind } from './calls.ts';
 export { Connection } from './connection.ts';
 export { WakefulClock } from './host/host-platform.ts';
 export type { ClientPlatform, ClientSocket, SocketEvents } from './platform.ts';

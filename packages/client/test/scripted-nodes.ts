@@ -15,7 +15,10 @@ import { SmaltiClient } from '../src/smalti-client.ts';
 
 export const advance = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
-/** A real client on fake timers, and nodes whose behaviour a test sets. The nodes answer hellos, pings and renewals, and nothing else. */
+/**
+ * A real client on fake timers, and nodes whose behaviour a test sets. The nodes answer hellos, pings, ticket renewals and
+ * requests for a session, and nothing else.
+ */
 export class ScriptedNodes {
   /** Returns the error with which a node answers a hello; undefined accepts the client. */
   judge: (hello: Hello, url: string) => ErrorCode | undefined = () => undefined;
@@ -28,6 +31,7 @@ export class ScriptedNodes {
   validationMs = 0;
   /** If set, the client's timers fire only at multiples of this, as in a hidden tab. */
   timerStepMs = 0;
+  readonly requests: Request[] = [];
   readonly hellos: Hello[] = [];
   /** The tickets of the renewals that a node has accepted. */
   readonly renewals: string[] = [];
@@ -101,7 +105,9 @@ export class ScriptedNodes {
         setTimeout(accept, this.validationMs);
       }
     };
-    const serve = ({ id, hello, ping, renew }: Request): boolean => {
+    const serve = (request: Request): boolean => {
+      const { id, hello, ping, renew, openSession } = request;
+      this.requests.push(request);
       if (hello != null) {
         this.hellos.push(hello);
         const code = this.judge(hello, url);
@@ -110,6 +116,7 @@ export class ScriptedNodes {
         this.pingedAt.push(Date.now());
         reply();
       } else if (renew != null) validate(id, renew);
+      else if (openSession != null) reply({ id, answer: { results: [new Uint8Array(32)] } });
       return true;
     };
     setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);
