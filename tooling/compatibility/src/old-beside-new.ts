@@ -64,7 +64,11 @@ async function tryRelease(release: Release): Promise<void> {
   try {
     await upgradeAndBack(release, releasedProgram(release, machine.place));
     if (hasClient(release)) {
-      const options = { clients: LIBRARY_CLIENTS, rollbacks: Number(values.rounds) };
+      const options = {
+        clients: LIBRARY_CLIENTS,
+        rollbacks: Number(values.rounds),
+        lastEnd: 'crash',
+      } as const;
       console.log(
         `library members were upgraded with ${await upgradeUnderLoad(release, machine.place, options)}`,
       );

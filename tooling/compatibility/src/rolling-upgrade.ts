@@ -19,6 +19,8 @@ export interface UpgradeOptions {
   readonly clients: number;
   /** How often two members are upgraded and rolled back, before all are upgraded. */
   readonly rollbacks: number;
+  /** How the last member of the release ends. After a crash, the load waits until that member's leases have run out. */
+  readonly lastEnd: 'close' | 'crash';
 }
 
 interface Place {
@@ -64,7 +66,7 @@ export async function upgradeUnderLoad(
   await group.at(a).call('hold', 'of a member');
   await group.restart(b, 'today');
   assert.equal((await group.at(a).call('status')).machineVersion.inForce, releasedVersion);
-  await group.restart(c, 'today', 'crash');
+  await group.restart(c, 'today', options.lastEnd);
   assert.equal(await group.newestVersion(), new KvMachine().version);
   await Promise.all([today.call('hold', 'of the new version'), group.progress()]);
 

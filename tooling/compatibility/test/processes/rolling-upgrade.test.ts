@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { THOROUGH } from '@smalti/config/thorough';
 import { expect, it, onTestFinished } from 'vitest';
 import { hasClient, SAMPLED_RELEASES } from '../../src/released.ts';
 import { upgradeUnderLoad } from '../../src/rolling-upgrade.ts';
@@ -11,9 +12,8 @@ it.each(SAMPLED_RELEASES.filter(hasClient))(
   async (release) => {
     const scratch = mkdtempSync(join(tmpdir(), 'smalti-upgrade-'));
     onTestFinished(() => rmSync(scratch, { recursive: true }));
-    await expect(upgradeUnderLoad(release, scratch, { clients: 1, rollbacks: 0 })).resolves.toMatch(
-      /^[1-9]\d* writes/,
-    );
+    const options = { clients: 1, rollbacks: 0, lastEnd: THOROUGH ? 'crash' : 'close' } as const;
+    await expect(upgradeUnderLoad(release, scratch, options)).resolves.toMatch(/^[1-9]\d* writes/);
   },
   240_000,
 );

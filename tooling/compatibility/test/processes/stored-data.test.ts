@@ -130,6 +130,7 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
   beforeAll(async () => {
     facts = travelTo(release);
     cluster = await startKeptGroup(release, PROGRAM);
+    await cluster.upgraded();
   });
 
   afterAll(() => cluster?.[Symbol.asyncDispose]());
@@ -168,16 +169,20 @@ describe.each(SAMPLED_RELEASES)('a group in the data directories of $version', (
     for (const node of cluster.nodes) expectContent(await readContent(node), now, facts.at);
   });
 
-  it.runIf(hasLibrary(release))(
+  it.runIf(hasClient(release))(
+    "has the client's queues, schedules and scripts, from the checkpoint and from the log",
+    async () => {
+      expect(Object.keys(facts.client ?? {})).toHaveLength(2);
+      await checkThroughClient(cluster, facts, ['checkpoint', 'log']);
+    },
+  );
+
+  it.runIf(THOROUGH && hasLibrary(release))(
     "has the library's collections, locks and jobs, from the checkpoint and from the log",
     async () => {
-      await cluster.upgraded();
       const stored = Object.values(facts.library ?? {});
       expect(stored).toHaveLength(2);
-      await Promise.all([
-        checkThroughLibrary(cluster, stored),
-        checkThroughClient(cluster, facts, ['checkpoint', 'log']),
-      ]);
+      await checkThroughLibrary(cluster, stored);
       await new Operator(cluster).does('remove', 'reader');
     },
   );
