@@ -36,8 +36,9 @@ const api = {
     const { explore, testCluster } = await import('smalti/testing');
     const cluster = await testCluster({ nodes: 3, seed: 1, now: new Date('2031-01-15') });
     const reports = (await cluster.connect({ id: 'c1' })).queue<string>('reports');
-    await reports.schedules.set('monthly', '0 0 1 * *', 'sales');
     cluster.cut('c1', await cluster.leader());
+    await reports.schedules.set('monthly', '0 0 1 * *', 'sales');
+    cluster.heal();
     await cluster.advance(31 * 86_400_000);
     assert.deepEqual((await reports.take())?.schedule, { id: 'monthly', scheduledAt: new Date('2031-02-01') });
     await cluster.close();
