@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { freePort, until } from '@smalti/integration-tests/processes';
 import { connectSmalti } from 'smalti';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { collect } from '../../released/0.2.0/library/tour.ts';
 import { Journal, lockViolations } from '../../src/journal.ts';
 import { LIBRARY_0_2, LibraryProcess } from '../../src/library-process.ts';
-import { hasLibrary, RELEASES } from '../../src/released.ts';
+import { hasLibrary, hasVersion5, RELEASES, type Release } from '../../src/released.ts';
 
 const MEMBER = LIBRARY_0_2.today;
 const KEY = 'the key of the library processes';
@@ -51,7 +52,7 @@ async function newestVersion(members: readonly LibraryProcess[]): Promise<void> 
 }
 
 /** Reads jobs through today's API. The old release stored these jobs. */
-async function expectOldJobs(http: string, deadId: string): Promise<void> {
+async function expectOldJobs(release: Release, http: string, deadId: string): Promise<void> {
   const smalti = await connectSmalti(http);
   try {
     const queue = smalti.queue<string>('stored:jobs');
@@ -66,8 +67,10 @@ async function expectOldJobs(http: string, deadId: string): Promise<void> {
       ['dead', 'dead', 2],
     ]);
     expect(await queue.get(deadId)).toMatchObject({ state: 'dead', reason: 'no such address' });
-    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ only in the last digit.
-    const takenId = listed[0]?.id.replace(/1$/, '0') ?? null;
+    // The taken job was enqueued in the same batch as the retried job, directly before it. Their ids differ only in the last digit,
+    // unless they are random.
+    const running = hasVersion5(release) ? await collect(queue.list('running')) : [];
+    const takenId = running[0]?.id ?? listed[0]?.id.replace(/1$/, '0') ?? null;
     expect(await queue.get(takenId)).toMatchObject({ state: 'running', value: 'taken', attempts: 1 });
     expect(await queue.cancel(takenId)).toMatchObject({ changed: false });
   } finally {
@@ -193,7 +196,7 @@ it.each(RELEASES.filter(hasLibrary))(
     ]);
     await Promise.all([a.call('finish', 'old'), b.call('finish', 'new')]);
     await c.call('tour', 'upgraded');
-    await expectOldJobs(http, stored.deadId);
+    await expectOldJobs(release, http, stored.deadId);
     await a.call('check', stored);
 
     await Promise.all([a, b, c].map((member) => member.call('stopProducing')));
