@@ -93,13 +93,18 @@ function lockScenario(permits: number, taken: number, call: 'acquire' | 'tryAcqu
   };
 }
 
+/** A loop that is aborted ends normally, so even the error `ABORTED` fails the test. */
+function withoutError<T>(loop: Promise<T>): Promise<T> {
+  return loop.catch((cause) => Promise.reject(new Error(`the loop has thrown: ${cause}`, { cause })));
+}
+
 /** Runs a loop that only its signal ends, until it calls `stop` or the signal of `limits` aborts. */
 async function untilStopped(
   { signal }: Limits,
   loop: (signal: AbortSignal, stop: () => void) => Promise<void>,
 ): Promise<undefined> {
   const stopped = new AbortController();
-  await withSignal([signal, stopped.signal], (either) => loop(either, () => stopped.abort()));
+  await withoutError(withSignal([signal, stopped.signal], (either) => loop(either, () => stopped.abort())));
 }
 
 const election: Scenario = {
@@ -195,7 +200,7 @@ const jobResult: Scenario = {
 
 /** Every waiter reads the first event of an iterator. An abort ends the loop without an error. */
 function iteratorScenario(
-  open: (smalti: Collections, signal: AbortSignal) => AsyncIterable<unknown>,
+  open: (smalti: Collections, signal: AbortSignal) => AsyncIterator<unknown>,
   cause: (provider: Collections) => Promise<unknown>,
   event: object,
 ): Scenario {
@@ -204,8 +209,11 @@ function iteratorScenario(
     play: ({ provider, sleep }) => ({
       provide: () => sleep(PROVIDED_AT_MS).then(() => cause(provider)),
       async wait(smalti, { signal }) {
-        for await (const first of open(smalti, signal)) return void expect(first).toMatchObject(event);
-        expect(signal.aborted).toBe(true);
+        const events = open(smalti, signal);
+        const { done, value } = await withoutError(events.next());
+        if (done) expect(signal.aborted).toBe(true);
+        else expect(value).toMatchObject(event);
+        await events.return?.();
       },
     }),
   };

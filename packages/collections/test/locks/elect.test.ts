@@ -62,6 +62,21 @@ it('a leader whose work has finished gives others a turn, and leads again later'
   expect(turns.length).toBeLessThan(25);
 });
 
+it('keeps campaigning through an outage, and rejects with an error that would repeat', async () => {
+  const bench = new LockBench();
+  const [a, b] = [bench.process('a'), bench.process('b')];
+  [a.fails, b.fails] = ['OFFLINE', 'DENIED'];
+  const stop = new AbortController();
+  const elected = a.collections.elect('x', () => stop.abort(), { signal: stop.signal });
+  await expect(bench.sim.complete(b.collections.elect('x', () => {}))).rejects.toMatchObject({
+    code: 'DENIED',
+  });
+  await bench.sim.runFor(1_000);
+  a.fails = null;
+  await bench.sim.complete(elected);
+  expect(stop.signal.aborted).toBe(true);
+});
+
 it('rejects with the error that a leader throws, and releases the lock', async () => {
   const bench = new LockBench();
   const [a, b] = [bench.process('a'), bench.process('b')];

@@ -167,6 +167,20 @@ describe('misuse of a lock is reported', () => {
     ]);
   });
 
+  it('when this process has all permits, after it has given one back and taken it again', async () => {
+    const { sim, a } = three();
+    const lock = a.collections.lock('x', { permits: 2 });
+    await sim.complete(
+      lock
+        .acquire()
+        .then(() => lock.run(() => {}))
+        .then(() => lock.acquire()),
+    );
+    await expect(sim.complete(lock.acquire({ timeoutMs: 300 }))).rejects.toThrow(
+      'held by this process itself',
+    );
+  });
+
   it('but not when callers in one process take turns', async () => {
     const { sim, a } = three();
     await sim.complete(Promise.all(Array.from({ length: 20 }, () => lockOf(a).run(() => pause(a, 1_000)))));

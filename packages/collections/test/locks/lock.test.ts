@@ -61,6 +61,7 @@ describe('a lock', () => {
     expect(await bench.sim.complete(lockOf(b).tryAcquire())).toBeUndefined();
     await bench.sim.complete(held?.release() ?? Promise.reject(new Error('it was free')));
     expect(await bench.sim.complete(lockOf(b).tryAcquire())).toBeDefined();
+    expect(bench.log, 'a refusal needs no release').toEqual(['lock', 'lock', 'release', 'lock']);
   });
 
   it('with many waiters costs only a few commands, however long it is held', async () => {
@@ -85,6 +86,7 @@ describe('a lock', () => {
     [{ ttlMs: Number.NaN }, 'ttlMs is NaN'],
     [{ permits: 0 }, 'permits is 0, but must be a whole number from 1'],
     [{ permits: 1.5 }, 'permits is 1.5'],
+    [{ permits: 2 ** 32 }, 'permits is 4294967296'],
   ])('is refused with %j', (options, text) => {
     const { a } = two();
     expect(() => a.collections.lock('x', options)).toThrow(text);

@@ -1,3 +1,5 @@
+import { abortAtEachStep } from '@smalti/config/aborts';
+import { onAbort } from '@smalti/core';
 import { describe, expect, it } from 'vitest';
 import type { Held, Job } from '../../src/index.ts';
 import { later, type Process, pause, three, untilAborted, warningsOf } from '../locks/lock-bench.ts';
@@ -92,6 +94,29 @@ describe('close, with locks', () => {
     await sim.complete(held.release());
     expect(await sim.complete(c.collections.lock('x').tryAcquire())).toBeDefined();
   });
+
+  it.each(['acquire', 'tryAcquire'] as const)(
+    'leaves the lock free, at whichever step of %s it begins',
+    (call) =>
+      abortAtEachStep({ hasTimeout: false, graceMs: Number.POSITIVE_INFINITY }, async (trial) => {
+        const { bench, sim, a } = three();
+        const use = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+          const unsubscribe = onAbort([signal], () => void a.collections.close());
+          const held = await a.collections
+            .lock('x')
+            [call]()
+            .catch(({ code }) => void expect(code).toBe('GROUP_CLOSED'));
+          await held?.release();
+          unsubscribe();
+        };
+        await sim.complete(trial.victim(sim, use));
+        await sim.runFor(20);
+        expect(bench.machine.agenda(bench.time)).toMatchObject({
+          leaseEnds: { size: 0 },
+          hasLockWaiters: false,
+        });
+      }),
+  );
 
   it('asks work to stop whose lock is granted during the drain', async () => {
     const { sim, a, b } = three();

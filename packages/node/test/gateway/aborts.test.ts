@@ -100,14 +100,14 @@ class Bench {
     const timedOut = timeoutMs < COMMIT_MS ? new SmaltiError('TIMEOUT', 'timed out', { outcome }) : null;
     const timer = this.#clock.setTimer(Math.min(timeoutMs, COMMIT_MS), () => end(timedOut));
     const unsubscribe = onAbort([signal], () => end(abortedError({ outcome })));
-    this.#inFlight++;
+    if (this.#inFlight++ >= this.room) this.leaks.open('call for which the group had no room');
     this.sent.push(/(?:victim|neighbour \d)/.exec(JSON.stringify(call))?.[0] ?? call.op);
   }
 }
 
 const COMMANDS = {
   'a write': (key) => ({ op: 'set', key, value: 'v', when: 'always', expiry: 'never', get: false }),
-  'a write whose growth depends on the state': (key) => ({ op: 'append', key, value: 'v' }),
+  'a write whose growth depends on the state': (key) => ({ op: 'copy', key, to: 'copy', when: 'always' }),
   'a write that shortens its answer': (name) => ({
     op: 'takejobs',
     name,
