@@ -1,8 +1,15 @@
 import { readFileSync } from 'node:fs';
+import { oneIn } from '@smalti/config/thorough';
 import { type ArchiveObject, type Entry, fromHex, payloadOf, SmaltiError } from '@smalti/core';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
-import { ArchivedHistory, CheckpointDownload, listClusters, type RestoreTarget } from '../src/index.ts';
+import {
+  ArchivedHistory,
+  CheckpointDownload,
+  listCheckpoints,
+  listClusters,
+  type RestoreTarget,
+} from '../src/index.ts';
 import { CLUSTER, Replica, START, signal } from './replica.ts';
 import { type Checkpoint, partsIn } from './support.ts';
 
@@ -136,6 +143,28 @@ describe('the archived log', () => {
     await replica.uploadLog();
   });
 
+  it('is continued by a new leader that has compacted its beginning', async () => {
+    const replica = await established();
+    await replica.backUp();
+    replica.compact();
+    const next = replica.copy();
+    await next.uploadLog();
+    expect([next.logUploader.uploadedSegments, next.logUploader.restorableIndex]).toEqual([0, 14]);
+  });
+
+  it('is continued if it ends exactly where the log begins, at a checkpoint that is not archived', async () => {
+    const replica = await established();
+    replica.checkpoint();
+    const outcome = replica.entries.splice(-1);
+    await replica.uploadLog();
+    replica.entries.push(...outcome);
+    replica.compact();
+    replica.logUploader.refresh();
+    await replica.uploadLog();
+    expect([replica.logUploader.restorableIndex, replica.warnings]).toEqual([14, []]);
+    expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+  });
+
   it('has a reported gap if entries were compacted before their upload', async () => {
     const replica = await established();
     replica.write(5);
@@ -259,6 +288,81 @@ describe('a store that only seems to work', () => {
     await replica.backUp();
     expect(replica.uploader.warnings).toEqual([expect.stringMatching(/the archive grows: .*access denied/)]);
     expect(await restored(replica, await historyOf(replica), null)).toBe(14);
+  });
+});
+
+describe('a backup that fails at any request', () => {
+  const OPTIONS = { packBytes: 1_024, retention: { generations: 1, days: 0 } };
+  const METHODS = ['put', 'get', 'delete'] as const;
+
+  /** Returns an archive, and a function that resets it and returns a writer whose next backup deletes a generation. */
+  async function beforeSweep() {
+    const archive = new MemoryArchive();
+    const replica = Object.assign(new Replica(archive, OPTIONS), { size: 8 });
+    await replica.backUp();
+    for (;;) {
+      const [before, objects] = [replica.copy(), new Map(archive.objects)];
+      replica.write(2, HOUR_MS);
+      await replica.backUp();
+      const isSwept = [...objects.keys()].some((key) => key.includes('/packs/') && !archive.objects.has(key));
+      if (!isSwept) continue;
+      const reset = (): Replica => {
+        archive.objects.clear();
+        for (const [key, bytes] of objects) archive.objects.set(key, bytes);
+        return before.copy();
+      };
+      return { archive, reset };
+    }
+  }
+
+  it.each(oneIn(2, ['before', 'after']))(
+    '%s its effect leaves every listed checkpoint whole',
+    async (when) => {
+      const { archive, reset } = await beforeSweep();
+      let [requests, failing] = [0, 0];
+      for (const name of METHODS) {
+        const method = archive[name].bind(archive) as (...args: unknown[]) => Promise<never>;
+        archive[name] = async (...args: unknown[]) => {
+          if (++requests !== failing) return await method(...args);
+          if (when === 'after') await method(...args);
+          throw new SmaltiError('ARCHIVE_FAILED', 'access denied');
+        };
+      }
+      /** Backs up with one failing request, or none for 0. Returns the number of requests. */
+      const run = async (request: number): Promise<number> => {
+        const replica = reset();
+        const earlier = replica.commit;
+        [requests, failing] = [0, request];
+        replica.write(2, HOUR_MS);
+        const acknowledged = await replica.backUp().then(
+          () => replica.commit,
+          () => earlier,
+        );
+        const count = requests;
+        failing = 0;
+        for (const each of await listCheckpoints(replica.client, signal))
+          await (await CheckpointDownload.open(replica.client, each, signal)).verify();
+        expect(await restored(replica, await historyOf(replica), null)).toBeGreaterThanOrEqual(acknowledged);
+        await replica.backUp();
+        expect(await restored(replica, await historyOf(replica), null)).toBe(replica.commit);
+        return count;
+      };
+      const count = await run(0);
+      for (let request = 1; request <= count; request++) await run(request);
+    },
+  );
+
+  it('reports no failed deletion if it is aborted', async () => {
+    const { archive, reset } = await beforeSweep();
+    const before = reset();
+    const stop = new AbortController();
+    archive.delete = async () => stop.abort();
+    before.write(2, HOUR_MS);
+    before.checkpoint();
+    const { manifest, parts } = before.checkpoints.at(-1) as Checkpoint;
+    const evidence = { log: before, remembered: [], readBarrier: async () => {} };
+    await before.uploader.upload({ manifest, parts: partsIn(parts), signal: stop.signal, evidence });
+    expect([stop.signal.aborted, before.warnings]).toEqual([true, []]);
   });
 });
 

@@ -218,6 +218,14 @@ describe('a request', () => {
     expect(attempts).toBe(expected);
   });
 
+  it('names the archive and the key in its error', async () => {
+    const bench = new Bench();
+    const client = bench.clientOf({ get: () => Promise.reject(new Error('connection reset')) });
+    await expect(bench.sim.complete(client.get('a', null, signal))).rejects.toThrow(
+      'memory: reading a failed: connection reset',
+    );
+  });
+
   it('is repeated from the start if a listing fails halfway', async () => {
     const bench = new Bench();
     let attempts = 0;

@@ -1,6 +1,7 @@
 import { Simulation } from '@smalti/simulator';
 import { MemoryArchive } from '@smalti/storage-memory';
 import { describe, expect, it } from 'vitest';
+import { expiredObjects } from '../src/archive/retention.ts';
 import { ArchiveClient, ArchiveUploader, listCheckpoints, type Retention } from '../src/index.ts';
 import { cut, hasher, header, items, partsIn } from './support.ts';
 
@@ -198,3 +199,25 @@ describe('a clock that stays a year ahead', () => {
     expect(await group.kept()).toEqual([30]);
   });
 });
+
+it.each([
+  [1_000, []],
+  [250, [10, 20]],
+  [150, [10, 20, 30]],
+  [50, [10, 20, 30]],
+])(
+  'a log budget of %i bytes gives up the segments that end at %j, and none after the last checkpoint',
+  (minBudgetBytes, expected) => {
+    const checkpoints = [5, 20, 30].map((index) => ({ generation: 'g', index, time: START + index }));
+    const holdings = {
+      generations: [{ generation: 'g', checkpoints, bytes: 1, cold: new Set(), storedAt: new Map() }],
+      uploaded: checkpoints[2],
+      segments: [10, 20, 30, 40].map((last) => ({ first: last - 9, last, bytes: 100 })),
+      sizeOf: () => 1,
+      minBudgetBytes,
+    };
+    const clocks = { dates: [START + 40], maxGapMs: DAY * HOUR_MS };
+    const { segments } = expiredObjects(holdings as never, { generations: 1, days: 1 }, clocks);
+    expect(segments.map(({ last }) => last)).toEqual(expected);
+  },
+);

@@ -1,4 +1,4 @@
-import { SmaltiError } from '@smalti/core';
+import type { SmaltiError } from '@smalti/core';
 import { type ArchiveClient, forEachConcurrently } from './archive-client.ts';
 import { type Generation, indexKey, manifestKey, packKey, totalBytes } from './layout.ts';
 import { type Segment, segmentKey } from './log-layout.ts';
@@ -37,8 +37,9 @@ export async function sweep(
       result.bytes += bytes;
     } catch (error) {
       if (signal.aborted) break;
-      result.failure = (error as Error).message;
-      if (!(error instanceof SmaltiError) || error.retryable) break;
+      const { message, retryable } = error as SmaltiError;
+      result.failure = message;
+      if (retryable) break;
     }
   }
   return result;
