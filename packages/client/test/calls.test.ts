@@ -1,7 +1,10 @@
+import { SmaltiError } from '@smalti/core';
+import { kvResults } from '@smalti/keyspace/wire';
 import { expect, it } from 'vitest';
 import type { CallKind } from '../src/calls.ts';
-import type { OutgoingRequest } from '../src/protocol/frames.ts';
-import { advance, ScriptedNodes } from './scripted-nodes.ts';
+import { failureOf, type OutgoingRequest } from '../src/protocol/frames.ts';
+import { remoteBackend } from '../src/remote-backend.ts';
+import { advance, grantSession, ScriptedNodes } from './scripted-nodes.ts';
 
 const PAYLOAD = Uint8Array.of(1);
 
@@ -40,3 +43,78 @@ it.each(Object.keys(KINDS) as CallKind[])(
     expect({ failure }).toMatchObject({ failure: error });
   },
 );
+
+/** Resolves with the code and the outcome of a call's error, or with `done`. */
+function endOf(call: Promise<unknown>): Promise<string> {
+  return call.then(
+    () => 'done',
+    ({ code, outcome }: SmaltiError) => `${code} ${outcome}`,
+  );
+}
+
+it('resends writes in order under their numbers, and one that was given up without its command', async () => {
+  const nodes = new ScriptedNodes();
+  await nodes.open();
+  const write = (timeoutMs: number) =>
+    endOf(nodes.connection.call({ kind: 'write', payload: PAYLOAD, operation: null }, { timeoutMs }));
+  nodes.respond = (request) => (request.write?.sequence === 1 ? { answer: {} } : grantSession(request));
+  const ends = [write(1_000), write(20), write(1_000)];
+  await advance(50);
+  nodes.disconnect();
+  ends.push(write(1));
+  nodes.requests.length = 0;
+  nodes.respond = ({ write }) => (write == null ? undefined : { answer: {} });
+  await advance(100);
+  expect(await Promise.all(ends)).toEqual(['done', 'UNKNOWN_OUTCOME unknown', 'done', 'OFFLINE not-applied']);
+  expect(nodes.requests.slice(1)).toMatchObject([
+    { resumeSession: { length: 32 } },
+    { write: { sequence: 2, through: 1, fill: true, command: { length: 0 } } },
+    { write: { sequence: 3, through: 1, fill: false, first: false, command: PAYLOAD } },
+  ]);
+});
+
+it.each([
+  ['read', 5, 'OVERTAKEN none'],
+  ['read', 6, 'done'],
+  ['other', 5, 'done'],
+])(
+  'a read that is repeated at index 5, after a write to the key %s at index %i, ends with %s',
+  async (key, index, end) => {
+    const nodes = new ScriptedNodes();
+    await nodes.open();
+    const { client } = nodes;
+    const read = endOf(client.cell('read').get({ timeoutMs: 90 }));
+    const writes = [client.cell(key).set(1), client.cell(key).set(2)];
+    await advance(10);
+    nodes.disconnect();
+    const results = [kvResults.encode({ kind: 'value', value: null })];
+    nodes.respond = ({ read, write }) =>
+      read == null && write == null
+        ? undefined
+        : { answer: { results, index: [5, index, 7][write?.sequence ?? 0] ?? 0 } };
+    await advance(100);
+    await Promise.all(writes);
+    expect(await read).toBe(end);
+  },
+);
+
+it('fails each write of a client that is denied a client session', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = () => ({ failure: failureOf(new SmaltiError('DENIED', 'the ticket grants no writes')) });
+  await nodes.open();
+  const ends = Promise.all(
+    [1, 2].map((value) => endOf(nodes.client.cell('c').set(value, { timeoutMs: 50 }))),
+  );
+  await advance(100);
+  expect(await ends).toEqual(['DENIED not-applied', 'DENIED not-applied']);
+});
+
+it('passes on which conditions the node has found to hold', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = () => ({ answer: { results: [Uint8Array.of(1, 0)] } });
+  await nodes.open();
+  const condition = { key: 'k', member: 'm', token: 1 };
+  const holds = remoteBackend(nodes.connection).view.holds([condition, condition]);
+  await advance(10);
+  expect(await holds).toEqual([true, false]);
+});

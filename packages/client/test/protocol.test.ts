@@ -115,8 +115,17 @@ it.each([
   expect(refused).toBeLessThan(RUNS.numRuns);
 });
 
-it('refuses a plain value that is nested too deeply', () => {
-  expect(() => decodePlain(encodePlain([[[[[[[[[[1]]]]]]]]]]))).toThrow(/nested deeper/);
+it.each([
+  ['lists', (value: unknown) => [value]],
+  ['objects', (value: unknown) => ({ value })],
+])('takes a plain value in eight levels of %s, and refuses a deeper one', (_, wrap) => {
+  const deepest = Array.from({ length: 8 }).reduce(wrap, 1);
+  expect(decodePlain(encodePlain(deepest))).toEqual(deepest);
+  expect(() => decodePlain(encodePlain(wrap(deepest)))).toThrow(/nested deeper/);
+});
+
+it('refuses an object that would set its own prototype', () => {
+  expect(() => decodePlain(encodePlain(JSON.parse('{ "__proto__": { "op": "get" } }')))).toThrow(DecodeError);
 });
 
 it('refuses an object that could pass for a string of any length', () => {

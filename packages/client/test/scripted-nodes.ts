@@ -15,13 +15,16 @@ import { SmaltiClient } from '../src/smalti-client.ts';
 
 export const advance = (ms: number) => vi.advanceTimersByTimeAsync(ms);
 
-/**
- * A real client on fake timers, and nodes whose behaviour a test sets. The nodes answer hellos, pings, ticket renewals and
- * requests for a session, and nothing else.
- */
+export function grantSession({ openSession }: Request): OutgoingReply | undefined {
+  return openSession == null ? undefined : { answer: { results: [new Uint8Array(32)] } };
+}
+
+/** A real client on fake timers, and nodes whose behaviour a test sets. The nodes themselves answer hellos, pings and ticket renewals. */
 export class ScriptedNodes {
   /** Returns the error with which a node answers a hello; undefined accepts the client. */
   judge: (hello: Hello, url: string) => ErrorCode | undefined = () => undefined;
+  /** Returns the reply to any other request, if there is one. By default only a request for a client session gets one. */
+  respond: (request: Request) => OutgoingReply | undefined = grantSession;
   isReachable: (url: string) => boolean = () => true;
   hasLeader: (connection: number) => boolean = () => true;
   isSilent = false;
@@ -106,7 +109,7 @@ export class ScriptedNodes {
       }
     };
     const serve = (request: Request): boolean => {
-      const { id, hello, ping, renew, openSession } = request;
+      const { id, hello, ping, renew } = request;
       this.requests.push(request);
       if (hello != null) {
         this.hellos.push(hello);
@@ -116,7 +119,10 @@ export class ScriptedNodes {
         this.pingedAt.push(Date.now());
         reply();
       } else if (renew != null) validate(id, renew);
-      else if (openSession != null) reply({ id, answer: { results: [new Uint8Array(32)] } });
+      else {
+        const response = this.respond(request);
+        if (response !== undefined) reply({ id, ...response });
+      }
       return true;
     };
     setTimeout(() => (this.isReachable(url) ? events.opened() : events.closed()), this.roundTripMs);

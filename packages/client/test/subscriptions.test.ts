@@ -10,6 +10,7 @@ import {
 } from '../src/protocol/frames.ts';
 import { END_OF_ENTRY } from '../src/protocol/limits.ts';
 import { RemoteFeed } from '../src/subscriptions.ts';
+import { advance, ScriptedNodes } from './scripted-nodes.ts';
 
 /** Follows a key from entry 10, receives `frames`, and loses the node. Returns the start that the client asks of the next node. */
 async function startAfter(...frames: OutgoingFrame[]): Promise<Pick<Follow, 'index' | 'ordinal'>> {
@@ -67,4 +68,37 @@ it('a feed resumes at its position again once a repaired node has sent the whole
   const repaired = { applied: 10, replies: [{ id: 1, content: { index: 10 } }] };
   const start = await startAfter({ applied: 10, diverged: true }, repaired);
   expect(start).toEqual({ index: 10, ordinal: END_OF_ENTRY });
+});
+
+it('mirrors of one collection share a feed until the last is closed, however often the first is', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = ({ follow }) => (follow == null ? undefined : { content: {} });
+  await nodes.open();
+  const open = () => nodes.client.map('m').mirror();
+  const [first, second] = await Promise.all([open(), open(), advance(10)]);
+  const sent = async () => {
+    await advance(1);
+    return nodes.requests.flatMap(({ follow, cancel }) =>
+      follow != null ? 'follow' : cancel ? 'cancel' : [],
+    );
+  };
+  first.close();
+  first.close();
+  expect(await sent()).toEqual(['follow']);
+  second.close();
+  expect(await sent()).toEqual(['follow', 'cancel']);
+});
+
+it('a topic is subscribed again on the next node, and then yields lagged', async () => {
+  const nodes = new ScriptedNodes();
+  nodes.respond = ({ subscribe }) => (subscribe == null ? undefined : { answer: {} });
+  await nodes.open();
+  const [subscription] = await Promise.all([nodes.client.topic('t').subscribe(), advance(10)]);
+  const events: unknown[] = [];
+  void subscription.next().then(({ value }) => events.push(value));
+  await advance(10);
+  expect(events).toEqual([]);
+  nodes.disconnect();
+  await advance(100);
+  expect(events).toEqual([{ type: 'lagged' }]);
 });

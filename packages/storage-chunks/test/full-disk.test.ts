@@ -91,6 +91,20 @@ describe('a full disk', () => {
     expect(refused).toBeGreaterThan(0);
   });
 
+  it('during a compaction makes the collector try again by itself', () => {
+    const retrier = new Retrier();
+    const { world, store } = retrier;
+    const [large, small] = [checkpoint(1, 200), checkpoint(2, 10)];
+    retrier.keep(large);
+    retrier.keep(small);
+    retrier.change((store, done) => store.drop(large.manifest.anchor, done));
+    world.node.disk.fail({ kind: 'create', code: 'full' });
+    world.collect(1_000);
+    expect([world.node.disk.plannedFaults, store.has(large.manifest.root)]).toEqual([0, true]);
+    world.collect();
+    expect([store.has(large.manifest.root), world.missing(store, small)]).toEqual([false, []]);
+  });
+
   it('at the last step of a commit keeps its parts until the outcome is known', () => {
     const retrier = new Retrier();
     const { world } = retrier;
