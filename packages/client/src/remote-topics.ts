@@ -23,9 +23,17 @@ export function remoteTopics(connection: Connection): TopicPort {
     },
     subscribe(name, listener) {
       let hasSubscribed = false;
+      /** True from a repeated request until its first reply. */
+      let hasGap = false;
       const id = subscriptions.add({
-        request: () => ({ subscribe: bytesOf(name) }),
+        request() {
+          hasGap = hasSubscribed;
+          return { subscribe: bytesOf(name) };
+        },
         receive({ answer, message }) {
+          // A node forwards messages before all members have confirmed the subscription, so a message can precede the answer.
+          if (message != null && hasGap) listener.lost();
+          hasGap = false;
           if (message != null) listener.message(latin1Of(message, 0));
           else if (answer == null || hasSubscribed) listener.lost();
           else listener.subscribed();

@@ -89,7 +89,10 @@ it('mirrors of one collection share a feed until the last is closed, however oft
   expect(await sent()).toEqual(['follow', 'cancel']);
 });
 
-it('a topic is subscribed again on the next node, and then yields lagged', async () => {
+it.each([
+  ['its answer', { answer: {} }],
+  ['a message', { message: Buffer.from('1') }],
+])('a topic yields lagged first, if the next node begins with %s', async (_, reply) => {
   const nodes = new ScriptedNodes();
   nodes.respond = ({ subscribe }) => (subscribe == null ? undefined : { answer: {} });
   await nodes.open();
@@ -98,6 +101,7 @@ it('a topic is subscribed again on the next node, and then yields lagged', async
   void subscription.next().then(({ value }) => events.push(value));
   await advance(10);
   expect(events).toEqual([]);
+  nodes.respond = () => reply;
   nodes.disconnect();
   await advance(100);
   expect(events).toEqual([{ type: 'lagged' }]);
