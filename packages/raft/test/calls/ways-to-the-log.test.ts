@@ -376,6 +376,17 @@ describe('a forwarded command', () => {
     expect(outcomes).toEqual(['unknown']);
   });
 
+  it('H6: keeps waiting if it reaches the log before the command that opens its session', () => {
+    const { send, commands } = bench();
+    const ends: unknown[] = [];
+    for (const value of [1, 2]) send(value, false, (error) => void ends.push(error));
+    commands.unknown({ session: SESSION, sequence: 2, through: 0, opening: null });
+    expect([ends, commands.size]).toEqual([[], 2]);
+    // The table refuses to open the session, so it can never begin.
+    commands.unknown({ session: SESSION, sequence: 1, through: 0, opening: 0 as Index });
+    expect([ends.length, commands.size]).toEqual([2, 0]);
+  });
+
   it('leaves no listener on its caller’s signal', () => {
     const { commands } = bench();
     const { signal } = new AbortController();

@@ -1,5 +1,7 @@
 import {
   DEFAULT_CHECKPOINT_FORMAT,
+  type EntryDraft,
+  encodeOutcome,
   type Index,
   type MemberKey,
   type PartName,
@@ -90,6 +92,35 @@ describe('the verdict on reports', () => {
     ]);
     expect(verdictOf(of, reports)).toEqual({ type: 'agreed', root: y });
   });
+});
+
+it('H40: a leader counts reports by the configuration at the marker, not by the newest one', () => {
+  const term = 2 as Term;
+  const x = 'ab'.repeat(32) as PartName;
+  const open = { at: { index: 5, term }, configuration: configuration(['a', 'b', 'c']) };
+  const roots: Reports = new Map([[key('a'), x]]);
+  const outcomes: unknown[] = [];
+  const context = {
+    consensus: { ...BLANK, leads: true, term },
+    applied: () => ({ index: 9 as Index, term }),
+    propose: (drafts: readonly EntryDraft[]) => {
+      outcomes.push(...drafts.map(({ payload }) => payload));
+      return [{ index: 10, term }] as never;
+    },
+  };
+  const agreement = new Agreement(
+    { abandonMs: 1e9 } as never,
+    () => ({ open, configuration: configuration(['a']) }) as never,
+    { of: () => roots, get: () => undefined } as never,
+    context,
+    () => false,
+    () => 0,
+  );
+  agreement.poll(0);
+  expect(outcomes).toEqual([]);
+  roots.set(key('b'), x);
+  agreement.poll(1);
+  expect(outcomes).toEqual([encodeOutcome({ verdict: 'agreed', marker: 5 as Index, root: x })]);
 });
 
 it('a leader spaces out requested markers', () => {

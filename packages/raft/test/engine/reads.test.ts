@@ -138,6 +138,19 @@ describe('strong reads (Raft §8, Thesis §6.4)', () => {
     expect(cluster.node('b').ready.get(again)?.index).toBe(4);
   });
 
+  it('H13: of a follower are not confirmed by the late reply to an earlier read', () => {
+    const cluster = led();
+    cluster.fate = (_from, _to, { type }) => [type === 'read-index-reply' ? 30 : 1];
+    const early = cluster.read('b');
+    cluster.run(10);
+    cluster.propose('a', 'y');
+    cluster.run(10);
+    const late = cluster.read('b');
+    cluster.run(60);
+    const { ready } = cluster.node('b');
+    expect([ready.get(early)?.index, ready.get(late)?.index]).toEqual([3, 4]);
+  });
+
   it('of a follower fail when its bond to the leader ends, and after an election timeout of silence', () => {
     const cluster = led();
     cluster.cut('b', 'a');
