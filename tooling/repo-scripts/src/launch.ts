@@ -39,7 +39,6 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     build: [SEEDS],
     args: ['--min-semi-space-size=64', '--max-semi-space-size=64', 'tooling/simulation/src/main.ts'],
   },
-  'sim:mutants': { build: [SEEDS], args: ['--no-warnings', 'tooling/simulation/src/mutants-main.ts'] },
   'sim:bugs': {
     build: ['@smalti/integration-tests...'],
     args: ['--no-warnings', 'tooling/simulation/src/bugs-main.ts'],

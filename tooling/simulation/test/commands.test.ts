@@ -3,14 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { THOROUGH } from '@smalti/config/thorough';
 import { describe, expect, it } from 'vitest';
-import { mutants } from '../src/command/mutants.ts';
 import { outcomesOf } from '../src/command/outcomes.ts';
 import { parseFlags, sim } from '../src/command/sim.ts';
 import { draw } from '../src/run/plan.ts';
 
-async function run(command: typeof sim, ...args: string[]): Promise<{ code: number; text: string }> {
+async function run(...args: string[]): Promise<{ code: number; text: string }> {
   const lines: string[] = [];
-  const code = await command(args, (line) => lines.push(line));
+  const code = await sim(args, (line) => lines.push(line));
   return { code, text: lines.join('\n') };
 }
 
@@ -23,7 +22,7 @@ describe('sim', () => {
     [['--keep'], '--keep needs --coverage'],
     [['--sedes', '3'], 'sedes'],
   ])('refuses %j', async (args, why) => {
-    const { code, text } = await run(sim, ...args);
+    const { code, text } = await run(...args);
     expect(code).toBe(2);
     expect(text).toContain(why);
     expect(text).toContain('--plan FILE');
@@ -37,7 +36,7 @@ describe('sim', () => {
   it('runs a plan from a file, and prints what happened', async () => {
     const file = join(mkdtempSync(join(tmpdir(), 'smalti-plan-')), 'plan.json');
     writeFileSync(file, JSON.stringify(draw(4, { lengthMs: 3_000 })));
-    const { code, text } = await run(sim, '--plan', file, '--trace');
+    const { code, text } = await run('--plan', file, '--trace');
     expect(code).toBe(0);
     for (const reported of [
       'leads term',
@@ -58,19 +57,5 @@ describe('sim', () => {
       return found;
     };
     expect(await digests(2)).toEqual(await digests(1));
-  });
-});
-
-describe('sim:mutants', () => {
-  it('refuses unknown names', async () => {
-    const { code, text } = await run(mutants, '--only', 'no-such-bug');
-    expect(code).toBe(2);
-    expect(text).toContain('no mutant is called no-such-bug');
-  });
-
-  it('lists the mutants', async () => {
-    const { code, text } = await run(mutants, '--list');
-    expect(code).toBe(0);
-    expect(text.split('\n').length).toBeGreaterThanOrEqual(25);
   });
 });

@@ -40,6 +40,8 @@ export interface Verdict {
 export class Search {
   /** The problem of each control run, or null if it passed, by finder and by seed or test name. */
   readonly #controls = new Map<Bug['run'], Map<number | string, Promise<string | null>>>();
+  /** These test processes are idle, by package. Reusing one saves most of the time of a bug. */
+  readonly #idleRunners = new Map<string, TestRunner>();
 
   /** @param first replaces the recorded seed as the start of the search. */
   async find(bug: ListedBug, first?: number): Promise<Verdict> {
@@ -48,6 +50,11 @@ export class Search {
     } catch (error) {
       return notFound((error as Error).message);
     }
+  }
+
+  /** Ends the test processes. Call it when no search is running. */
+  end(): void {
+    for (const runner of this.#idleRunners.values()) runner.end();
   }
 
   async #bySeeds(bug: ListedBug, first = bug.seed ?? 1): Promise<Verdict> {
@@ -70,7 +77,9 @@ export class Search {
   }
 
   async #byTest(bug: ListedBug, test: string): Promise<Verdict> {
-    const runner = new TestRunner(packageOf(test), null, TEST_ENVIRONMENT);
+    const folder = packageOf(test);
+    const runner = this.#idleRunners.get(folder) ?? new TestRunner(folder, null, TEST_ENVIRONMENT);
+    this.#idleRunners.delete(folder);
     const names = bug.symptom.source;
     const run = async (sources: Readonly<Record<string, string>>): Promise<TestFailure | null> =>
       (await runner.run({ tests: [{ test, limitMs: SEARCH_TIMEOUT_MS }], sources, names })).failure;
@@ -83,7 +92,8 @@ export class Search {
       if (problem !== null) return notFound(`${test} fails without the bug: ${problem}`);
       return { isFound: true, lines: [`found by ${test}: ${failure.how}`] };
     } finally {
-      runner.end();
+      if (this.#idleRunners.has(folder)) runner.end();
+      else this.#idleRunners.set(folder, runner);
     }
   }
 
@@ -126,6 +136,7 @@ function notFound(reason: string, ...details: readonly string[]): Verdict {
   return { isFound: false, lines: [`NOT FOUND: ${reason}`, ...details] };
 }
 
+/** Returns the first line without its control characters, because a problem may quote binary data. */
 function firstLine(text: string): string {
-  return text.split('\n', 1).join('');
+  return text.replace(/\n.*/s, '').replaceAll(/\p{Cc}/gu, ' ');
 }

@@ -44,6 +44,7 @@ async function findAll(bugs: readonly ListedBug[], first: number | undefined, pr
     }
   };
   await Promise.all(Array.from({ length: CONCURRENT_BUGS }, work));
+  search.end();
   for (const { name, what } of missed) print(`not found: ${name} (${what})`);
   print(`${bugs.length - missed.length} of ${bugs.length} planted bugs were found`);
   return missed.length === 0 ? 0 : 1;

@@ -1,0 +1,149 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulate } from './simulate.ts';
+
+/** Bugs in catch-up, and in changing the sync strategies of a running group. */
+export const CATCH_UP: readonly Bug[] = [
+  ...foundBy(simulate, /^a follower makes progress:/, {
+    'never-asks-again': {
+      what: 'H12: A session requests missing entries only once',
+      seed: 4,
+      file: 'packages/sync-kit/src/entries/entry-session.ts',
+      find: '    fetcher.hedge();\n    fetcher.plan();',
+      replace: '    if (requests.nextId === 1) fetcher.plan();',
+    },
+  }),
+  ...foundBy(simulate, /^byte budgets hold:/, {
+    'session-holds-anything': {
+      what: 'H20: A session buffers all responses without a limit',
+      seed: 4,
+      file: 'packages/sync-kit/src/run-assembler.ts',
+      find: '    if (this.bytes + all <= this.#budget) return { items, bytes: all };',
+      replace: '    if (this.bytes >= 0) return { items, bytes: all };',
+      also: [
+        {
+          file: 'packages/sync-kit/src/entries/fetcher.ts',
+          find: '    return bytes <= settings.windowBytes ||',
+          replace: '    return bytes > 0 ||',
+        },
+      ],
+    },
+  }),
+  ...foundBy(
+    'packages/sync-kit/test/entry-server.test.ts',
+    /free their memory for other peers once it is gone/,
+    {
+      'room-for-runs-not-given-back': {
+        what: 'H20: Memory for entries that were read for a peer is not freed when the peer disconnects',
+        file: 'packages/sync-kit/src/entries/entry-server.ts',
+        find: '    for (const { bytes } of state.kept) this.#bytes -= bytes;\n',
+        replace: '',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/replication.test.ts',
+    /makes every log of Raft’s figure 7 match the leader’s/,
+    {
+      'asked-once-where-it-joins': {
+        what: 'H11: A leader does not repeat a probe that gets no reply',
+        file: 'packages/raft/src/engine/replication.ts',
+        find: '      else progress.asked = null;\n',
+        replace: '',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/repairs.test.ts',
+    /persists the only voter’s vote with an install in the step in which it campaigns/,
+    {
+      'silent-while-syncing': {
+        what: 'H11: A node that has caught up once never starts an election again',
+        file: 'packages/raft/src/engine/election.ts',
+        find: '  if (!mayLead || core.disk.full || diskIsStalled(core)) {',
+        replace: '  if (core.sessions > 0 || !mayLead || core.disk.full || diskIsStalled(core)) {',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/sync-kit/test/intake.test.ts',
+    /responses to an older session are ignored without blame/,
+    {
+      'runs-of-an-older-session': {
+        what: 'H17: A response to an older session is accepted by the current one',
+        file: 'packages/sync-kit/src/entries/intake.ts',
+        find: '  if (message.nonce !== episode.nonce) return;\n',
+        replace: '',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/snapshot-sync/test/hazards.test.ts',
+    /that answer an older session late are not blamed by a session that asked another peer/,
+    {
+      'parts-of-an-older-session': {
+        what: 'H17: Parts that an older session requested are accepted by the current one',
+        file: 'packages/snapshot-sync/src/part-fetcher.ts',
+        find: 'message.nonce === this.#nonce ? this.#requests.find(message.id) : undefined;',
+        replace: 'this.#requests.find(message.id);',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/catch-up.test.ts',
+    /buffers the leader’s entries only up to its limit/,
+    {
+      'keeps-whatever-comes': {
+        what: "H20: A leader's entries during a session are sent and buffered without a limit",
+        file: 'packages/raft/src/engine/session.ts',
+        find: '    if (kept.bytes + entryMemoryBytes(entry) > core.options.maxInflightBytes) break;\n',
+        replace: '',
+        also: [
+          {
+            file: 'packages/raft/src/engine/replication.ts',
+            find: '    progress.inflightBytes < core.options.maxInflightBytes &&\n',
+            replace: '',
+          },
+        ],
+      },
+    },
+  ),
+  ...foundBy('packages/raft/test/engine/catch-up.test.ts', /refuses genuine entries of a deposed leader/, {
+    'terms-not-looked-up': {
+      what: "H44: A session's entries are accepted without checking the leader's term table",
+      file: 'packages/raft/src/engine/session-requests.ts',
+      find: '    if (term !== entry.term)\n',
+      replace: '    if (entry.index <= session.end.index && term !== entry.term)\n',
+      also: [
+        {
+          file: 'packages/raft/src/catch-up/session-writes.ts',
+          find: '    if (term !== entry.term) throw this.#wrongTerm(entry.index, entry.term, term);',
+          replace: '',
+        },
+      ],
+    },
+  }),
+  ...foundBy(
+    'tooling/integration-tests/test/plugins/changed-strategies.test.ts',
+    /is refused if it adds one, and continues with namedBy/,
+    {
+      'named-by-ignored': {
+        what: 'The group id is derived from the current strategies although `namedBy` is given',
+        file: 'packages/raft/src/api/join-options.ts',
+        find: '(namedBy ?? sync).map(',
+        replace: 'sync.map(',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/catch-up/changed-strategies.test.ts',
+    /does not delay catching up if the peer's has another signature/,
+    {
+      'strategy-signature-ignored': {
+        what: 'Two strategies with one name and different signatures exchange messages',
+        file: 'packages/raft/src/catch-up/peer-versions.ts',
+        find: ': signature === own.signature;',
+        replace: ': true;',
+      },
+    },
+  ),
+];

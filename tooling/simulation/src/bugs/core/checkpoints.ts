@@ -1,0 +1,277 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulate } from './simulate.ts';
+
+/** Bugs in the contents, agreement and use of checkpoints. */
+export const CHECKPOINTS: readonly Bug[] = [
+  ...foundBy(simulate, /^one marker is open at a time:/, {
+    'captured-later': {
+      what: 'H16: A state is captured a moment after its marker was applied',
+      seed: 4,
+      file: 'packages/raft/src/machine/applier.ts',
+      find: '      this.#deps.passed(entry);',
+      replace:
+        '      if (entry.kind === EntryKind.marker) this.#clock.setTimer(20, () => this.#deps.passed(entry));\n      else this.#deps.passed(entry);',
+    },
+    'two-markers-open': {
+      what: 'H26: A marker is written while another one is open',
+      seed: 4,
+      file: 'packages/raft/src/checkpoints/agreement.ts',
+      find: '    return open === null ? this.#mark(now) : this.#decide(open, term, now);',
+      replace:
+        '    return open === null || this.#checkpointsInLog().entries > 40 ? this.#mark(now) : this.#decide(open, term, now);',
+    },
+  }),
+  ...foundBy(simulate, /^every replica applies the same commands:/, {
+    'sessions-left-out': {
+      what: 'H7: A checkpoint has no client sessions',
+      seed: 4,
+      file: 'packages/raft/src/checkpoints/capture.ts',
+      find: '  const sessions = parts.sessions.capture();',
+      replace: '  const sessions = new (parts.sessions.constructor as new () => SessionTable)().capture();',
+    },
+    'state-stays': {
+      what: 'H39: An install replaces everything but the state of the machine',
+      seed: 4,
+      file: 'packages/raft/src/machine/applier.ts',
+      find: '      machine.installSnapshot(snapshot);',
+      replace: '      if (this.#at.index === 0) machine.installSnapshot(snapshot);',
+    },
+  }),
+  ...foundBy(simulate, /^a majority has reported each agreed root:/, {
+    'agreed-by-a-few': {
+      what: 'H40: A root that two nodes have reported is agreed',
+      seed: 4,
+      file: 'packages/raft/src/checkpoints/agreement.ts',
+      find: "    if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };",
+      replace:
+        "    if ([...reports.values()].filter((other) => other === root).length > 1) return { type: 'agreed', root };",
+    },
+  }),
+  ...foundBy(simulate, /^only entries that a checkpoint covers are pruned:/, {
+    'installed-before-it-is-kept': {
+      what: 'H39: The log begins at a checkpoint before that is known to be on the disk',
+      seed: 4,
+      file: 'packages/raft/src/checkpoints/installer.ts',
+      find: '      yield* call<void>((done) => deps.store.commit(manifestOf(loaded), done));\n',
+      replace: '      deps.store.commit(manifestOf(loaded), () => {});\n',
+    },
+  }),
+  ...foundBy(simulate, /^a reset keeps what follows:/, {
+    'reset-drops-the-tail': {
+      what: 'H36: Resetting the log to a checkpoint drops the entries after it',
+      seed: 4,
+      file: 'packages/core/src/storage/log-index.ts',
+      find: 'const isHere = cursor.index >= this.base.index',
+      replace: 'const isHere = cursor.index < 0',
+    },
+  }),
+  ...foundBy(simulate, /^a state equals the result of replay:/, {
+    'sessions-stay': {
+      what: 'H7: An install leaves the client sessions unchanged',
+      seed: 4,
+      file: 'packages/raft/src/machine/applier.ts',
+      find: '    this.#sessions = sessions;\n    this.version',
+      replace: '    if (this.#at.index === 0) this.#sessions = sessions;\n    this.version',
+    },
+  }),
+  ...foundBy('packages/storage-chunks/test/turns.test.ts', /while garbage is collected/, {
+    'collects-what-one-needs': {
+      what: 'H19: The collector ignores the parts that the oldest checkpoint needs',
+      file: 'packages/storage-chunks/src/collector.ts',
+      find: '    for (const root of kept) {',
+      replace: '    for (const root of kept.slice(1)) {',
+    },
+  }),
+  ...foundBy(
+    'packages/storage-chunks/test/directory.test.ts',
+    /that makes a manifest unreadable stops blocking collection once a newer checkpoint is dropped/,
+    {
+      'only-the-newest-is-needed': {
+        what: 'H41: Parts outside the newest checkpoint are collected, even if other kept checkpoints need them',
+        file: 'packages/storage-chunks/src/chunk-store.ts',
+        find: '        : this.#manifests.map(({ root }) => root);',
+        replace: '        : this.#manifests.slice(-1).map(({ root }) => root);',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/core/test/checkpoint/incremental.test.ts',
+    /equals a full one after any chain of changes, and returns every part that is new/,
+    {
+      'grafted-without-lookahead': {
+        what: 'A subtree is reused although the item that ended it has changed',
+        file: 'packages/core/src/checkpoint/checkpoint-cutter.ts',
+        find: 'end + subtree.lookahead <= run.to',
+        replace: 'end <= run.to',
+      },
+      'grafted-into-an-open-node': {
+        what: 'A subtree is reused while a node below its level is open',
+        file: 'packages/core/src/checkpoint/tree-builder.ts',
+        find: 'for (let level = 0; level <= subtree.level; level++)',
+        replace: 'for (let level = 1; level <= subtree.level; level++)',
+      },
+    },
+  ),
+  ...foundBy('packages/keyspace/test/machine/incremental.test.ts', /has the root of a full one/, {
+    'span-outlives-a-write': {
+      what: 'A block keeps its span when a value is replaced in place',
+      file: 'packages/keyspace/src/storage/packed/block.ts',
+      find: '  replace(i: number, item: KvItem): void {\n    this.#span = null;',
+      replace: '  replace(i: number, item: KvItem): void {',
+    },
+    'span-of-another-key': {
+      what: 'The entries of a collection keep their spans when it gets another key',
+      file: 'packages/keyspace/src/storage/tree/leaf-spans.ts',
+      find: 'span?.scope !== scope',
+      replace: 'span === undefined',
+    },
+  }),
+  ...foundBy(
+    'packages/raft/test/checkpoints/cutting.test.ts',
+    /waits for space on a full disk, without harm/,
+    {
+      'batch-reused-in-flight': {
+        what: 'New parts overwrite a batch that is being written',
+        file: 'packages/raft/src/checkpoints/part-batches.ts',
+        find: '    [this.#filling, this.#spare] = [this.#spare, this.#filling];\n',
+        replace: '',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/agreement.test.ts',
+    /is a root exactly if a majority of each configuration reported it, regardless of leader and learners/,
+    {
+      'learners-agree': {
+        what: 'H40: Reports are counted from any node',
+        file: 'packages/raft/src/checkpoints/agreement.ts',
+        find: "    if (hasQuorum(configuration, (key) => reports.get(key) === root)) return { type: 'agreed', root };",
+        replace:
+          "    if (2 * [...reports.values()].filter((other) => other === root).length > configuration.voters.length) return { type: 'agreed', root };",
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/agreement.test.ts',
+    /counts reports by the configuration at the marker/,
+    {
+      'agreed-by-who-votes-now': {
+        what: 'H40: Reports are counted by the newest configuration, not by the one at the marker',
+        file: 'packages/raft/src/checkpoints/agreement.ts',
+        find: '    const verdict = verdictOf(open.configuration, this.#reports.of(marker));',
+        replace:
+          '    const verdict = verdictOf(this.#checkpointsInLog().configuration ?? open.configuration, this.#reports.of(marker));',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/unsaved-states.test.ts',
+    /is neither deleted nor replaced until it is saved/,
+    {
+      'own-root-is-right': {
+        what: 'H40: A node treats its own root as agreed',
+        file: 'packages/raft/src/checkpoints/checkpointer.ts',
+        find: '      this.#kept.agreed({ at, root: outcome.root });',
+        replace:
+          '      this.#kept.agreed({ at, root: isAnchor(this.#own, at) ? (this.#own?.root ?? outcome.root) : outcome.root });',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/repairs.test.ts',
+    /a node that missed the whole log catches up by a checkpoint/,
+    {
+      'pruned-to-the-commit': {
+        what: 'H41: The log is pruned up to the commit index',
+        file: 'packages/raft/src/engine/anchors.ts',
+        find: '  const most = Math.min(through, core.commit, core.anchor?.at.index ?? 0) as Index;',
+        replace: '  const most = core.commit;',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/restore.test.ts',
+    /ignores an unagreed checkpoint, and any checkpoint of an uninitialized log/,
+    {
+      'restarts-from-what-is-not-agreed': {
+        what: 'H40: A start begins with the newest checkpoint, whether it is agreed or not',
+        file: 'packages/raft/src/checkpoints/restore.ts',
+        find: 'filter(({ agreed, anchor }) => agreed && anchor.index >= log.base.index)',
+        replace: 'filter(({ anchor }) => anchor.index >= log.base.index)',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/snapshot-sync/test/hazards.test.ts',
+    /that all pause at once are asked again with backoff, until the session continues/,
+    {
+      'asks-once-for-parts': {
+        what: 'H15: A node that fetches a checkpoint asks for offers only once',
+        file: 'packages/snapshot-sync/src/part-fetcher.ts',
+        find: '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (!urgent) this.#rounds = 0;',
+        replace:
+          '    const urgent = this.#peers.servers(0, now).length === 0;\n    if (this.#rounds > 0) return;',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/quarantine.test.ts',
+    /each reason for a refused repair is logged once/,
+    {
+      'repaired-never': {
+        what: 'H40: A diverged node does not start its own repair',
+        file: 'packages/raft/src/checkpoints/quarantine.ts',
+        find: 'this.#deps.driver.repair(',
+        replace: '((_: unknown): string | null => null)(',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/snapshot-sync/test/leases.test.ts',
+    /keeps the log after a checkpoint that a session fetches, until the lease is released/,
+    {
+      'leases-ignored-by-pruning': {
+        what: "H27: The log is pruned although a peer's session needs it",
+        file: 'packages/snapshot-sync/src/provider.ts',
+        find: '    return Math.min(agreed?.anchor.index ?? 0, lowest ?? Number.POSITIVE_INFINITY) as Index;',
+        replace: '    return Math.max(agreed?.anchor.index ?? 0, lowest ?? 0) as Index;',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/reports.test.ts',
+    /is sent to each leader once per term, and again over a new bond/,
+    {
+      'reported-once': {
+        what: 'H46: A report is sent only once, even if it is lost or the leader changes',
+        file: 'packages/raft/src/checkpoints/reports.ts',
+        find: '    if (leader !== this.#to || term !== this.#term) this.#lastSent = null;\n',
+        replace: '',
+        also: [
+          {
+            file: 'packages/raft/src/checkpoints/reports.ts',
+            find: '    if (isSame(this.#lastSent, report) && (!lasts || now < this.#next)) {\n      return lasts ? this.#next - now : Number.POSITIVE_INFINITY;',
+            replace: '    if (isSame(this.#lastSent, report)) {\n      return Number.POSITIVE_INFINITY;',
+          },
+          {
+            file: 'packages/raft/src/checkpoints/reports.ts',
+            find: '    if (member === this.#to) this.#lastSent = null;',
+            replace: '    void member;',
+          },
+        ],
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/checkpoints/capture.test.ts',
+    /names cluster, group, machine, time and the configuration in force/,
+    {
+      'group-time-left-out': {
+        what: 'H18: A checkpoint has no group time',
+        file: 'packages/raft/src/checkpoints/capture.ts',
+        find: '    time: entry.stamp,',
+        replace: '    time: 0,',
+      },
+    },
+  ),
+];

@@ -1,0 +1,99 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulate } from './simulate.ts';
+
+/** Bugs in the outcomes that clients receive, and in the sessions that apply a command exactly once. */
+export const CLIENT_SESSIONS: readonly Bug[] = [
+  ...foundBy(simulate, /^answers are honest:/, {
+    'unknown-said-not-applied': {
+      what: 'H6: A command that may have arrived is reported as not applied',
+      seed: 4,
+      file: 'packages/raft/src/calls/request.ts',
+      find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
+      replace: "  return request.state === 'done' ? 'unknown' : 'not-applied';",
+    },
+    'out-of-order-accepted': {
+      what: 'H7: A sequence number is accepted although lower ones are missing',
+      seed: 9,
+      file: 'packages/core/src/client-session/session-table.ts',
+      find: '  if (sequence === session.next) return NEXT;',
+      replace: '  if (sequence >= session.next) {\n    session.next = sequence;\n    return NEXT;\n  }',
+    },
+    'reply-of-another-number': {
+      what: 'H7: The result of a command is stored under the next sequence number',
+      seed: 9,
+      file: 'packages/core/src/client-session/open-session.ts',
+      find: '(this.next - sequence);',
+      replace: '(this.next - sequence) - 1;',
+    },
+  }),
+  ...foundBy(simulate, /^every replica applies the same commands:/, {
+    'copies-applied': {
+      what: 'H7: A sequence number that was already applied is applied again',
+      seed: 9,
+      file: 'packages/core/src/client-session/session-table.ts',
+      find: '  if (sequence === session.next) return NEXT;',
+      replace: '  if (sequence <= session.next) return NEXT;',
+    },
+    'sent-again-under-a-new-number': {
+      what: 'H7: A command that may have arrived is resent under another sequence number',
+      seed: 9,
+      file: 'packages/raft/src/calls/commands.ts',
+      find: '      request.copies = true;',
+      replace:
+        '      request.copies = true;\n      request.session?.leave(request, request.sequence);\n      if (request.commands.length > 0) request.envelopes = [];',
+    },
+  }),
+  ...foundBy(simulate, /^a state equals the result of replay:/, {
+    'forgets-by-the-local-clock': {
+      what: 'H18: A replica expires a session by its own clock',
+      seed: 9,
+      file: 'packages/core/src/client-session/session-table.ts',
+      find: '      if (this.#time - idle.used <= SESSION_IDLE_MS) return;',
+      replace: '      if ((globalThis.sweeps = (globalThis.sweeps ?? 0) + 1) % 50 > 0) return;',
+    },
+  }),
+  ...foundBy('packages/raft/test/calls/request.test.ts', /is unknown for a new request/, {
+    'waits-again-said-not-applied': {
+      what: 'H6: A command that waits to be resent is reported as not applied, although its first copy may be',
+      file: 'packages/raft/src/calls/request.ts',
+      find: "  return request.state === 'queued' && !request.copies ? 'not-applied' : 'unknown';",
+      replace: "  return request.state === 'queued' ? 'not-applied' : 'unknown';",
+    },
+  }),
+  ...foundBy(
+    'packages/raft/test/calls/ways-to-the-log.test.ts',
+    /can replace a command, and a rejected one only consumes its number/,
+    {
+      'given-up-without-a-fill': {
+        what: 'H7: The sequence number of an abandoned command is never filled',
+        file: 'packages/raft/src/calls/commands.ts',
+        find: '    if (!this.#replaceWithFill(request)) {',
+        replace: "    if (request.state === 'queued' || !this.#replaceWithFill(request)) {",
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/calls/ways-to-the-log.test.ts',
+    /keeps waiting if it reaches the log before the command that opens its session/,
+    {
+      'forgotten-though-it-may-begin': {
+        what: 'H6: A session that has not begun yet is treated as expired',
+        file: 'packages/raft/src/calls/commands.ts',
+        find: '    if (own !== null && (own.hasBegun || opening !== null)) {',
+        replace: '    if (own !== null) {',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/core/test/session-table.test.ts',
+    /expires an idle session, and never reopens it for a late duplicate/,
+    {
+      'forgotten-begins-again': {
+        what: 'H7: An expired session is reopened by a late copy of its first command',
+        file: 'packages/core/src/client-session/session-table.ts',
+        find: '    this.#floor = Math.max(this.#floor, session.openedAt);\n',
+        replace: '',
+      },
+    },
+  ),
+];

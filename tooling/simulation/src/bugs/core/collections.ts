@@ -1,0 +1,116 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulate } from './simulate.ts';
+
+/** Bugs in the replication and checkpointing of collections. */
+export const COLLECTIONS: readonly Bug[] = [
+  ...foundBy(simulate, /^checkpoints at one index are equal:/, {
+    'captured-trees-written': {
+      what: 'The tree of a collection is modified in place while a checkpoint of it is being written',
+      seed: 8,
+      file: 'packages/keyspace/src/storage/entries/open-collection.ts',
+      find: '    if (this.#entries instanceof Tree) this.#entries = this.#entries.of(this.#generation);\n',
+      replace: '',
+    },
+    'captured-strings-written': {
+      what: 'Strings are modified in place while a checkpoint of them is being written',
+      seed: 8,
+      file: 'packages/keyspace/src/storage/packed/packed-map.ts',
+      find: '    if (this.#sharers.count === 1) block.own();\n',
+      replace: '    if (this.#sharers.count <= 2) block.own();\n',
+    },
+    'places-of-their-own': {
+      what: 'The position of an element inserted into a list differs between replicas',
+      seed: 8,
+      file: 'packages/keyspace/src/types/lists/places.ts',
+      find: '      list.set(memberOf(before + (at + 1) * step), value);\n    });\n  } else if',
+      replace:
+        '      list.set(memberOf(before + (at + 1) * step - (step > 1 && (globalThis.inserts = (globalThis.inserts ?? 0) + 1) % 2 === 0 ? 1 : 0)), value);\n    });\n  } else if',
+    },
+    'revisions-begin-anew': {
+      what: 'A collection that was loaded from a checkpoint loses the index of its last write',
+      seed: 3,
+      file: 'packages/keyspace/src/storage/items/collection-loader.ts',
+      find: '    return { type, revision, at,',
+      replace: '    return { type, revision: 0, at,',
+    },
+  }),
+  ...foundBy(simulate, /^collections match the log:/, {
+    'expiry-left-out': {
+      what: 'A checkpoint omits the expiry of a field',
+      seed: 3,
+      file: 'packages/keyspace/src/storage/items/value.ts',
+      find: '  const at = expiryOf(item);\n',
+      replace: '  const at = expiryOf(textOf(item));\n',
+    },
+    'stream-id-from-local-clock': {
+      what: 'Each replica takes the ID of a new stream entry from its own clock',
+      seed: 3,
+      file: 'packages/keyspace/src/types/streams/operations.ts',
+      find: 'addEntry(stream, command, calendarTime(database))',
+      replace: 'addEntry(stream, command, Date.now())',
+    },
+    'stream-entry-delivered-twice': {
+      what: 'A consumer group gets its last delivered entry again',
+      seed: 8,
+      file: 'packages/keyspace/src/types/streams/delivery.ts',
+      find: 'stream.entryRanks(cursor.lastId + 1n)',
+      replace: 'stream.entryRanks(cursor.lastId)',
+    },
+  }),
+  ...foundBy(simulate, /^every replica applies the same commands:/, {
+    'zeros-made-one': {
+      what: 'A score of -0 becomes 0 when it is loaded from a checkpoint',
+      seed: 3,
+      file: 'packages/keyspace/src/storage/data-types.ts',
+      find: '    return text;\n',
+      replace:
+        "    return /score/.test(problem) && scoreOf(text) === 0 ? '\\0'.repeat(8) + text.slice(8) : text;\n",
+    },
+    'pending-entries-not-loaded': {
+      what: 'The pending entries of a stream are dropped when a checkpoint is loaded',
+      seed: 8,
+      file: 'packages/keyspace/src/storage/items/collection-loader.ts',
+      find: '      current.open.set(member, ',
+      replace: "      if (current.type !== 'stream' || member[0] !== 'p') current.open.set(member, ",
+    },
+    'other-databases-not-installed': {
+      what: 'Installing a checkpoint leaves the databases other than 0 empty',
+      seed: 3,
+      file: 'packages/keyspace/src/machine/databases.ts',
+      find: 'others.get(db) ?? emptyState()',
+      replace: 'emptyState()',
+    },
+    'chance-of-their-own': {
+      what: 'Each replica picks random members with its own randomness',
+      seed: 3,
+      file: 'packages/keyspace/src/operation/reads/draw.ts',
+      find: '    let bits = (this.#seed + ',
+      replace: '    let bits = ((globalThis.draws = (globalThis.draws ?? 0) + 1) * 7919 + ',
+    },
+  }),
+  ...foundBy(
+    'packages/keyspace/test/types/streams/streams.test.ts',
+    /takes IDs from group time, and never uses one again, even after it was emptied and restored/,
+    {
+      'empty-stream-dropped': {
+        what: 'A stream that is trimmed to nothing loses its groups and its last ID',
+        file: 'packages/keyspace/src/types/streams/operations.ts',
+        find: '      stream.remove([ranks]);\n',
+        replace:
+          '      stream.remove([lengthOf(ranks) === stream.length ? { start: 0, end: stream.size } : ranks]);\n',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/keyspace/test/types/streams/streams.test.ts',
+    /of 500 entries is the same after a checkpoint, with groups whose names share a prefix/,
+    {
+      'stream-trimmed-by-replica': {
+        what: 'Approximate trimming removes different entries on each replica',
+        file: 'packages/keyspace/src/types/streams/operations.ts',
+        find: 'most - (most % unit)',
+        replace: 'most - (most % (1 + ((globalThis.trims = (globalThis.trims ?? 0) + 1) % unit)))',
+      },
+    },
+  ),
+];

@@ -1,0 +1,199 @@
+import { type Bug, foundBy } from '../bug.ts';
+import { simulate } from './simulate.ts';
+
+/** Bugs in elections, in bootstrap, and in detecting a data directory that was copied or rolled back. */
+export const ELECTIONS: readonly Bug[] = [
+  ...foundBy(simulate, /^state is on disk before messages that depend on it are sent:/, {
+    'vote-not-persisted': {
+      what: 'H5: A vote is sent before it is on disk',
+      seed: 2,
+      file: 'packages/raft/src/engine/election.ts',
+      find: '      core.vote = from;\n      core.disk.hardDirty = true;',
+      replace: '      core.vote = from;',
+    },
+    'own-vote-not-persisted': {
+      what: 'H5: A candidate asks for votes before its own is on disk',
+      file: 'packages/raft/src/engine/election.ts',
+      find: '  core.vote = core.options.self;\n  core.disk.hardDirty = true;',
+      replace: '  core.vote = core.options.self;',
+    },
+    'messages-before-term': {
+      what: 'H5: Messages of a term are sent before the term is on disk',
+      file: 'packages/raft/src/engine/persistence.ts',
+      find: '    if (letter.needs > disk.durableSeq) break;\n',
+      replace: '',
+    },
+  }),
+  ...foundBy(simulate, /^durable data is kept:/, {
+    'restart-forgets-vote': {
+      what: 'H5: A start forgets the vote of the previous process',
+      seed: 2,
+      file: 'packages/raft/src/engine/core.ts',
+      find: '    vote: hardState.vote,',
+      replace: '    vote: null,',
+    },
+  }),
+  ...foundBy(simulate, /^a leader is elected by a majority of the voters:/, {
+    'quorum-of-the-reachable': {
+      what: 'H2: A candidate wins with a majority of the nodes that it reaches',
+      seed: 4,
+      file: 'packages/raft/src/engine/election.ts',
+      find: '  if (hasQuorum(configuration, sure) || neededBy(core).every(any)) {',
+      replace:
+        "  const granted = [...core.votes.values()].filter((vote) => vote === 'granted').length;\n  if (2 * granted > core.bonded.size + 1 || neededBy(core).every(any)) {",
+    },
+    'half-is-enough': {
+      what: 'H3: A quorum is half of the voters, rounded down',
+      seed: 4,
+      file: 'packages/raft/src/engine/quorum.ts',
+      find: '  return Math.floor(count / 2) + 1;',
+      replace: '  return Math.floor(count / 2);',
+    },
+  }),
+  ...foundBy(simulate, /^a directory is open in only one process:/, {
+    'directory-not-locked': {
+      what: 'H35: A store opens a directory without taking its lock',
+      seed: 4,
+      file: 'packages/core/src/steps/open-store.ts',
+      find: '    return yield* lock(disk, LOCK_FILE);',
+      replace: "    return { release: (done) => disk.list('', () => done(null)) };",
+    },
+  }),
+  ...foundBy(simulate, /^a duplicate process stops:/, {
+    'goes-on-with-a-copy': {
+      what: 'H35: A node continues although a peer has reported that its directory is a copy of one in use',
+      seed: 4,
+      file: 'packages/raft/src/group/arrivals.ts',
+      find: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === undefined)",
+      replace: "    if (reason.code === 'ALREADY_BONDED' && bonds.get(key) === null)",
+    },
+  }),
+  ...foundBy(simulate, /^liveness:/, {
+    'copy-is-never-told': {
+      what: 'H35: A node with a copy of a directory in use is refused only in handshakes, which it cannot authenticate',
+      seed: 4,
+      file: 'packages/core/src/transport/bonding/bond-table.ts',
+      find: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== true',
+      replace: 'this.#doubles.get(bond)?.get(peer.boot)?.() !== null',
+    },
+  }),
+  ...foundBy(simulate, /^one group has one cluster:/, {
+    'everybody-founds': {
+      what: 'H5: Nodes that may bootstrap do not check which has the lowest id',
+      seed: 4,
+      file: 'packages/raft/src/founding/founding.ts',
+      find: '  if (first === mine) return',
+      replace: '  if (able.includes(mine)) return',
+    },
+  }),
+  ...foundBy(
+    'packages/raft/test/engine/disk.test.ts',
+    /a leader whose disk stays slow transfers leadership to a faster follower/,
+    {
+      'slow-leader-stays': {
+        what: 'H29: A leader compares its slow disk with the time at which it looks at the acknowledgements, so no follower seems faster',
+        file: 'packages/raft/src/engine/slow-leader.ts',
+        find: 'if (ackMs * MIN_SPEEDUP <= tookMs)',
+        replace: 'if (Math.max(ackMs, now - write.at) * MIN_SPEEDUP <= tookMs)',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/election.test.ts',
+    /grant one vote per term, first come first served, and repeat that vote/,
+    {
+      'votes-twice': {
+        what: 'H3: A node votes for every candidate',
+        file: 'packages/raft/src/engine/election.ts',
+        find: 'const free = core.vote === from || (core.vote === null && core.leader === null);',
+        replace: 'const free = true;',
+      },
+    },
+  ),
+  ...foundBy('packages/raft/test/engine/election.test.ts', /refuse candidates whose log is behind/, {
+    'votes-for-anybody': {
+      what: "Raft §5.4.1: A vote ignores whether the candidate's log is up to date",
+      file: 'packages/raft/src/engine/election.ts',
+      find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
+      replace: '  return last.term >= 0 && ours.term >= 0;',
+    },
+    'votes-by-length': {
+      what: 'Raft §5.4.1: The longer log wins, whatever its last term',
+      file: 'packages/raft/src/engine/election.ts',
+      find: '  return last.term > ours.term || (last.term === ours.term && last.index >= ours.index);',
+      replace: '  return last.index >= ours.index;',
+    },
+  }),
+  ...foundBy('packages/raft/test/engine/doubt.test.ts', /one damaged tail with the other holder down/, {
+    'doubt-is-forgotten': {
+      what: 'H42: The vote of a node that may have lost entries counts like any other',
+      file: 'packages/raft/src/engine/election.ts',
+      find: "message.granted ? (message.doubtful ? 'doubtful' : 'granted') : 'refused'",
+      replace: "message.granted ? 'granted' : 'refused'",
+    },
+  }),
+  ...foundBy('packages/core/test/group.test.ts', /list every member once, by member key/, {
+    'wiped-disk-counts': {
+      what: 'H5: A node that lost its disk counts as its old incarnation',
+      file: 'packages/core/src/vocabulary/ids.ts',
+      find: '  return `${id}@${incarnation}` as MemberKey;',
+      replace: "  return `${id}@${incarnation.replaceAll(/./g, '0')}` as MemberKey;",
+    },
+  }),
+  ...foundBy(
+    'packages/raft/test/marks/directory-marks.test.ts',
+    /starts in doubt if the rollback was already known/,
+    {
+      'marks-compared-by-number': {
+        what: 'H48: A directory that lacks a mark which a peer remembers is treated as intact',
+        file: 'packages/raft/src/marks/directory-marks.ts',
+        find: '    return !own.some((mark) => mark.number === number && mark.nonce === nonce);',
+        replace: '    return !own.some((mark) => mark.number <= number);',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/engine/doubt.test.ts',
+    /sends no more undoubted votes, not even one that is waiting for the disk/,
+    {
+      'votes-without-its-past': {
+        what: 'H48: A node whose directory was rolled back votes as if it had lost nothing',
+        file: 'packages/raft/src/engine/distrust.ts',
+        find: '    core.doubt = true;',
+        replace: '    core.doubt = false;',
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/founding/bootstrap.test.ts',
+    /does not bootstrap if a member reaches it first, since its disk may be missing/,
+    {
+      'founds-beside-a-member': {
+        what: 'H5: The only node with the bootstrap option bootstraps although a connected peer belongs to a cluster',
+        file: 'packages/raft/src/founding/founding.ts',
+        find: 'peer.cluster !== null)?.peer;',
+        replace: 'peer.cluster === peer.id)?.peer;',
+        also: [
+          {
+            file: 'packages/raft/src/founding/bootstrap.ts',
+            find: '    if (this.#writing) return;\n    let genesisEntry',
+            replace:
+              '    const { bootstrap } = this.#options;\n    if (this.#writing || (bootstrap && !this.#deps.met().some(({ peer }) => peer.bootstrapping))) return;\n    let genesisEntry',
+          },
+        ],
+      },
+    },
+  ),
+  ...foundBy(
+    'packages/raft/test/founding/bootstrap.test.ts',
+    /bootstraps only after members of an existing cluster could have reached it/,
+    {
+      'founds-without-listening': {
+        what: 'H5: A node without peers bootstraps immediately whenever its directory is empty',
+        file: 'packages/raft/src/founding/bootstrap.ts',
+        find: '    if (leftMs <= 0) {',
+        replace: '    if (leftMs <= listenMs) {',
+      },
+    },
+  ),
+];
